@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { inspect } from "./inspection.mjs";
-import { isRed, signedIn, sql, startRealtime, until } from "./surroundings.mjs";
+import { goTo, isRed, signedIn, sql, startRealtime, until } from "./surroundings.mjs";
 
 test("a service whose budget is spent is red until somebody raises it", async () => {
   await startRealtime();
@@ -44,7 +44,7 @@ test("each budget shows how much of it is used, and a name instead of an id", as
   await row.getByText("25%").waitFor();
   assert.ok((await row.getByRole("img", { name: "Used" }).boundingBox()).width > 50);
   await inspect(page, "budgets-used");
-  await page.getByRole("navigation").getByRole("link", { name: "Audit" }).click();
+  await goTo(page, "Settings", "Audit");
   await page.getByText("Added budget for agent writer").waitFor();
 });
 

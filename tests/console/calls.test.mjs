@@ -73,7 +73,7 @@ test("a task's timeline shows its calls, and a call shows its new messages, repl
 test("a total budget is set, and shown with the models", async () => {
   await page.goto("/models");
   const total = page.getByRole("group", { name: "Total budget" });
-  await total.getByRole("link", { name: "Manage budgets" }).click();
+  await page.getByRole("link", { name: "All budgets" }).click();
   await page.getByRole("button", { name: "Add budget" }).first().click();
   const form = page.getByRole("dialog", { name: "Add budget" });
   await form.getByRole("spinbutton", { name: "Limit" }).fill("100");

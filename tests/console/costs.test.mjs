@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { inspect } from "./inspection.mjs";
-import { account, signedIn, signIn, sql, visitor } from "./surroundings.mjs";
+import { account, goTo, signedIn, signIn, sql, visitor } from "./surroundings.mjs";
 
 const lead = account("viewer");
 sql("delete from devart.user_roles where role = 'viewer'");
@@ -46,7 +46,7 @@ test("a project's admin sees its own spending and sets the default per member", 
   await signIn(member, lead);
   await member.getByRole("article").getByText("$12.00").waitFor();
   await inspect(member, "costs-shared");
-  await member.getByRole("tab", { name: "Budgets" }).click();
+  await goTo(member, "Budgets");
   await member.getByRole("button", { name: "Set default" }).click();
   const form = member.getByRole("dialog");
   await form.getByText("Agents that a member registered are not covered").waitFor();

@@ -10,7 +10,7 @@ const { DATABASE_URL, DEVART, SUPABASE_JWT_SECRET } = process.env;
 
 /** By their places: what they say, and what is there once their command was pasted. */
 const places = {
-  "/": ["No activity yet"],
+  "/": ["No recent activity"],
   "/inbox": ["Your inbox is empty", "Say hello"],
   "/tasks": ["No tasks yet", "Say hello"],
   "/workflows": ["No workflows yet", "research"],

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 /* global latest:writable, reached, unseen */
 import { test } from "node:test";
-import { hrefsIn, isLoaded, makeThings, pressed, signedIn, startGrafana } from "./surroundings.mjs";
+import { allPages, isLoaded, makeThings, pressed, signedIn, startGrafana } from "./surroundings.mjs";
 
 /** After `g`. */
 const pages = {
@@ -17,7 +17,9 @@ const pages = {
   e: "Models",
   y: "Keys",
   l: "Calls",
+  q: "Budgets",
   s: "Services",
+  z: "Rate limits",
   c: "Costs",
   k: "Knowledge",
   m: "Marketplace",
@@ -31,7 +33,7 @@ const pages = {
 };
 
 /** What these pages show has no page of its own. */
-const WHOLE = ["Overview", "Inbox", "Tools", "Models", "Keys", "Costs", "Grafana", "Projects", "Settings"];
+const WHOLE = ["Overview", "Inbox", "Tools", "Models", "Keys", "Budgets", "Rate limits", "Costs", "Grafana", "Projects", "Settings"];
 
 /** So often Tab is pressed at most: no page has so many stops. */
 const MOST_STOPS = 300;
@@ -143,7 +145,7 @@ async function openThing() {
 }
 
 test("each page and all that is on it is reached by keys, and one sees where one is", async (t) => {
-  const all = await hrefsIn(page.getByRole("navigation", { name: "Pages" }));
+  const all = (await allPages(page)).map(({ path }) => path);
   assert.equal(Object.keys(pages).length, all.length, `${all}`);
   await page.evaluate(watchFocus);
   for (const [key, title] of Object.entries(pages)) {

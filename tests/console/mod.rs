@@ -59,6 +59,7 @@ files! {
     an_applications_tasks_are_followed_and_limited: "applications.test.mjs"
     a_member_creates_a_key_and_asks_for_more: "keys.test.mjs"
     members_see_only_their_project: "projects.test.mjs"
+    a_team_finds_its_work_and_its_limits: "team.test.mjs"
     costs_are_reported_and_services_shared_by_project: "costs.test.mjs"
     webhooks_are_added_tested_and_resent: "webhooks.test.mjs"
     data_is_erased_after_a_preview: "erasure.test.mjs"
@@ -68,6 +69,7 @@ files! {
     every_page_is_reached_by_keyboard: "keyboard.test.mjs"
     half_of_the_pages_is_accessible_in_both_themes: "pages.test.mjs" "1/2"
     the_other_half_of_the_pages_is_accessible_in_both_themes: "pages.test.mjs" "2/2"
+    every_page_is_accessible_to_a_teams_members: "team_pages.test.mjs"
 }
 
 async fn passes(file: &str, part: &str) -> Result<()> {
@@ -86,6 +88,9 @@ async fn passes(file: &str, part: &str) -> Result<()> {
     ];
     if file == "base_path.test.mjs" {
         settings.push(("API_PUBLIC_URL", "http://127.0.0.1/tools/devart"));
+    }
+    if file == "empty.test.mjs" {
+        settings.push(("API_CONSOLE_IN_CLONE", "true"));
     }
     // identity_provider.mjs listens there.
     let issuer = format!("http://localhost:{}", ports::any_free()?);

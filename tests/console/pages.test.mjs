@@ -7,6 +7,7 @@ import { test } from "node:test";
 import { faults, SCREENSHOTS } from "./inspection.mjs";
 import {
   account,
+  allPages,
   API_URL,
   GRAFANA_URL,
   hrefsIn,
@@ -37,7 +38,7 @@ const isLast = part === parts;
 const onlyOnce = { skip: !isLast };
 
 /** What these pages show has no page of its own. Each other one lists something that has. */
-const WHOLE = ["/", "/inbox", "/tools", "/models", "/keys", "/costs", "/grafana", "/projects", "/settings"];
+const WHOLE = ["/", "/inbox", "/tools", "/models", "/keys", "/budgets", "/rate-limits", "/costs", "/grafana", "/projects", "/settings"];
 
 makeHistory();
 makeThings();
@@ -135,7 +136,7 @@ test("axe finds nothing serious on any page, in either theme", async (t) => {
   await page.goto("/login");
   await signIn(page, account("admin"));
   await isIn(page);
-  const pages = await hrefsIn(page.getByRole("navigation", { name: "Pages" }));
+  const pages = (await allPages(page)).map(({ path }) => path);
   assert.ok(pages.length > 10, `${pages}`);
   for (const path of pages.filter((_, at) => at % parts === part - 1)) {
     const name = path.slice(1) || "overview";

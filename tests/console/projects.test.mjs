@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { inspect } from "./inspection.mjs";
-import { account, createTask, isLive, isLoaded, signedIn, signIn, sql, startRealtime, visitor } from "./surroundings.mjs";
+import { account, allPages, createTask, goTo, isLive, isLoaded, signedIn, signIn, sql, startRealtime, visitor } from "./surroundings.mjs";
 
 const [lead, finance] = [account("viewer"), account("viewer")];
 sql("delete from devart.user_roles where role = 'viewer'");
@@ -67,9 +67,8 @@ test("a project's admin sets the prompt role and cannot administer the installat
 test("no page asks for something that a project's admin is refused", async () => {
   const refused = new Set();
   member.on("response", (it) => it.status() >= 400 && refused.add(it.url()));
-  for (const link of await member.getByRole("navigation").getByRole("link").all()) {
-    await link.click();
-    await member.getByRole("heading", { level: 1, name: await link.innerText() }).waitFor();
+  for (const { entry, tab } of await allPages(member)) {
+    await goTo(member, entry, tab);
     await isLoaded(member);
   }
   assert.deepEqual([...refused], []);

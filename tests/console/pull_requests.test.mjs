@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { signedIn, sql, until } from "./surroundings.mjs";
+import { goTo, signedIn, sql, until } from "./surroundings.mjs";
 
 const ROOT = `${import.meta.dirname}/../..`;
 const PAYLOAD = readFileSync(`${ROOT}/dev/demo/src/pull_request.opened.json`, "utf8");
@@ -37,7 +37,7 @@ test("a task shows its pull request, and GitHub is asked to deliver it again", a
   const told = page.getByRole("list", { name: "Deliveries" }).getByRole("listitem");
   await told.filter({ hasText: "Review: changes requested" }).getByText("Pending").waitFor();
 
-  await page.getByRole("navigation").getByRole("link", { name: "Health" }).click();
+  await goTo(page, "Overview", "Health");
   await page.getByRole("tab", { name: "GitHub webhooks" }).click();
   await page.getByText("Codertocat/Hello-World#2").waitFor();
   await page.getByRole("button", { name: "Redeliver" }).click();

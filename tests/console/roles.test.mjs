@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ask, signedIn, sql } from "./surroundings.mjs";
+import { ask, goTo, signedIn, sql } from "./surroundings.mjs";
 
 /** What only supervisors are offered, by page. */
 const controls = {
   Tasks: "Create task",
   Workflows: "Create workflow",
   Agents: "Register agent",
-  Services: "Raise budget",
+  "Budgets > Services": "Raise budget",
   Overview: "Stop",
 };
 
@@ -15,8 +15,7 @@ const controls = {
 async function offered(page) {
   const seen = [];
   for (const [title, name] of Object.entries(controls)) {
-    await page.getByRole("navigation").getByRole("link", { name: title }).click();
-    await page.getByRole("heading", { name: title, level: 1 }).waitFor();
+    await goTo(page, ...title.split(" > "));
     // Of all pages, what is listed last.
     await page.getByRole("main").getByText(/nightly/).first().waitFor();
     const button = page.getByRole("button", { name, exact: true });

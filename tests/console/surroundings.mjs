@@ -67,9 +67,22 @@ export function isIn(page) {
 }
 
 /** Somebody with this role, who was signed in when they came to a place of the console. */
-export async function signedIn(role, path = "/", options = {}) {
+export function signedIn(role, path = "/", options = {}) {
+  return signedInAs(account(role), path, options);
+}
+
+/** The same for a user whose only role is in this project. */
+export function member(project, role, path = "/", options = {}) {
+  return signedInAs(account(role, project), inProject(project, path), options);
+}
+
+export function inProject(project, path) {
+  return project === "default" ? path : `/p/${project}${path}`;
+}
+
+export async function signedInAs(email, path, options = {}) {
   const page = await visitor(options);
-  const session = await sessionOf(account(role));
+  const session = await sessionOf(email);
   // What the console remembers belongs to its origin, and this is the smallest thing there.
   await page.goto("/icon.svg");
   await page.evaluate((session) => localStorage.setItem("devart.session", session), session);
@@ -119,6 +132,39 @@ export function hrefsIn(place) {
   });
 }
 
+/** The entries of the navigation. */
+export function entries(page) {
+  return page.getByRole("navigation", { name: "Pages" }).getByRole("link");
+}
+
+/** The tabs of the current entry. */
+export function relatedPages(page) {
+  return page.getByRole("navigation", { name: "Related" }).getByRole("link");
+}
+
+/** Clicks an entry of the navigation, and then one of its tabs. */
+export async function goTo(page, entry, tab) {
+  await entries(page).filter({ hasText: entry }).click();
+  if (tab) await relatedPages(page).filter({ hasText: tab }).click();
+  await page.getByRole("heading", { level: 1, name: tab ?? entry, exact: true }).waitFor();
+}
+
+/** The pages in the user's navigation, as `{entry, tab, path}`. */
+export async function allPages(page) {
+  // A viewer's entries depend on the overview, which also has this figure.
+  await page.getByRole("banner").getByText("spent today").waitFor();
+  await entries(page).first().waitFor();
+  const found = [];
+  for (const link of await entries(page).all()) {
+    const [entry] = (await link.innerText()).split("\n");
+    await goTo(page, entry);
+    const tabs = await relatedPages(page).allInnerTexts();
+    const paths = await hrefsIn(tabs.length > 0 ? relatedPages(page) : link);
+    found.push(...paths.map((path, at) => ({ entry, tab: tabs[at], path })));
+  }
+  return found;
+}
+
 /** Presses keys that belong together, such as `g t`: a slow machine must not part them. */
 export function pressed(page, ...keys) {
   return Promise.all(keys.map((key) => page.keyboard.press(key)));
@@ -159,9 +205,9 @@ export function ask(page, method, path, body) {
 }
 
 /** A new account with PASSWORD; gives its address. */
-export function account(role) {
+export function account(role, project) {
   const email = `${role}-${randomUUID()}@example.org`;
-  const command = ["user", "add", email, "--role", role, "--password-stdin"];
+  const command = ["user", "add", email, "--role", role, "--password-stdin", ...(project ? ["--project", project] : [])];
   const env = { ...process.env, DEVART_ROOT: "/tmp", API_PUBLIC_URL: API_URL };
   execFileSync(DEVART, command, { env, encoding: "utf8", input: `${PASSWORD}\n` });
   return email;
@@ -188,9 +234,9 @@ export function makeHistory() {
 }
 
 /** One of each thing that the console shows. */
-export function makeThings() {
+export function makeThings(project = "default") {
   const delivery = readFileSync(`${ROOT}/dev/demo/src/pull_request.opened.json`, "utf8");
-  sqlFile(`${import.meta.dirname}/things.sql`, "-v", `delivery=${delivery}`);
+  sqlFile(`${import.meta.dirname}/things.sql`, "-v", `delivery=${delivery}`, "-c", `set devart.project = '${project}'`);
 }
 
 /** Waits for something that no page shows. */

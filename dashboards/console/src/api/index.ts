@@ -4,6 +4,6 @@ export { ExactNumber, isObject, isSameJson, numberOf, writeJson } from "@/lib/js
 export { newKey } from "@/lib/key";
 export { ApiError, explain } from "./problem";
 export { apiQuery, refetch } from "./queries";
-export { isAtLeast, type Need, type Role, useCan, useMe, useProjects } from "./roles";
+export { isAtLeast, type Need, type Role, useCan, useIsBudgetHidden, useMe, useProjects } from "./roles";
 export type { Answer, Schemas } from "./types";
 export { useQuery } from "@tanstack/react-query";

@@ -39,3 +39,9 @@ export function useCan(): (need: Need) => boolean {
 export function useProjects(): Schemas["Project"][] {
   return useQuery({ ...apiQuery("/api/projects"), staleTime: 60_000 }).data?.items ?? [];
 }
+
+/** Whether a service's budget is hidden from the user, who then gets null for it. */
+export function useIsBudgetHidden(): (service: { shared: boolean }) => boolean {
+  const me = useMe();
+  return ({ shared }) => shared && !me?.reads_shared_costs;
+}

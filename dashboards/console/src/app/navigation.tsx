@@ -1,33 +1,17 @@
 import { Link, useLocation } from "@tanstack/react-router";
 import { Ellipsis, PanelLeftClose, PanelLeftOpen } from "lucide-react";
 import { useState } from "react";
-import { useCan, useMe } from "@/api/roles";
 import { basePath } from "@/lib/base-path";
 import { cx } from "@/lib/cx";
-import { allPages, type PageDefinition } from "@/routing/registry";
+import type { PageDefinition } from "@/routing/registry";
 import { texts } from "@/texts/app";
 import { IconButton } from "@/ui/button";
 import { Dialog } from "@/ui/dialog";
 import { Tooltip } from "@/ui/tooltip";
-import { BILLING_PAGES } from "./project";
+import { useEntries } from "./entries";
 
-const groups = ["work", "money", "library", "system"] as const;
-
-/** The pages that this person may see. */
-export function usePages(): PageDefinition[] {
-  const can = useCan();
-  if (useMe()?.role === null && can("billing")) {
-    return allPages()
-      .filter(({ path }) => BILLING_PAGES.includes(path))
-      .map((page) => ({ ...page, hidden: false, phone: true }));
-  }
-  return allPages().filter((page) => !page.needs || can(page.needs));
-}
-
-function useIsHere(): (page: PageDefinition) => boolean {
-  const path = useLocation({ select: (location) => location.pathname });
-  return (page) => path === page.path || (page.path !== "/" && path.startsWith(`${page.path}/`));
-}
+/** Entries that fit into the bar of a phone. */
+const PHONE_ENTRIES = 3;
 
 interface NavigationProps {
   isCollapsed: boolean;
@@ -36,8 +20,7 @@ interface NavigationProps {
 }
 
 export function Navigation({ isCollapsed, onToggle, counts }: NavigationProps) {
-  const pages = usePages().filter((page) => !page.hidden);
-  const isHere = useIsHere();
+  const entries = useEntries();
   return (
     <nav
       aria-label={texts.navigation}
@@ -50,26 +33,13 @@ export function Navigation({ isCollapsed, onToggle, counts }: NavigationProps) {
         <img src={`${basePath}/icon.svg`} alt="" className="size-5" />
         {!isCollapsed && <span className="text-base font-medium">devart</span>}
       </div>
-      <div className="scroll-slim flex grow flex-col gap-4 overflow-y-auto px-2 py-2">
-        {groups.map((group) => {
-          const inGroup = pages.filter((page) => page.group === group);
-          if (inGroup.length === 0) return null;
-          return (
-            <ul key={group} aria-label={texts.groups[group]} className="flex flex-col gap-px">
-              {inGroup.map((page) => (
-                <li key={page.path}>
-                  <Item
-                    page={page}
-                    isHere={isHere(page)}
-                    isCollapsed={isCollapsed}
-                    count={counts[page.path] ?? 0}
-                  />
-                </li>
-              ))}
-            </ul>
-          );
-        })}
-      </div>
+      <ul className="scroll-slim flex grow flex-col gap-1 overflow-y-auto px-2 py-2">
+        {entries.map(({ page, isHere }) => (
+          <li key={page.path}>
+            <Item page={page} isHere={isHere} isCollapsed={isCollapsed} count={counts[page.path] ?? 0} />
+          </li>
+        ))}
+      </ul>
       <div className="flex p-2">
         <IconButton
           icon={isCollapsed ? PanelLeftOpen : PanelLeftClose}
@@ -95,10 +65,7 @@ function Item({ page, isHere, isCollapsed, count }: ItemProps) {
       to={page.path}
       aria-label={isCollapsed ? page.title : undefined}
       aria-current={isHere ? "page" : undefined}
-      className={cx(
-        "flex h-8 items-center gap-2 rounded px-2 text-sm transition-colors",
-        isHere ? "bg-selected text-accent-ink" : "text-muted hover:bg-hover hover:text-ink",
-      )}
+      className={cx("flex h-8 items-center gap-2 rounded px-2 text-sm transition-colors", linkLook(isHere))}
     >
       <page.icon aria-hidden className="size-4 shrink-0" />
       {!isCollapsed && <span className="truncate">{page.title}</span>}
@@ -113,24 +80,46 @@ function Item({ page, isHere, isCollapsed, count }: ItemProps) {
   );
 }
 
-/** At the bottom of a phone: what decisions need, and the rest behind a button. */
+/** The pages that share the current page's entry. */
+export function PageTabs() {
+  const path = useLocation({ select: (location) => location.pathname });
+  const tabs = useEntries().find((entry) => entry.isHere)?.tabs ?? [];
+  if (tabs.length < 2 || !tabs.some((page) => page.path === path)) return null;
+  return (
+    <nav aria-label={texts.relatedPages} className="flex shrink-0 flex-wrap gap-1 border-b px-3 py-1 md:px-4">
+      {tabs.map((page) => (
+        <Link
+          key={page.path}
+          to={page.path}
+          className={cx("flex h-7 items-center rounded px-2 text-sm transition-colors", linkLook(page.path === path))}
+        >
+          {page.title}
+        </Link>
+      ))}
+    </nav>
+  );
+}
+
+function linkLook(isHere: boolean): string {
+  return isHere ? "bg-selected text-accent-ink" : "text-muted hover:bg-hover hover:text-ink";
+}
+
+/** At the bottom of a phone: the first entries, and the rest behind a button. */
 export function BottomBar({ counts }: Pick<NavigationProps, "counts">) {
-  const pages = usePages().filter((page) => !page.hidden);
-  const isHere = useIsHere();
+  const entries = useEntries();
   const [isOpen, setOpen] = useState(false);
-  const first = pages.filter((page) => page.phone).slice(0, 4);
   const look = "relative flex min-w-0 grow basis-0 flex-col items-center gap-1 rounded py-2 text-xs";
   return (
     <nav
       aria-label={texts.navigation}
       className="flex shrink-0 border-t bg-canvas px-1 pb-[env(safe-area-inset-bottom)] md:hidden"
     >
-      {first.map((page) => (
+      {entries.slice(0, PHONE_ENTRIES).map(({ page, isHere }) => (
         <Link
           key={page.path}
           to={page.path}
-          aria-current={isHere(page) ? "page" : undefined}
-          className={cx(look, isHere(page) ? "text-accent-ink" : "text-muted")}
+          aria-current={isHere ? "page" : undefined}
+          className={cx(look, isHere ? "text-accent-ink" : "text-muted")}
         >
           <page.icon aria-hidden className="size-5" />
           <span className="max-w-full truncate">{page.title}</span>
@@ -147,7 +136,7 @@ export function BottomBar({ counts }: Pick<NavigationProps, "counts">) {
       </button>
       <Dialog open={isOpen} onOpenChange={setOpen} title={texts.navigation}>
         <ul className="grid grid-cols-2 gap-1 pb-4">
-          {pages.map((page) => (
+          {entries.map(({ page }) => (
             <li key={page.path}>
               <Link
                 to={page.path}

@@ -62,6 +62,12 @@ export function makeRouter(pages: readonly PageDefinition[]) {
       getParentRoute: () => frame,
       path: page.path,
       component: lazyRouteComponent(page.load),
+      beforeLoad: ({ location }) => {
+        const { tab, ...search } = parseSearch(location.searchStr);
+        const [, to] = Object.entries(page.movedTabs ?? {}).find(([name]) => name === tab) ?? [];
+        // eslint-disable-next-line @typescript-eslint/only-throw-error
+        if (to) throw redirect({ to, search, replace: true });
+      },
     }),
     ...Object.entries(page.details ?? {}).map(([kind, { path }]) =>
       createRoute({

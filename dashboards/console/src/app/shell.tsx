@@ -1,7 +1,7 @@
 import { Outlet, useNavigate } from "@tanstack/react-router";
-import { CircleQuestionMark, Inbox, LogOut, Monitor, Moon, Search, Sun, UserRound } from "lucide-react";
+import { CircleQuestionMark, Inbox, Link2, LogOut, Monitor, Moon, Search, Sun, UserRound } from "lucide-react";
 import { Suspense, useEffect, useState } from "react";
-import { useMe } from "@/api/roles";
+import { useCan, useMe } from "@/api/roles";
 import { config } from "@/lib/config";
 import { cx } from "@/lib/cx";
 import { formatExactMoney, formatMoney } from "@/lib/format";
@@ -19,8 +19,10 @@ import { Tooltip, TooltipHost } from "@/ui/tooltip";
 import { useCommands } from "./commands";
 import { ConnectionBanner, ConnectionDot } from "./connection";
 import { Drawer } from "./drawer";
+import { usePages } from "./entries";
 import { Help } from "./help";
-import { BottomBar, Navigation, usePages } from "./navigation";
+import { BottomBar, Navigation, PageTabs } from "./navigation";
+import { NoRole } from "./no-role";
 import { useOverview } from "./overview";
 import { Palette } from "./palette";
 import { InProject, ProjectSwitcher } from "./project";
@@ -29,8 +31,14 @@ import { StopBanner, StopButton } from "./stop";
 
 const COLLAPSED_KEY = "devart.navigation";
 
-/** The frame around every page. */
 export function Shell() {
+  const me = useMe();
+  return me?.role === null && !me.reads_all_costs ? <NoRole me={me} account={<AccountMenu />} /> : <Frame />;
+}
+
+/** The frame around every page. */
+function Frame() {
+  const mayDecide = useCan()("supervisor");
   const overview = useOverview();
   const waiting = overview?.waiting.reduce((sum, { items }) => sum + items, 0) ?? 0;
   const [isCollapsed, setCollapsed] = useState(() => localStorage.getItem(COLLAPSED_KEY) === "1");
@@ -81,14 +89,15 @@ export function Shell() {
               </span>
             </button>
             {overview && <SpendPill spent={overview.spent_today_usd} held={overview.held_usd} />}
-            {overview && <InboxPill count={waiting} />}
+            {overview && mayDecide && <InboxPill count={waiting} />}
             <StopButton />
             <ConnectionDot />
             <IconButton size="sm" icon={CircleQuestionMark} label={texts.help} onClick={() => setHelpOpen(true)} />
             <AccountMenu />
           </header>
-          <div className="relative min-h-0 grow">
-            <main id="content" tabIndex={-1} className="scroll-slim h-full overflow-y-auto outline-none">
+          <div className="relative flex min-h-0 grow flex-col">
+            <PageTabs />
+            <main id="content" tabIndex={-1} className="scroll-slim h-0 grow overflow-y-auto outline-none">
               <InProject>
                 <Suspense>
                   <Outlet />
@@ -148,6 +157,7 @@ const themes: [ThemeChoice, typeof Sun][] = [
 function AccountMenu() {
   const me = useMe();
   const choice = useThemeChoice();
+  const navigate = useNavigate();
   return (
     <Menu
       trigger={<Button kind="quiet" size="sm" icon={UserRound} aria-label={texts.account} />}
@@ -158,6 +168,7 @@ function AccountMenu() {
         </>
       }
       items={[
+        { label: texts.linkedAccounts, icon: Link2, needs: "viewer", run: () => void navigate({ to: "/people" }) },
         ...themes.map(([theme, icon]) => ({
           label: <span className={theme === choice ? "font-medium" : ""}>{texts.themes[theme]}</span>,
           icon,

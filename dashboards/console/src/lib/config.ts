@@ -11,6 +11,8 @@ export interface Config {
   docs_url: string | null;
   /** Without a key or a click for so long, people are signed out. */
   idle_minutes: number;
+  /** The local stack of a clone, which has the demo and the examples. */
+  is_clone: boolean;
 }
 
 const sameOrigin: Config = {
@@ -21,6 +23,7 @@ const sameOrigin: Config = {
   grafana_url: null,
   docs_url: null,
   idle_minutes: 480,
+  is_clone: false,
 };
 
 let current = sameOrigin;
@@ -49,5 +52,6 @@ export function withDefaults(given: Partial<Record<keyof Config, unknown>>): Con
     grafana_url: address(given.grafana_url),
     docs_url: address(given.docs_url),
     idle_minutes: idle > 0 ? idle : sameOrigin.idle_minutes,
+    is_clone: given.is_clone === true,
   };
 }

@@ -1,3 +1,6 @@
+import { projectName } from "./base-path";
+import { config } from "./config";
+
 const UNKNOWN = "–";
 
 /** The ledger counts millionths of a dollar. */
@@ -109,16 +112,19 @@ export function shellWord(text: string): string {
   return /^[\w./=@:-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
-/** A command of devart, as it works when pasted in the folder in which devart was set up. */
+/** As the console suggests them, these commands are about the whole installation. */
+const WITHOUT_PROJECT = /^(demo|logs|model|outbox|user|login|github app-manifest)/;
+
+/** A devart command for the current project. In a clone, it is pasted in the clone's root. */
 export function devartCommand(...words: readonly string[]): string {
-  return [".devart/bin/devart", ...words.map(shellWord)].join(" ");
+  const program = config().is_clone ? ".devart/bin/devart" : "devart";
+  const project = projectName === null || WITHOUT_PROJECT.test(words.join(" ")) ? [] : ["--project", projectName];
+  return [program, ...project, ...words].map(shellWord).join(" ");
 }
 
-/** A call of the API as somebody with this role, as it works when pasted in that folder. */
-export function postCommand(url: string, role: string, json: string): string {
-  return `curl ${shellWord(url)} \\
-  -H "Authorization: Bearer $(${devartCommand("token", "--role", role)})" \\
-  -H 'Content-Type: application/json' -d ${shellWord(json)}`;
+/** A workflow file for a suggested command. Only a clone has the example. */
+export function workflowFile(): string {
+  return config().is_clone ? "agents/examples/research/workflow.yaml" : "workflow.yaml";
 }
 
 /** Says how to make the App at GitHub, for where GitHub reaches the API; from here it may reach nothing. */

@@ -6,7 +6,7 @@ import { keys } from "./keys";
 import { models } from "./models";
 import { tools } from "./tools";
 import { costs } from "./costs";
-import { services } from "./services";
+import { budgets, rateLimits, services } from "./services";
 import { inbox } from "./inbox";
 import { overview } from "./overview";
 import { tasks } from "./tasks";
@@ -26,26 +26,28 @@ import { grafana } from "./grafana";
 /** All pages, as the navigation lists them. The first one is where people begin. */
 export const pages: readonly PageDefinition[] = [
   overview,
+  health,
+  grafana,
   inbox,
   tasks,
   workflows,
   runs,
   schedules,
-  agents,
-  tools,
-  sandboxes,
-  models,
-  keys,
-  calls,
-  services,
-  costs,
-  knowledge,
   marketplace,
-  health,
-  grafana,
-  webhooks,
+  agents,
+  sandboxes,
+  knowledge,
+  models,
+  calls,
+  tools,
+  keys,
+  budgets,
+  services,
+  rateLimits,
+  costs,
+  settings,
   projects,
   people,
+  webhooks,
   audit,
-  settings,
 ];

@@ -20,15 +20,19 @@ export interface PageDefinition {
   icon: LucideIcon;
   /** The letter after `g` that leads here. */
   go?: string;
-  group: "work" | "money" | "library" | "system";
+  /** The path of the page whose entry in the navigation this one shares, as a tab. */
+  under?: string;
   /** Who sees it at all. */
   needs?: Need;
-  /** No entry in the navigation. */
-  hidden?: boolean;
+  /**
+   * Hides it from a viewer's navigation: always, or until the project has agents or tasks. Links and the
+   * palette still open it.
+   */
+  listed?: "supervisor" | "with-agents";
+  /** Former tabs that are pages now: the path of each, by the value of `?tab=`. */
+  movedTabs?: Record<string, string>;
   /** Asked once, when /config.json is known: false, and there is no such page. */
   exists?: () => boolean;
-  /** Among the few at the bottom of a phone. */
-  phone?: boolean;
   load: () => Promise<{ default: ComponentType }>;
   /** The things that it shows one by one, by kind: "task", "agent". */
   details?: Record<string, DetailsDefinition>;

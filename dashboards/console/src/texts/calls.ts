@@ -4,7 +4,7 @@ export const texts = {
   title: "Calls",
   none: "No model calls yet",
   noneBody:
-    "Every call that an agent makes through the gateway is listed here with its tokens and cost. The demo makes some:",
+    "Every call that an agent makes through the gateway is listed here with its tokens and cost.",
   toModels: "Connect a client",
 
   period: "Period",

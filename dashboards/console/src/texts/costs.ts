@@ -106,7 +106,7 @@ export const texts = {
   insteadOf: "fallback for",
   noCharges: "No charges yet",
   noChargesBody:
-    "The ledger permanently records every hold, charge, release and correction. The demo adds some simulated charges:",
+    "The ledger permanently records every hold, charge, release and correction.",
   correctTitle: "Correct a charge",
   correctHint: "The difference is added to the ledger as a new entry. The original entry is kept.",
   charged: "Charged",

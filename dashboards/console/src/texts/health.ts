@@ -80,7 +80,7 @@ export const texts = {
 
   noDeliveries: "No GitHub webhooks yet",
   noDeliveriesBody:
-    "A GitHub App sends repository events to devart. To set one up, run this on the server with devart's public URL:",
+    "A GitHub App sends repository events to devart. An admin of the installation sets it up on the server, with devart's public URL.",
   event: "Event",
   subject: "Subject",
   outcome: "Outcome",
@@ -97,7 +97,7 @@ export const texts = {
 
   noAlerts: "No alerts in the last 30 days",
   noAlertsBody:
-    "Alerts report low budgets, stops, failed runs and approval requests. This command requests an approval:",
+    "Alerts report low budgets, stops, failed runs and approval requests.",
   alert: "Alert",
   more: "Details",
   when: "Time",

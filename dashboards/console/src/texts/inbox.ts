@@ -45,7 +45,7 @@ export const texts = {
 
   empty: "Your inbox is empty",
   emptyBody:
-    "Approval requests, questions, over-budget tasks and failures appear here, oldest first. This command requests an approval:",
+    "Approval requests, questions, over-budget tasks and failures appear here, oldest first.",
   emptyPart: "No items of this type",
   emptySnoozed: "No snoozed items",
   showAll: "Show all",
@@ -114,6 +114,7 @@ export const texts = {
   reasonMissing: "Enter a reason",
   amountLabel: "Amount to approve",
   amountHint: "Replaces the requested amount. Limits are raised so that the task can spend this much more.",
+  memberAmountHint: "Replaces the requested amount. The member's budget is raised by this much until it resets.",
   amountMissing: "Enter an amount above zero",
   answerMissing: "Enter an answer",
   answerSchema: "Answer's schema",
@@ -229,8 +230,8 @@ export const texts = {
   stoppedBy: "Stopped by",
   agents: "Open agents",
   starvedBody: "The task will run as soon as an agent with these capabilities connects.",
-  gone: "This item is no longer in the inbox",
-  goneBody: "Another user handled it, you snoozed it, or it was resolved automatically.",
+  gone: "This item is not in your inbox",
+  goneBody: "It was handled or resolved, you snoozed it, it belongs to another project, or 1,000 older items come first.",
   noApprovers: "No other user can approve this request",
   tooFewApprovers: (quorum: number) => `This request needs ${quorum} approvals, and too few other users can give one`,
   noApproversAdmin: "By default you cannot approve your own requests. If you work alone, turn on the self_approval setting. It applies to all approvers, and self-approved requests are marked as such.",

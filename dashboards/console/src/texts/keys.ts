@@ -24,9 +24,9 @@ export const texts = {
   sent: "Request sent",
   pending: "Your earlier request is still waiting",
   request: (usd: number | null, outcome = "") => `Your request for ${formatMoney(usd)} more ${outcome}.`,
+  granted: (usd: number | null) => `Your request was approved for ${formatMoney(usd)} more.`,
   outcomes: {
     PENDING: "is waiting for a decision",
-    APPROVED: "was approved",
     REJECTED: "was rejected",
     EXPIRED: "has expired",
   } as Record<string, string>,

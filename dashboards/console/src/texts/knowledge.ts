@@ -10,7 +10,7 @@ export const texts = {
   importFiles: "Import files",
   none: "No documents yet",
   noneBody:
-    "Agents and users can search documents by keyword and by meaning. Import files here, or use the CLI for folders with HTML, PDF or Word files:",
+    "Agents and users can search documents by keyword and by meaning. Supervisors import text files here, and folders with HTML, PDF or Word files with the CLI.",
   // A folder that is there, so that it works as it is.
   folderCommand: devartCommand("knowledge", "import", "docs"),
 

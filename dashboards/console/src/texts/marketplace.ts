@@ -1,15 +1,14 @@
-import { devartCommand } from "@/lib/format";
+import { devartCommand, workflowFile } from "@/lib/format";
 
 export const texts = {
   title: "Marketplace",
   none: "No published items yet",
   noneBody:
     "The marketplace lists workflows and agents shared by users of this installation, with their measured costs.",
-  // A file that is there, so that it works as it is.
   noneCommand: devartCommand(
     "marketplace",
     "publish",
-    "agents/examples/research/workflow.yaml",
+    workflowFile(),
     "acme/research@1.0.0",
   ),
   gone: "No marketplace item has this name",

@@ -3,7 +3,7 @@ import { devartCommand, formatDuration, formatMoney } from "@/lib/format";
 export const texts = {
   title: "Models",
   none: "No models yet",
-  noneBody: "Add a model so that agents can call it through the gateway, within a budget.",
+  noneBody: "An admin of the installation adds models. Keys and agents call them through the gateway, within a budget.",
   noneCommand: devartCommand(
     ...["model", "add", "local", "--provider", "ollama", "--upstream", "qwen3"],
     ...["--input-price", "0", "--output-price", "0"],
@@ -15,6 +15,10 @@ export const texts = {
   pricesOf: (input: number | null | undefined, output: number | null | undefined) =>
     `${formatMoney(input)} in, ${formatMoney(output)} out`,
   budget: "Budget",
+  noBudget: "No limit",
+  spent: "Spent",
+  spentByProject: "Spent by this project",
+  spentIn: { day: "today", week: "this week", month: "this month", none: "in total" },
   fallback: "Fallback",
   mock: "Mock",
   statuses: { ACTIVE: "Active", SUSPENDED: "Suspended", DISABLED: "Disabled" },

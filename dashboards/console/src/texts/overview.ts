@@ -25,6 +25,8 @@ export const texts = {
   stopHolds: "Agents cannot claim tasks or spend money until work is resumed",
   suspended: (service: string) => `${service} has used up its budget`,
   nearLimit: (service: string, percent: number) => `${service} has ${percent}% of its budget left`,
+  budgetLeft: (budget: string, percent: number) => `${budget} has ${percent}% left`,
+  budgetSpent: (budget: string) => `${budget} is used up`,
   noAgents: (count: number) => `${tasks(count)} queued, but no agent is online`,
   failed: (count: number) => `${tasks(count)} failed in the last two hours`,
   stuck: (count: number) => `${tasks(count)} stuck`,
@@ -34,7 +36,7 @@ export const texts = {
   held: "reserved",
   lastDay: "in the last 24 hours",
   runsOut: "may run out",
-  lasts: "No budget is forecast to run out before it resets.",
+  lasts: "No service is forecast to run out of budget.",
 
   waiting: "Waiting for you",
   waitingOthers: "Waiting for an approver",
@@ -52,12 +54,9 @@ export const texts = {
   longest: "Waiting longest",
   external: "Untrusted",
 
-  budgets: "Budgets closest to their limit",
-  allServices: "All services",
   suspendedMark: "Suspended",
   putOffMark: "Deferred",
   backAt: "Resumes",
-  noLimits: "No service has a limit yet.",
 
   day: "Last 24 hours",
   tasksChart: "Tasks per hour",
@@ -74,8 +73,8 @@ export const texts = {
   nobodyWorks: "No agent is running a task.",
   agentWords: { BUSY: "Working", IDLE: "Idle", OFFLINE: "Offline", DEACTIVATED: "Deactivated" },
 
-  nothingYet: "No activity yet",
-  nothingYetBody:
-    "The demo registers an agent, gives it tasks and records a few cents of simulated spending.",
-  ownAgent: "Or register your own agent",
+  nothingYet: "No recent activity",
+  nothingYetBody: "Spending, tasks and problems appear here once a key or an agent is in use.",
+  ownKey: "Create a key",
+  ownAgent: "Register an agent",
 };

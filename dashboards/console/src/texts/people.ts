@@ -5,12 +5,16 @@ export const texts = {
   role: "Role",
   roles: { admin: "Admin", supervisor: "Supervisor", viewer: "Viewer" } as Record<string, string>,
   noRole: "No role",
+  projectsAndRoles: "Projects and roles",
+  adminOfAll: "Admin in all projects",
+  spent: "Spent this month",
+  formerMember: "Former member",
   defaultRole: "Role in default",
   roleHints: {
     viewer: "can view everything except secrets",
     supervisor: "can also manage tasks, agents and budgets, and approve requests",
     admin: "can also manage users, settings and prices",
-    none: "has no access",
+    none: "has no access to default",
   },
   roleHint: "Takes effect immediately.",
 

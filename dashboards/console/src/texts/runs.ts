@@ -4,7 +4,7 @@ export const texts = {
   title: "Runs",
   id: "ID",
   none: "No runs yet",
-  noneBody: "Each workflow run is listed here with its progress and cost. The demo starts one:",
+  noneBody: "Each workflow run is listed here with its progress and cost.",
   toWorkflows: "Choose a workflow to run",
   status: "Status",
   workflow: "Workflow",

@@ -1,4 +1,5 @@
-import { devartCommand } from "@/lib/format";
+import { config } from "@/lib/config";
+import { devartCommand, workflowFile } from "@/lib/format";
 
 function add(workflow: string, ...more: string[]): string {
   const when = ["--cron", "0 8 * * mon-fri"];
@@ -12,12 +13,12 @@ export const texts = {
     "A schedule starts a workflow at the times of a cron expression, in the time zone you choose.",
   /** Without a workflow that needs no variables it brings one, and says its variable. */
   noneCommand: (workflow: string | undefined) =>
-    workflow === undefined
+    workflow === undefined && config().is_clone
       ? [
-          devartCommand("workflow", "apply", "agents/examples/research/workflow.yaml"),
+          devartCommand("workflow", "apply", workflowFile()),
           add("research", "--var", "question=What has changed?"),
         ].join("\n")
-      : add(workflow),
+      : add(workflow ?? "WORKFLOW"),
 
   name: "Name",
   workflow: "Workflow",

@@ -1,9 +1,8 @@
-import { formatCount, postCommand } from "@/lib/format";
+import { devartCommand, formatCount } from "@/lib/format";
 
 export const texts = {
   title: "Services",
   id: "ID",
-  services: "Services",
   budgets: "Budgets",
 
   statuses: {
@@ -17,8 +16,9 @@ export const texts = {
   none: "No services yet",
   noneBody:
     "A service is anything that agents spend money on, such as a model or a search API. Each has a budget and prices.",
-  noneCommand: (apiUrl: string) =>
-    postCommand(`${apiUrl}/api/services`, "admin", '{"name": "my-model", "budget_usd": 10}'),
+  noneCommand: devartCommand("service", "add", "my-model", "--budget", "10"),
+  showDisabled: (count: number) => `Show ${formatCount(count)} removed or disabled`,
+  hideDisabled: "Hide removed and disabled",
   more: "Show more services",
   budgetOf: (name: string) => `Budget of ${name}`,
   suspended: "The budget is used up. Calls are rejected until it is raised or resets.",
@@ -217,13 +217,8 @@ export const texts = {
   share: (used: number, limit: number) => (limit > 0 ? `${Math.round((100 * used) / limit)}%` : "–"),
   noBudgets: "No additional budgets",
   noBudgetsBody:
-    "Each service has its own budget. You can also limit total spending, a project, an agent, a task, a workflow run, a user, a key or a customer. This command limits your own tasks:",
-  noBudgetsCommand: (apiUrl: string, me: string) =>
-    postCommand(
-      `${apiUrl}/api/budgets`,
-      "admin",
-      `{"scope": "user", "scope_id": "${me}", "budget_usd": 100, "period": "month"}`,
-    ),
+    "Each service has its own budget. An admin can also limit total spending, a project, an agent, a task, a workflow run, a user, a key or a customer.",
+  noBudgetsCommand: (email: string) => devartCommand("budget", "set", "user", email, "100/month"),
   addBudget: "Add budget",
   budgetAdded: "Budget added",
   limitMissing: "Enter a limit.",

@@ -1,4 +1,4 @@
-import { formatCount, postCommand } from "@/lib/format";
+import { devartCommand, formatCount } from "@/lib/format";
 
 const modelCalls = (count: number) => (count === 1 ? "1 model call" : `${formatCount(count)} model calls`);
 
@@ -10,9 +10,8 @@ export const texts = {
   view: "View",
   none: "No tasks yet",
   noneBody:
-    "Tasks are created by workflows, agents and GitHub events. You can also create one here or through the API:",
-  noneCommand: (apiUrl: string) =>
-    postCommand(`${apiUrl}/api/tasks`, "supervisor", '{"title": "Say hello"}'),
+    "Tasks are created by supervisors, applications, workflows, agents and GitHub events.",
+  noneCommand: devartCommand("task", "create", "Say hello"),
 
   status: "Status",
   priority: "Priority",

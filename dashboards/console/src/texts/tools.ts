@@ -6,7 +6,7 @@ export const texts = {
   title: "Tools",
   none: "No tool servers yet",
   noneBody:
-    "List your MCP servers in an mcpServers file, set GATEWAY_MCP_CONFIG to its path, and restart the gateway. You can set rules in advance:",
+    "An operator lists MCP servers in an mcpServers file, sets GATEWAY_MCP_CONFIG to its path, and restarts the gateway. Admins can set rules in advance.",
   noneCommand: devartCommand("tool", "deny", "*/delete_*"),
 
   servers: "Tool servers",

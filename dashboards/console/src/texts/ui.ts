@@ -1,4 +1,4 @@
-import { postCommand } from "@/lib/format";
+import { devartCommand } from "@/lib/format";
 
 /** What the shared parts say. */
 export const texts = {
@@ -41,6 +41,9 @@ export const texts = {
   held: "held",
   left: "left",
   over: "over",
+  demo: "The demo adds an agent, tasks and a few cents of simulated spending:",
+  logInFirst: "First log in with",
+  hiddenLimit: "shared budget not shown",
   noLimit: "no limit",
   fieldsAsJson: "Edit this value as JSON.",
   editAsForm: "Edit as form",
@@ -54,8 +57,12 @@ export const texts = {
   cost: "Cost",
   exactly: (usd: string) => `Exactly ${usd}`,
   totalBudget: "Total budget",
-  noTotalBudget: "No limit on combined spending.",
-  manageBudgets: "Manage budgets",
+  projectBudget: "Project budget",
+  ownBudget: "Your budget",
+  noOverallBudget: "This project has no overall budget.",
+  sharedBudgets: "Models and tool servers can also have budgets that all projects share. Admins of the installation see those.",
+  budgets: "Budgets",
+  allBudgets: "All budgets",
   resets: "Resets",
   traceback: "Traceback",
   period: "Period",
@@ -78,6 +85,6 @@ export const texts = {
 };
 
 /** Creates a task that needs approval. */
-export function questionCommand(apiUrl: string): string {
-  return postCommand(`${apiUrl}/api/tasks`, "supervisor", '{"title": "Say hello", "needs_approval": true}');
+export function questionCommand(): string {
+  return devartCommand("task", "create", "Say hello", "--needs-approval");
 }

@@ -1,4 +1,4 @@
-import { devartCommand } from "@/lib/format";
+import { devartCommand, workflowFile } from "@/lib/format";
 
 export const texts = {
   title: "Workflows",
@@ -6,7 +6,7 @@ export const texts = {
   noneBody:
     "A workflow is a graph of task templates. Each run creates tasks from them in dependency order.",
   // A file that is there, so that it works as it is.
-  noneCommand: devartCommand("workflow", "apply", "agents/examples/research/workflow.yaml"),
+  noneCommand: devartCommand("workflow", "apply", workflowFile()),
   name: "Name",
   about: "Description",
   steps: "Task templates",

@@ -31,6 +31,8 @@ interface MoneyBarProps {
   held: number;
   /** Null: there is no limit. */
   limit: number | null;
+  /** There may be a limit, which the user cannot read. */
+  isLimitHidden?: boolean;
   /** Whose money it is. */
   label: string;
   /** What is left is too little: nothing more is billed. */
@@ -40,7 +42,7 @@ interface MoneyBarProps {
 }
 
 /** Spent is solid, held is hatched, left is empty. What is spent out, or over its limit, is red. */
-export function MoneyBar({ spent, held, limit, label, isOut = false, bare = false }: MoneyBarProps) {
+export function MoneyBar({ spent, held, limit, isLimitHidden, label, isOut = false, bare = false }: MoneyBarProps) {
   const whole = Math.max(limit ?? 0, spent + held);
   const left = limit === null ? null : limit - spent - held;
   const isOver = limit !== null && spent + held > limit;
@@ -49,7 +51,7 @@ export function MoneyBar({ spent, held, limit, label, isOut = false, bare = fals
     { usd: spent, word: texts.spent },
     held > 0 && { usd: held, word: texts.held },
     left === null
-      ? { usd: null, word: texts.noLimit }
+      ? !bare && { usd: null, word: isLimitHidden ? texts.hiddenLimit : texts.noLimit }
       : { usd: Math.abs(left), word: isOver ? texts.over : texts.left },
   ].filter((it) => it !== false);
   const words = parts.map(({ usd, word }) => (usd === null ? word : `${formatMoney(usd)} ${word}`));

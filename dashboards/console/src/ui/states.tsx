@@ -1,7 +1,11 @@
 import { CircleAlert } from "lucide-react";
 import type { ReactNode } from "react";
 import { ApiError, explain } from "@/api/problem";
+import { type Need, useCan } from "@/api/roles";
+import { projectName } from "@/lib/base-path";
+import { config } from "@/lib/config";
 import { cx } from "@/lib/cx";
+import { devartCommand } from "@/lib/format";
 import { texts } from "@/texts/ui";
 import { Button } from "./button";
 import { Code } from "./copy";
@@ -11,21 +15,42 @@ interface EmptyStateProps {
   title: ReactNode;
   /** A command that works when pasted. */
   command?: string;
+  /** Who can run it, and so sees it. Default: supervisors. */
+  needs?: Need;
+  /** Suggests the demo, where it would fill this page. */
+  demo?: boolean;
   action?: ReactNode;
   children?: ReactNode;
 }
 
-export function EmptyState({ title, command, action, children }: EmptyStateProps) {
+export function EmptyState({ title, command, needs = "supervisor", demo, action, children }: EmptyStateProps) {
+  const mayRun = useCan()(needs);
   return (
     <div className="mx-auto flex max-w-md flex-col items-center gap-3 px-4 py-12 text-center">
       <h2 className="text-base font-medium">{title}</h2>
       {children && <div className="text-sm text-muted">{children}</div>}
-      {command && (
-        <div className="w-full text-left">
-          <Code text={command} />
-        </div>
+      {mayRun && command && <Command text={command} />}
+      {mayRun && demo && config().is_clone && projectName === null && (
+        <>
+          <p className="text-sm text-muted">{texts.demo}</p>
+          <Command text={devartCommand("demo")} />
+        </>
       )}
       {action}
+    </div>
+  );
+}
+
+function Command({ text }: { text: string }) {
+  const { is_clone, api_url } = config();
+  return (
+    <div className="flex w-full flex-col gap-1 text-left">
+      <Code text={text} wraps />
+      {!is_clone && (
+        <p className="text-xs wrap-anywhere text-muted">
+          {texts.logInFirst} <code className="font-mono">{devartCommand("login", api_url)}</code>
+        </p>
+      )}
     </div>
   );
 }

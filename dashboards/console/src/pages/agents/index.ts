@@ -7,7 +7,7 @@ export const agents = definePage({
   ...texts.agents,
   icon: Bot,
   go: "a",
-  group: "work",
+  listed: "with-agents",
   load: () => import("./AgentsPage"),
   details: { agent: { path: "/agents/$id", load: () => import("./AgentDetails") } },
 });

@@ -7,7 +7,7 @@ export const audit = definePage({
   ...texts.audit,
   icon: ScrollText,
   go: "u",
-  group: "system",
+  under: "/settings",
   needs: "admin",
   load: () => import("./AuditPage"),
   details: { change: { path: "/audit/$id", load: () => import("./ChangeDetails") } },

@@ -8,7 +8,6 @@ import {
   type Column,
   Count,
   DataTable,
-  devartCommand,
   EmptyState,
   formatDuration,
   Mark,
@@ -47,7 +46,7 @@ export default function CallsPage() {
         empty={
           <EmptyState
             title={texts.none}
-            command={devartCommand("demo")}
+            demo
             action={<PageLink to="/models">{texts.toModels}</PageLink>}
           >
             {texts.noneBody}

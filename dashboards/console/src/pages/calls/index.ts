@@ -7,7 +7,7 @@ export const calls = definePage({
   ...texts.calls,
   icon: MessagesSquare,
   go: "l",
-  group: "money",
+  under: "/models",
   load: () => import("./CallsPage"),
   details: { call: { path: "/calls/$id", load: () => import("./CallDetails") } },
 });

@@ -9,7 +9,6 @@ import {
   Card,
   type Column,
   Count,
-  devartCommand,
   EmptyState,
   ErrorState,
   Money,
@@ -57,7 +56,7 @@ export function Breakdown({ period, groups }: BreakdownProps) {
           <Skeleton height={144} />
         </div>
       ) : rows.length === 0 ? (
-        <EmptyState title={texts.nothing} command={devartCommand("demo")} />
+        <EmptyState title={texts.nothing} demo />
       ) : (
         <Table
           caption={texts.groups[by]}

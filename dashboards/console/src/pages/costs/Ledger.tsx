@@ -9,7 +9,6 @@ import {
   Badge,
   type Column,
   DataTable,
-  devartCommand,
   EmptyState,
   formatCount,
   IconButton,
@@ -40,7 +39,7 @@ export function Ledger({ period }: { period: Period }) {
         columns={columns}
         label={texts.ledger}
         empty={
-          <EmptyState title={texts.noCharges} command={devartCommand("demo")}>
+          <EmptyState title={texts.noCharges} demo>
             {texts.noChargesBody}
           </EmptyState>
         }

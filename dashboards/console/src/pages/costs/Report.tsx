@@ -76,7 +76,7 @@ export function Report({ period }: { period: Period }) {
             <Skeleton height={144} />
           </div>
         ) : report.rows.length === 0 ? (
-          <EmptyState title={texts.nothing} command={devartCommand("costs --by project --days 365")} />
+          <EmptyState title={texts.nothing} command={devartCommand("costs", "--by", "project", "--days", "365")} needs="viewer" />
         ) : (
           <Table
             caption={texts.report}

@@ -7,6 +7,5 @@ export const costs = definePage({
   ...texts.costs,
   icon: ChartColumn,
   go: "c",
-  group: "money",
   load: () => import("./CostsPage"),
 });

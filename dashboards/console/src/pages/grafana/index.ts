@@ -7,7 +7,7 @@ export const grafana = definePage({
   ...texts.grafana,
   icon: ChartSpline,
   go: "f",
-  group: "system",
+  under: "/",
   needs: "default-member",
   exists: () => config().grafana_url !== null,
   load: () => import("./GrafanaPage"),

@@ -1,4 +1,3 @@
-import { apiUrl } from "@/api";
 import { EntityLink, useNames } from "@/app";
 import { questionCommand } from "@/texts/ui";
 import { type RowOf, useList } from "@/live";
@@ -17,7 +16,7 @@ export function Alerts() {
       columns={columns}
       label={texts.alerts}
       empty={
-        <EmptyState title={texts.noAlerts} command={questionCommand(apiUrl())}>
+        <EmptyState title={texts.noAlerts} command={questionCommand()}>
           {texts.noAlertsBody}
         </EmptyState>
       }

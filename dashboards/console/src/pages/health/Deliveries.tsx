@@ -35,6 +35,7 @@ export function Deliveries() {
       empty={
         <EmptyState
           title={texts.noDeliveries}
+          needs="installation"
           command={githubCommand(apiUrl())}
         >
           {texts.noDeliveriesBody}

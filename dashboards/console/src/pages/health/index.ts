@@ -7,7 +7,8 @@ export const health = definePage({
   ...texts.health,
   icon: HeartPulse,
   go: "h",
-  group: "system",
+  under: "/",
+  listed: "supervisor",
   load: () => import("./HealthPage"),
   details: { message: { path: "/health/messages/$id", load: () => import("./MessageDetails") } },
 });

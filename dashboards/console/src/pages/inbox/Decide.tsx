@@ -155,7 +155,8 @@ function Reason(props: DecideProps & { choice: Choice }) {
 function Amount(props: DecideProps & { choice: Choice }) {
   const { choice, item, answer } = props;
   const id = useId();
-  const [usd, setUsd] = useState((item.approval && refusalOf(item.approval).needed_usd) ?? null);
+  const [usd, setUsd] = useState((item.approval && refusalOf(item.approval).needed_usd) ?? item.cost_usd ?? null);
+  const hint = item.approval?.subject === "allowance" ? texts.memberAmountHint : texts.amountHint;
   return (
     <Frame
       props={props}
@@ -163,7 +164,7 @@ function Amount(props: DecideProps & { choice: Choice }) {
       missing={(usd === null || usd <= 0) && texts.amountMissing}
       send={() => usd !== null && answer({ item, wish: choice.wish, usd })}
     >
-      <Labelled id={id} label={texts.amountLabel} hint={texts.amountHint} error={null}>
+      <Labelled id={id} label={texts.amountLabel} hint={hint} error={null}>
         <MoneyInput id={id} value={usd} onChange={setUsd} onFocus={({ target }) => target.select()} className="w-40" />
       </Labelled>
     </Frame>

@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useRef } from "react";
-import { apiUrl, useQuery } from "@/api";
+import { useQuery } from "@/api";
 import { Page, useCommands, useOpen, useSearch, useSetSearch } from "@/app";
 import { questionCommand } from "@/texts/ui";
 import { texts } from "@/texts/inbox";
@@ -9,7 +9,7 @@ import type { InboxItem } from "@/ui/waiting";
 import { inboxQuery, type Waiting } from "./inbox";
 import { ItemList } from "./ItemList";
 import { ItemPane, PaneBar } from "./ItemPane";
-import { isIn } from "./matters";
+import { isIn, linkedItem } from "./matters";
 import { byDay, nextOf } from "./order";
 import { Parts } from "./Parts";
 import { useAnswers } from "./use-answers";
@@ -56,6 +56,13 @@ function Inbox({ waiting, part }: { waiting: Waiting; part: string | undefined }
   }, [chosen, first, isNarrow, setSearch]);
 
   const at = chosen === null ? -1 : ids.indexOf(chosen);
+  // A link can name a request's subject instead, or an item that the cached list lacked.
+  const linked = chosen !== null && at < 0 ? linkedItem(all, chosen)?.id : undefined;
+  useEffect(() => {
+    if (linked === undefined) return;
+    if (linked === chosen) show();
+    else setSearch({ item: linked });
+  }, [linked, chosen, show, setSearch]);
   const place = useRef(0);
   useEffect(() => {
     if (at >= 0) place.current = at;
@@ -126,7 +133,7 @@ function Nothing({ part, last }: { part: string | undefined; last: string | null
       {part ? (
         <EmptyState title={part === "snoozed" ? texts.emptySnoozed : texts.emptyPart} action={showAll} />
       ) : (
-        <EmptyState title={texts.empty} command={questionCommand(apiUrl())}>
+        <EmptyState title={texts.empty} command={questionCommand()}>
           {last === null ? texts.emptyBody : <Mark state="done" label={last} />}
         </EmptyState>
       )}

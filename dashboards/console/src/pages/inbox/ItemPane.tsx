@@ -138,11 +138,13 @@ function Facts({ item, approval, task }: FactsProps) {
       ? texts.onlyAdmins
       : approval.eligible_people && texts.onlyPeople(approval.eligible_people.length);
   const callLimit = callLimitOf(item);
+  // Supervisors cannot list viewers, so a budget request carries the name.
+  const member = approval.subject === "allowance" && (approval.detail as { member?: string } | null)?.member;
   const facts: [name: string, value: ReactNode, note?: string | null][] = [
     callLimit
       ? [texts.moreCalls, callLimit]
-      : [approval.subject === "budget" ? texts.amount : texts.cost, <Money usd={item.cost_usd ?? estimate} />],
-    [texts.by, <Account id={approval.requested_by} />],
+      : [["budget", "allowance"].includes(approval.subject) ? texts.amount : texts.cost, <Money usd={item.cost_usd ?? estimate} />],
+    [texts.by, member ? <span title={member}>{member}</span> : <Account id={approval.requested_by} />],
     [texts.votes, texts.votesOf(item.votes, approval.quorum), asked],
     [texts.ends, <Ends approval={approval} />, texts.endsHint],
   ];

@@ -1,4 +1,4 @@
-import type { Schemas } from "@/api";
+import { type Schemas, useIsBudgetHidden } from "@/api";
 import { EntityLink, Section } from "@/app";
 import { texts } from "@/texts/inbox";
 import { MoneyBar, Time } from "@/ui";
@@ -10,6 +10,7 @@ export function MoneyAsked({ approval }: { approval: Schemas["Approval"] }) {
   const refusal = refusalOf(approval);
   const needed = refusal.needed_usd ?? 0;
   const service = useServices()?.find((it) => it.id === refusal.service_id);
+  const isHidden = useIsBudgetHidden();
   const raised = service ? raisedLimit(service, needed) : null;
   return (
     <Section title={texts.budgetTitle}>
@@ -32,6 +33,7 @@ export function MoneyAsked({ approval }: { approval: Schemas["Approval"] }) {
             spent={service.spent_usd}
             held={service.held_usd}
             limit={service.budget_usd ?? null}
+            isLimitHidden={isHidden(service)}
             label={service.name}
             isOut={raised !== null || service.status === "SUSPENDED"}
           />

@@ -86,7 +86,7 @@ function votes(item: InboxItem): Choice[] {
   const [again, happened] = toolOf(item) ? [texts.callAgain, texts.callHappened] : [texts.beginAgain, texts.happened];
   return [
     may("approve") && choice("yes", wasTried ? again : yes),
-    may("approve") && subject === "budget" && !isCallLimit && choice("amount", texts.changeAmount, "amount"),
+    may("approve") && (subject === "budget" || subject === "allowance") && !isCallLimit && choice("amount", texts.changeAmount, "amount"),
     may("approve") && wasTried && choice("happened", happened),
     may("substitute") && !isCallLimit && choice("other", texts.substitute, "service"),
     may("reject") && choice("no", isOwn ? texts.withdraw : texts.reject, "reason"),

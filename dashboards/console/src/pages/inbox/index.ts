@@ -7,7 +7,6 @@ export const inbox = definePage({
   ...texts.inbox,
   icon: Inbox,
   go: "i",
-  group: "work",
-  phone: true,
+  listed: "supervisor",
   load: () => import("./InboxPage"),
 });

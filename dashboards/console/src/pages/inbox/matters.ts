@@ -42,6 +42,11 @@ export function taskIdOf({ id, kind, approval, question }: InboxItem): string | 
   return ["task", "starved", "stuck"].includes(kind) ? id : null;
 }
 
+/** The item with this id, or else the first request about the task, grant or marketplace item with it. */
+export function linkedItem(items: readonly InboxItem[], id: string): InboxItem | undefined {
+  return items.find((it) => it.id === id) ?? items.find((it) => (it.question?.task_id ?? it.approval?.subject_id) === id);
+}
+
 /** Whether what is approved is the task itself, and not bytes that came with the question. */
 export function isAboutTask({ approval }: InboxItem): boolean {
   return approval?.subject === "task" || approval?.subject === "step";

@@ -47,7 +47,7 @@ export default function KeysPage() {
         <Async query={own} skeleton={<Skeleton height={96} />}>
           {(keys) =>
             keys.length === 0 ? (
-              <EmptyState title={texts.none} command={texts.noneCommand}>
+              <EmptyState title={texts.none} needs="viewer" command={texts.noneCommand}>
                 {texts.noneBody}
               </EmptyState>
             ) : (

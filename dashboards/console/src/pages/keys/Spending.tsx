@@ -35,7 +35,8 @@ export function Spending({ allowance }: { allowance: Schemas["Allowance"] }) {
         <p className="text-muted">{budget_usd === null ? texts.noBudget : texts.shared}</p>
         {request_status && (
           <p className="wrap-anywhere">
-            {texts.request(requested_usd, texts.outcomes[request_status])} {request_note && <q>{request_note}</q>}
+            {request_status === "APPROVED" ? texts.granted(requested_usd) : texts.request(requested_usd, texts.outcomes[request_status])}{" "}
+            {request_note && <q>{request_note}</q>}
           </p>
         )}
       </div>

@@ -7,6 +7,5 @@ export const keys = definePage({
   ...texts.keys,
   icon: KeyRound,
   go: "y",
-  group: "money",
   load: () => import("./KeysPage"),
 });

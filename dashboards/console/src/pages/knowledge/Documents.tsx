@@ -4,7 +4,7 @@ import { refetch } from "@/api";
 import { FilterBar, useFilters, value } from "@/app";
 import { useList } from "@/live";
 import { texts } from "@/texts/knowledge";
-import { Badge, Button, Code, type Column, Count, DataTable, EmptyState, Time } from "@/ui";
+import { Badge, Button, type Column, Count, DataTable, EmptyState, Time } from "@/ui";
 import { type Document, DocumentMark } from "./document";
 import { useRemoval } from "./use-removal";
 
@@ -26,6 +26,7 @@ export function Documents({ importFiles }: { importFiles: () => void }) {
         empty={
           <EmptyState
             title={texts.none}
+            command={texts.folderCommand}
             action={
               <Button icon={FileUp} needs="supervisor" onClick={importFiles}>
                 {texts.importFiles}
@@ -33,9 +34,6 @@ export function Documents({ importFiles }: { importFiles: () => void }) {
             }
           >
             {texts.noneBody}
-            <div className="mt-3 text-left text-ink">
-              <Code text={texts.folderCommand} />
-            </div>
           </EmptyState>
         }
       />

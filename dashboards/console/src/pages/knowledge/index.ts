@@ -7,7 +7,8 @@ export const knowledge = definePage({
   ...texts.knowledge,
   icon: BookOpen,
   go: "k",
-  group: "library",
+  under: "/agents",
+  listed: "with-agents",
   load: () => import("./KnowledgePage"),
   details: { document: { path: "/knowledge/$id", load: () => import("./DocumentDetails") } },
 });

@@ -82,7 +82,7 @@ function Standing({ item }: { item: WholeItem }) {
       <Callout
         tone="person"
         title={texts.proposedTitle}
-        action={<PageLink to="/inbox">{texts.toInbox}</PageLink>}
+        action={<PageLink to="/inbox" search={{ item: item.id }}>{texts.toInbox}</PageLink>}
       />
     );
   }

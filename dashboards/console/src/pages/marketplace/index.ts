@@ -7,7 +7,8 @@ export const marketplace = definePage({
   ...texts.marketplace,
   icon: Store,
   go: "m",
-  group: "library",
+  under: "/workflows",
+  listed: "supervisor",
   load: () => import("./MarketplacePage"),
   // An item's id is its name: acme/review.
   details: { item: { path: "/marketplace/$id", load: () => import("./ItemDetails") } },

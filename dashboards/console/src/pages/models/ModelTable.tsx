@@ -1,6 +1,6 @@
 import { Pencil, Plus, Trash2 } from "lucide-react";
 import { useState } from "react";
-import { api, type Schemas } from "@/api";
+import { api, type Schemas, useMe } from "@/api";
 import { EntityLink, PageLink } from "@/app";
 import { texts } from "@/texts/models";
 import { Badge, Button, Card, type Column, IconButton, Money, MoneyBar, Table, useAction, useConfirm } from "@/ui";
@@ -19,6 +19,7 @@ export function ModelTable({ models }: { models: readonly Model[] }) {
     setTest(null);
     setEdited(model);
   };
+  const money = useMe()?.reads_shared_costs ? [spent, budget] : [{ ...spent, header: texts.spentByProject }];
   const actions: Column<Model> = {
     id: "actions",
     header: "",
@@ -30,7 +31,7 @@ export function ModelTable({ models }: { models: readonly Model[] }) {
   return (
     <>
       <Card flush>
-        <Table caption={texts.title} columns={[...columns, actions]} rows={models} rowKey={(model) => model.id} />
+        <Table caption={texts.title} columns={[...columns, ...money, actions]} rows={models} rowKey={(model) => model.id} />
       </Card>
       {test && (
         // It stays in view below a long table.
@@ -77,21 +78,37 @@ const columns: Column<Model>[] = [
     ),
   },
   { id: "fallback", header: texts.fallback, width: "auto", cell: ({ fallback }) => fallback },
-  {
-    id: "budget",
-    header: texts.budget,
-    width: "auto",
-    align: "right",
-    cell: ({ name, status, spent_usd, held_usd, budget_usd }) => (
+];
+
+const spent: Column<Model> = {
+  id: "spent",
+  header: texts.spent,
+  width: "auto",
+  align: "right",
+  cell: ({ spent_usd, period }) => (
+    <span className="whitespace-nowrap">
+      <Money usd={spent_usd} /> <span className="text-muted">{texts.spentIn[period]}</span>
+    </span>
+  ),
+};
+
+const budget: Column<Model> = {
+  id: "budget",
+  header: texts.budget,
+  width: "auto",
+  align: "right",
+  cell: ({ name, status, spent_usd, held_usd, budget_usd }) =>
+    budget_usd === null ? (
+      <span className="whitespace-nowrap text-muted">{texts.noBudget}</span>
+    ) : (
       <div className="flex items-center justify-end gap-3">
-        <Money usd={spent_usd} of={budget_usd} />
-        <div className="w-24 max-xl:hidden">
+        <Money usd={budget_usd} />
+        <div className="w-16 max-xl:hidden">
           <MoneyBar bare label={name} spent={spent_usd} held={held_usd} limit={budget_usd} isOut={status === "SUSPENDED"} />
         </div>
       </div>
     ),
-  },
-];
+};
 
 interface ActionsProps {
   model: Model;

@@ -4,8 +4,8 @@ import { useQuery } from "@/api";
 import { Page, useCommands } from "@/app";
 import { wholeList } from "@/live";
 import { texts } from "@/texts/models";
-import { Async, Button, Card, EmptyState, Skeleton } from "@/ui";
-import { TotalBudget } from "@/ui/total-budget";
+import { Async, Button, EmptyState, Skeleton } from "@/ui";
+import { BudgetsCard } from "@/ui/budgets-card";
 import { Connect } from "./Connect";
 import { Deployments } from "./Deployments";
 import { ModelForm } from "./ModelForm";
@@ -35,7 +35,7 @@ export default function ModelsPage() {
         <Async query={models} skeleton={<Skeleton height={144} />}>
           {(found) =>
             found.length === 0 ? (
-              <EmptyState title={texts.none} command={texts.noneCommand}>
+              <EmptyState title={texts.none} needs="installation" command={texts.noneCommand}>
                 {texts.noneBody}
               </EmptyState>
             ) : (
@@ -44,9 +44,7 @@ export default function ModelsPage() {
           }
         </Async>
         {names.length > 0 && <Deployments />}
-        <Card>
-          <TotalBudget />
-        </Card>
+        <BudgetsCard />
         {shown && <Connect names={names} model={shown} onChoose={setChosen} />}
       </div>
       {isAdding && <ModelForm names={names} onAdded={setChosen} onClose={() => setAdding(false)} />}

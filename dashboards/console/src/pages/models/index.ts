@@ -7,6 +7,5 @@ export const models = definePage({
   ...texts.models,
   icon: Sparkles,
   go: "e",
-  group: "money",
   load: () => import("./ModelsPage"),
 });

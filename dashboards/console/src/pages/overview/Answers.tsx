@@ -4,6 +4,7 @@ import { PageLink } from "@/app";
 import { isReliable } from "@/lib/forecast";
 import { texts } from "@/texts/overview";
 import { cx, ForecastTime, Mark, Money } from "@/ui";
+import { useOverallBudgets } from "@/ui/budgets-card";
 import { agentsHere, problemsOf, tasksOf, verdictOf } from "./state";
 import type { Overview } from "./types";
 
@@ -43,7 +44,7 @@ function Answer({ question, answer, className, children }: AnswerProps) {
 }
 
 function Now({ overview }: { overview: Overview }) {
-  const problems = problemsOf(overview);
+  const problems = problemsOf(overview, useOverallBudgets());
   const verdict = verdictOf(overview, problems);
   const more = problems.length - MOST_PROBLEMS;
   return (
@@ -86,7 +87,7 @@ function Cost({ overview, forecast }: AnswersProps) {
           {short.service} {texts.runsOut} <ForecastTime at={short.exhausted_at} />
         </span>
       ) : (
-        forecast.some(isReliable) && <span>{texts.lasts}</span>
+        forecast.some((it) => isReliable(it) && typeof it.budget_usd === "number") && <span>{texts.lasts}</span>
       )}
     </Answer>
   );

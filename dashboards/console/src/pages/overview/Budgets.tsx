@@ -1,9 +1,9 @@
 import type { Schemas } from "@/api";
-import { EntityLink, PageLink } from "@/app";
+import { EntityLink } from "@/app";
 import { isReliable } from "@/lib/forecast";
 import { texts } from "@/texts/overview";
-import { Badge, Card, ForecastTime, MoneyBar, Time } from "@/ui";
-import { TotalBudget } from "@/ui/total-budget";
+import { Badge, ForecastTime, MoneyBar, Time } from "@/ui";
+import { BudgetsCard } from "@/ui/budgets-card";
 import type { Limit } from "./types";
 
 const MOST_LIMITS = 4;
@@ -13,22 +13,11 @@ interface BudgetsProps {
   forecast: readonly Schemas["Forecast"][];
 }
 
-/** The services whose limits are next. */
+/** The overall budgets, and the services that are closest to theirs. */
 export function Budgets({ limits, forecast }: BudgetsProps) {
   return (
-    <Card
-      title={texts.budgets}
-      actions={
-        <PageLink to="/services" className="rounded text-sm text-accent-ink hover:underline">
-          {texts.allServices}
-        </PageLink>
-      }
-    >
-      <div className="mb-4 empty:hidden">
-        <TotalBudget isOptional />
-      </div>
-      {limits.length === 0 && <p className="text-sm text-muted">{texts.noLimits}</p>}
-      <ul className="flex flex-col gap-4">
+    <BudgetsCard>
+      <ul className="flex flex-col gap-4 empty:hidden">
         {limits.slice(0, MOST_LIMITS).map((limit) => {
           const ends = forecast.filter(isReliable).find((it) => it.service_id === limit.service_id)?.exhausted_at;
           return (
@@ -50,7 +39,7 @@ export function Budgets({ limits, forecast }: BudgetsProps) {
           );
         })}
       </ul>
-    </Card>
+    </BudgetsCard>
   );
 }
 

@@ -1,8 +1,8 @@
-import { apiQuery, useQuery } from "@/api";
+import { apiQuery, useCan, useQuery } from "@/api";
 import { Page, PageLink } from "@/app";
 import { useLive } from "@/live";
 import { texts } from "@/texts/overview";
-import { Async, devartCommand, EmptyState, Skeleton } from "@/ui";
+import { Async, EmptyState, Skeleton } from "@/ui";
 import { Answers } from "./Answers";
 import { AtWork } from "./AtWork";
 import { Budgets } from "./Budgets";
@@ -21,7 +21,7 @@ export default function OverviewPage() {
   return (
     <Page title={texts.title}>
       <Async query={overview} skeleton={<Loading />}>
-        {(overview) => (isNew(overview) ? <Welcome /> : <Sight overview={overview} />)}
+        {(overview) => (isNew(overview) ? <WithoutTasks overview={overview} /> : <Sight overview={overview} />)}
       </Async>
     </Page>
   );
@@ -34,27 +34,40 @@ function Sight({ overview }: { overview: Overview }) {
     <div className="flex flex-col gap-4">
       <Answers overview={overview} forecast={forecast.data?.items ?? []} />
       <div className="grid gap-4 lg:grid-cols-2">
-        <AtWork agents={overview.agents} />
+        <Budgets limits={overview.limits} forecast={forecast.data?.items ?? []} />
         <WaitingList count={overview.waiting.reduce((sum, it) => sum + it.items, 0)} />
       </div>
       <LastDay hours={overview.hours} />
-      <div className="grid gap-4 lg:grid-cols-[3fr_2fr]">
+      <div className="grid gap-4 lg:grid-cols-2">
+        <AtWork agents={overview.agents} />
         <Queue queue={overview.queue} />
-        <Budgets limits={overview.limits} forecast={forecast.data?.items ?? []} />
       </div>
     </div>
   );
 }
 
-function Welcome() {
+/** A new project, or one that only uses gateway keys. */
+function WithoutTasks({ overview }: { overview: Overview }) {
+  const can = useCan();
+  const hasSpent = overview.hours.some((hour) => hour.spent_usd > 0);
+  const links = (
+    <div className="flex gap-4 text-sm">
+      <PageLink to="/keys">{texts.ownKey}</PageLink>
+      {can("supervisor") && <PageLink to="/agents">{texts.ownAgent}</PageLink>}
+    </div>
+  );
   return (
-    <EmptyState
-      title={texts.nothingYet}
-      command={devartCommand("demo")}
-      action={<PageLink to="/agents">{texts.ownAgent}</PageLink>}
-    >
-      {texts.nothingYetBody}
-    </EmptyState>
+    <div className="flex flex-col gap-4">
+      {hasSpent && <Answers overview={overview} forecast={[]} />}
+      <Budgets limits={overview.limits} forecast={[]} />
+      {hasSpent ? (
+        <LastDay hours={overview.hours} />
+      ) : (
+        <EmptyState title={texts.nothingYet} demo action={links}>
+          {texts.nothingYetBody}
+        </EmptyState>
+      )}
+    </div>
   );
 }
 

@@ -7,7 +7,5 @@ export const overview = definePage({
   ...texts.overview,
   icon: LayoutDashboard,
   go: "o",
-  group: "work",
-  phone: true,
   load: () => import("./OverviewPage"),
 });

@@ -1,5 +1,6 @@
 import { texts } from "@/texts/overview";
 import type { State } from "@/ui";
+import type { OverallBudget } from "@/ui/budgets-card";
 import type { Limit, Overview } from "./types";
 
 /** Something that is not as it should be, and the page that shows it. */
@@ -16,7 +17,7 @@ export interface Problem {
 const NEAR_LIMIT = 0.9;
 
 /** What is wrong, the worst first. */
-export function problemsOf(overview: Overview): Problem[] {
+export function problemsOf(overview: Overview, budgets: readonly OverallBudget[] = []): Problem[] {
   const { limits, hours } = overview;
   const here = agentsHere(overview);
   const queued = tasksOf(overview, "TODO");
@@ -30,6 +31,7 @@ export function problemsOf(overview: Overview): Problem[] {
   const stuckInbox = { to: "/inbox", search: { part: "stuck" } };
   const problems: (Problem | false)[] = [
     overview.stopped && { text: texts.stopHolds, tone: "failed", isWrong: true, ...stuckInbox },
+    ...budgets.filter((budget) => usedShare(budget) >= NEAR_LIMIT).map(budgetProblem),
     ...limits
       .filter((limit) => limit.status === "SUSPENDED")
       .map((limit): Problem => {
@@ -54,6 +56,13 @@ export function problemsOf(overview: Overview): Problem[] {
       }),
   ];
   return problems.filter((it) => it !== false);
+}
+
+function budgetProblem(budget: OverallBudget): Problem {
+  const left = 1 - usedShare(budget);
+  return left > 0
+    ? { text: texts.budgetLeft(budget.label, Math.floor(left * 100)), tone: "person", to: "/budgets" }
+    : { text: texts.budgetSpent(budget.label), tone: "failed", isWrong: true, to: "/budgets" };
 }
 
 /** The answer to "is everything all right?". */
@@ -81,7 +90,7 @@ export function agentsHere({ agents }: Overview): number {
   return here.reduce((sum, it) => sum + it.agents, 0);
 }
 
-/** Whether nobody has done anything here yet. */
+/** Whether the project has no tasks, agents or requests. It can still use gateway keys. */
 export function isNew({ queue, agents, waiting }: Overview): boolean {
   return [...queue.map((it) => it.tasks), ...agents.map((it) => it.agents), waiting.length].every(
     (count) => count === 0,

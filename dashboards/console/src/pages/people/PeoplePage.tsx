@@ -1,17 +1,15 @@
 import { UserPlus } from "lucide-react";
-import { useMemo, useState } from "react";
+import { useState } from "react";
 import { useCan } from "@/api";
 import { useSignInMethods } from "@/api/sign-in-methods";
 import { Page, useCommands } from "@/app";
-import { type RowOf, useList } from "@/live";
+import { useList } from "@/live";
 import { texts } from "@/texts/people";
-import { Badge, Button, type Column, DataTable, EmptyState, Mark, Time } from "@/ui";
+import { Button, DataTable, EmptyState } from "@/ui";
+import { ofInstallation, ofProject, ofSupervisors } from "./columns";
 import { Groups } from "./Groups";
 import { InviteForm } from "./InviteForm";
-import { useRoleLabel } from "./roles";
 import { You } from "./You";
-
-type Person = RowOf<"/api/users">;
 
 export default function PeoplePage() {
   const can = useCan();
@@ -37,15 +35,13 @@ export default function PeoplePage() {
 }
 
 function People({ invite }: { invite: () => void }) {
-  const people = useList("/api/users");
-  const isAdmin = useCan()("installation");
-  const header = useRoleLabel();
-  const all = useMemo(() => columns.map((it) => (it.id === "role" ? { ...it, header } : it)), [header]);
+  const people = useList("/api/users", { query: { with_projects: true } });
+  const can = useCan();
+  const columns = can("installation") ? ofInstallation : can("admin") ? ofProject : ofSupervisors;
   return (
     <DataTable
       list={people}
-      // Only admins are told the rest.
-      columns={isAdmin ? all : columns.slice(0, 2)}
+      columns={columns}
       opens="person"
       label={texts.title}
       empty={
@@ -63,50 +59,3 @@ function People({ invite }: { invite: () => void }) {
     />
   );
 }
-
-const columns: Column<Person>[] = [
-  {
-    id: "email",
-    header: texts.person,
-    width: "minmax(200px, 2fr)",
-    phone: "title",
-    sort: ({ email }) => email,
-    cell: ({ email }) => <span className="truncate">{email}</span>,
-  },
-  {
-    id: "role",
-    header: texts.role,
-    width: "minmax(110px, 1fr)",
-    phone: "detail",
-    sort: ({ role }) => role,
-    cell: ({ role }) =>
-      role ? texts.roles[role] : <span className="text-muted">{texts.noRole}</span>,
-  },
-  {
-    id: "known",
-    header: texts.knownAt,
-    width: "minmax(120px, 1fr)",
-    from: 760,
-    cell: ({ known_at }) => (
-      <span className="flex gap-1">
-        {known_at.map((system) => (
-          <Badge key={system}>{texts.systems[system] ?? system}</Badge>
-        ))}
-      </span>
-    ),
-  },
-  {
-    id: "seen",
-    header: texts.since,
-    width: "120px",
-    align: "right",
-    phone: "detail",
-    sort: ({ last_sign_in_at }) => last_sign_in_at,
-    cell: ({ invited_until, last_sign_in_at, suspended_at }) => {
-      if (suspended_at) return <Mark state="off" label={texts.suspended} />;
-      if (invited_until) return <Mark state="waiting" label={texts.invited} />;
-      if (last_sign_in_at) return <Time at={last_sign_in_at} />;
-      return <span className="text-muted">{texts.never}</span>;
-    },
-  },
-];

@@ -4,8 +4,9 @@ import { Details, type DetailsProps, PageLink, Section, useCommands } from "@/ap
 import type { RowOf } from "@/live";
 import { texts } from "@/texts/people";
 import { Badge, Button, Callout, KeyValues, Select, ShortId, Time } from "@/ui";
-import { roleOptions, useRoleLabel } from "./roles";
+import { roleOptions, rolesOf, useRoleLabel } from "./roles";
 import { usePersonActions } from "./use-person-actions";
+import { UserProjects } from "./UserProjects";
 
 type Person = RowOf<"/api/users">;
 
@@ -13,15 +14,17 @@ const none = { value: "none", label: texts.noRole, detail: texts.roleHints.none 
 
 export default function PersonDetails({ id }: DetailsProps) {
   const person = useQuery(apiQuery("/api/users/{id}", { path: { id } }));
+  const seesAll = useCan()("installation");
   return (
     <Details
       query={person}
       title={({ email }) => email}
-      subtitle={({ role }) => texts.roles[role ?? ""] ?? texts.noRole}
+      subtitle={(person) => (seesAll ? rolesOf(person) : texts.roles[person.role ?? ""])}
       actions={(person) => <Actions person={person} />}
     >
       {(person) => (
         <>
+          <UserProjects projects={person.projects ?? []} />
           <Role person={person} />
           <About person={person} />
         </>

@@ -7,7 +7,8 @@ export const people = definePage({
   ...texts.people,
   icon: Users,
   go: "p",
-  group: "system",
+  under: "/settings",
+  listed: "supervisor",
   load: () => import("./PeoplePage"),
   details: { person: { path: "/people/$id", load: () => import("./PersonDetails") } },
 });

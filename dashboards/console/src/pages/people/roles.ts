@@ -1,4 +1,4 @@
-import { useCan, useProjects } from "@/api";
+import { type Schemas, useCan, useProjects } from "@/api";
 import { texts } from "@/texts/people";
 
 /** What people can be, the least first. */
@@ -12,4 +12,11 @@ export const roleOptions = (["viewer", "supervisor", "admin"] as const).map((val
 export function useRoleLabel(): string {
   const isAdmin = useCan()("installation");
   return useProjects().length > 1 && isAdmin ? texts.defaultRole : texts.role;
+}
+
+/** "Admin in sales, Viewer in support", as admins of the installation see it. */
+export function rolesOf({ role, projects }: Schemas["Person"]): string {
+  if (role === "admin") return texts.adminOfAll;
+  const roles = projects?.flatMap((it) => (it.role ? texts.grants(texts.roles[it.role] ?? it.role, it.project) : []));
+  return roles?.join(", ") || texts.noRole;
 }

@@ -7,6 +7,7 @@ export const projects = definePage({
   ...texts.projects,
   icon: Folders,
   go: "x",
-  group: "system",
+  under: "/settings",
+  listed: "supervisor",
   load: () => import("./ProjectsPage"),
 });

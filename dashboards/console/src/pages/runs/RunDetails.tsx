@@ -56,7 +56,7 @@ function RunBody({ run }: { run: Run }) {
   const begun = run.templates.filter((step) => step.started_at);
   return (
     <div className="flex min-w-0 flex-col gap-4">
-      <Standing run={run} asked={asked.length} />
+      <Standing run={run} asked={asked} />
       <div className="grid grid-cols-2 gap-3 max-sm:*:last:col-span-2 sm:grid-cols-3">
         <Stat label={texts.steps} value={texts.stepsDone(ended.length, run.templates.length)} />
         <Stat label={texts.took} value={<Duration from={run.started_at} to={run.finished_at} />} />
@@ -115,7 +115,7 @@ function RunBody({ run }: { run: Run }) {
 }
 
 /** What keeps it, and what can be done about that. */
-function Standing({ run, asked }: { run: Run; asked: number }) {
+function Standing({ run, asked }: { run: Run; asked: readonly { id: string }[] }) {
   const isOver = run.status === "FAILED" || run.status === "CANCELLED";
   return (
     <>
@@ -128,11 +128,11 @@ function Standing({ run, asked }: { run: Run; asked: number }) {
         </Callout>
       )}
       {run.status === "PAUSED" && <Callout tone="info" title={texts.pausedTitle} />}
-      {asked > 0 && (
+      {asked[0] && (
         <Callout
           tone="person"
-          title={texts.waitsForPeople(asked)}
-          action={<PageLink to="/inbox">{texts.toInbox}</PageLink>}
+          title={texts.waitsForPeople(asked.length)}
+          action={<PageLink to="/inbox" search={{ item: asked[0].id }}>{texts.toInbox}</PageLink>}
         />
       )}
     </>

@@ -5,7 +5,6 @@ import {
   Badge,
   type Column,
   DataTable,
-  devartCommand,
   Duration,
   EmptyState,
   Mark,
@@ -41,7 +40,7 @@ export default function RunsPage() {
         empty={
           <EmptyState
             title={texts.none}
-            command={devartCommand("demo")}
+            demo
             action={<PageLink to="/workflows">{texts.toWorkflows}</PageLink>}
           >
             {texts.noneBody}

@@ -7,7 +7,8 @@ export const runs = definePage({
   ...texts.runs,
   icon: Route,
   go: "r",
-  group: "work",
+  under: "/workflows",
+  listed: "with-agents",
   load: () => import("./RunsPage"),
   details: { run: { path: "/runs/$id", load: () => import("./RunDetails") } },
 });

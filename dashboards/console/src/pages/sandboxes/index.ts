@@ -7,7 +7,8 @@ export const sandboxes = definePage({
   ...texts.sandboxes,
   icon: Container,
   go: "b",
-  group: "work",
+  under: "/agents",
+  listed: "with-agents",
   load: () => import("./SandboxesPage"),
   details: { sandbox: { path: "/sandboxes/$id", load: () => import("./SandboxDetails") } },
 });

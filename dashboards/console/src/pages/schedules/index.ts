@@ -7,7 +7,8 @@ export const schedules = definePage({
   ...texts.schedules,
   icon: CalendarClock,
   go: "d",
-  group: "work",
+  under: "/workflows",
+  listed: "with-agents",
   load: () => import("./SchedulesPage"),
   details: { schedule: { path: "/schedules/$id", load: () => import("./ScheduleDetails") } },
 });

@@ -1,6 +1,6 @@
 import { Pencil, Trash2 } from "lucide-react";
 import { useState } from "react";
-import { api, apiUrl, type Schemas, useMe } from "@/api";
+import { api, type Schemas, useMe } from "@/api";
 import { choice, FilterBar, useFilters, value } from "@/app";
 import { useList } from "@/live";
 import { texts } from "@/texts/services";
@@ -49,7 +49,8 @@ export function BudgetsPanel({ add }: { add: () => void }) {
         empty={
           <EmptyState
             title={texts.noBudgets}
-            command={texts.noBudgetsCommand(apiUrl(), me?.id ?? "")}
+            needs="admin"
+            command={texts.noBudgetsCommand(me?.email ?? "EMAIL")}
             action={
               <Button needs="admin" onClick={add}>
                 {texts.addBudget}

@@ -1,6 +1,6 @@
 import { Ellipsis } from "lucide-react";
 import type { ReactNode } from "react";
-import { useCan } from "@/api";
+import { useCan, useIsBudgetHidden } from "@/api";
 import { EntityLink } from "@/app";
 import { texts } from "@/texts/services";
 import { Badge, Button, cx, IconButton, Mark, Menu, MoneyBar, Time, Tooltip } from "@/ui";
@@ -19,6 +19,7 @@ export function ServiceCard({ service, pause }: { service: ServiceStatus; pause:
   const { state, word } = standing(service, pause !== undefined);
   const { raise, items, dialog } = useServiceActions(service, pause !== undefined);
   const { isShared } = useIsShared(service);
+  const isHidden = useIsBudgetHidden();
   const isSuspended = service.status === "SUSPENDED";
   const isNear = raise.blocked === false && (isSuspended || usedPart(service) >= NEAR);
   return (
@@ -47,6 +48,7 @@ export function ServiceCard({ service, pause }: { service: ServiceStatus; pause:
         spent={service.spent_usd}
         held={service.held_usd}
         limit={service.budget_usd ?? null}
+        isLimitHidden={isHidden(service)}
         isOut={isSuspended}
       />
       <footer className="mt-auto flex min-h-7 items-center gap-3 text-xs text-muted">

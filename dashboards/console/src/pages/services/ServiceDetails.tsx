@@ -1,4 +1,5 @@
 import { Ellipsis } from "lucide-react";
+import { useIsBudgetHidden } from "@/api";
 import { Details, type DetailsProps, EntityLink, PageLink, Section, useCommands } from "@/app";
 import { texts } from "@/texts/services";
 import {
@@ -22,6 +23,7 @@ import { useServiceActions } from "./use-service-actions";
 
 export default function ServiceDetails({ id }: DetailsProps) {
   const service = useService(id);
+  const isHidden = useIsBudgetHidden();
   const pause = usePauses().get(id);
   return (
     <Details
@@ -40,6 +42,7 @@ export default function ServiceDetails({ id }: DetailsProps) {
               spent={service.spent_usd}
               held={service.held_usd}
               limit={service.budget_usd ?? null}
+              isLimitHidden={isHidden(service)}
               isOut={service.status === "SUSPENDED"}
             />
           </Section>

@@ -1,5 +1,4 @@
-import { useEffect, useRef } from "react";
-import { apiUrl } from "@/api";
+import { useEffect, useRef, useState } from "react";
 import { useList } from "@/live";
 import { texts } from "@/texts/services";
 import { Button, EmptyState, ErrorState, Skeleton } from "@/ui";
@@ -15,7 +14,11 @@ const grid = "grid grid-cols-[repeat(auto-fill,minmax(min(320px,100%),1fr))] gap
 export function ServiceStatusPanel({ add }: { add: () => void }) {
   const services = useList("/api/services/status");
   const pauses = usePauses();
-  const rows = useSteadyOrder(services.rows);
+  const all = useSteadyOrder(services.rows);
+  // A removed model stays as a disabled service, which keeps its ledger.
+  const [showsAll, setShowsAll] = useState(false);
+  const enabled = all.filter(({ status }) => status !== "DISABLED");
+  const rows = showsAll ? all : enabled;
   const { news, showNews } = services;
   // They stand at the end, so nothing moves.
   useEffect(() => {
@@ -31,11 +34,12 @@ export function ServiceStatusPanel({ add }: { add: () => void }) {
       </div>
     );
   }
-  if (rows.length === 0) {
+  if (all.length === 0) {
     return (
       <EmptyState
         title={texts.none}
-        command={texts.noneCommand(apiUrl())}
+        needs="admin"
+        command={texts.noneCommand}
         action={
           <Button needs="admin" onClick={add}>
             {texts.add}
@@ -58,6 +62,11 @@ export function ServiceStatusPanel({ add }: { add: () => void }) {
       {services.hasMore && (
         <Button className="self-center" isBusy={services.isLoadingMore} onClick={services.loadMore}>
           {texts.more}
+        </Button>
+      )}
+      {enabled.length < all.length && (
+        <Button kind="quiet" size="sm" className="self-start" onClick={() => setShowsAll(!showsAll)}>
+          {showsAll ? texts.hideDisabled : texts.showDisabled(all.length - enabled.length)}
         </Button>
       )}
       <Substitutes services={rows} pauses={pauses} />

@@ -1,3 +1,4 @@
+import { useIsBudgetHidden } from "@/api";
 import { useOpen } from "@/app";
 import { texts } from "@/texts/services";
 import { Card, formatMoney, Graph } from "@/ui";
@@ -12,6 +13,7 @@ interface SubstitutesProps {
 /** Which service is billed when another cannot be. */
 export function Substitutes({ services, pauses }: SubstitutesProps) {
   const { open } = useOpen();
+  const isHidden = useIsBudgetHidden();
   const edges = services.flatMap(({ id, substitute_service_id: to }) =>
     to && services.some((it) => it.id === to) ? [{ from: id, to }] : [],
   );
@@ -23,7 +25,7 @@ export function Substitutes({ services, pauses }: SubstitutesProps) {
       id: service.id,
       label: service.name,
       state: standing(service, pauses.has(service.id)).state,
-      detail: leftOf(service),
+      detail: isHidden(service) ? texts.shared : leftOf(service),
     }));
   return (
     <Card title={texts.substitutes}>

@@ -122,7 +122,7 @@ const columns: Column<Grant>[] = [
 function State({ grant }: { grant: Grant }) {
   const { state, word } = standing(grant, useNow(false));
   const mark = <Mark state={state} label={word} />;
-  return state === "person" ? <PageLink to="/inbox">{mark}</PageLink> : mark;
+  return state === "person" ? <PageLink to="/inbox" search={{ item: grant.id }}>{mark}</PageLink> : mark;
 }
 
 function End({ grant }: { grant: Grant }) {

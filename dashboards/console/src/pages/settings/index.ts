@@ -7,6 +7,6 @@ export const settings = definePage({
   ...texts.settings,
   icon: Settings,
   go: ",",
-  group: "system",
+  listed: "supervisor",
   load: () => import("./SettingsPage"),
 });

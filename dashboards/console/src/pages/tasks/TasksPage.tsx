@@ -1,6 +1,5 @@
 import { Columns3, Plus, Rows3 } from "lucide-react";
 import { useState } from "react";
-import { apiUrl } from "@/api";
 import {
   choice,
   entity,
@@ -127,7 +126,7 @@ function TaskTable({ query }: { query: TaskQuery }) {
 
 function NoTasks() {
   return (
-    <EmptyState title={texts.none} command={texts.noneCommand(apiUrl())}>
+    <EmptyState title={texts.none} command={texts.noneCommand}>
       {texts.noneBody}
     </EmptyState>
   );

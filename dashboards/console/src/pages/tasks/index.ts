@@ -7,8 +7,7 @@ export const tasks = definePage({
   ...texts.tasks,
   icon: ListTodo,
   go: "t",
-  group: "work",
-  phone: true,
+  listed: "with-agents",
   load: () => import("./TasksPage"),
   details: { task: { path: "/tasks/$id", load: () => import("./TaskDetails") } },
 });

@@ -29,7 +29,7 @@ export default function ToolsPage() {
         {({ servers, tools, rules }) => (
           <div className="flex flex-col gap-4 pb-6">
             {servers.length === 0 ? (
-              <EmptyState title={texts.none} command={texts.noneCommand}>
+              <EmptyState title={texts.none} needs="admin" command={texts.noneCommand}>
                 {texts.noneBody}
               </EmptyState>
             ) : (

@@ -7,6 +7,6 @@ export const tools = definePage({
   ...texts.tools,
   icon: Wrench,
   go: "n",
-  group: "work",
+  under: "/models",
   load: () => import("./ToolsPage"),
 });

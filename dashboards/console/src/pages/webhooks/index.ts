@@ -7,7 +7,7 @@ export const webhooks = definePage({
   ...texts.webhooks,
   icon: Webhook,
   go: "v",
-  group: "system",
+  under: "/settings",
   needs: "admin",
   load: () => import("./WebhooksPage"),
   details: { webhook: { path: "/webhooks/$id", load: () => import("./WebhookDetails") } },

@@ -7,7 +7,7 @@ export const workflows = definePage({
   ...texts.workflows,
   icon: Workflow,
   go: "w",
-  group: "work",
+  listed: "with-agents",
   load: () => import("./WorkflowsPage"),
   details: { workflow: { path: "/workflows/$id", load: () => import("./WorkflowDetails") } },
 });

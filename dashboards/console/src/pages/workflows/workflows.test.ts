@@ -9,7 +9,7 @@ test("the command for a terminal has what must be given, and survives a shell", 
     properties: { texts: { type: "array" }, limit: { type: "integer" } },
   };
   expect(runCommand("acme/greet", schema)).toBe(
-    `.devart/bin/devart workflow run acme/greet --var who=... --var 'texts=[]' --var 'it'\\''s=...' --follow`,
+    `devart workflow run acme/greet --var who=... --var 'texts=[]' --var 'it'\\''s=...' --follow`,
   );
 });
 

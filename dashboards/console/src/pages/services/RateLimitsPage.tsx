@@ -1,6 +1,7 @@
 import { Pencil } from "lucide-react";
 import { useState } from "react";
 import { apiQuery, useQuery } from "@/api";
+import { Page } from "@/app";
 import { texts } from "@/texts/rate-limits";
 import { Async, Button, Card, type Column, EmptyState, IconButton, Skeleton, Table } from "@/ui";
 import { measures, type RateLimit, roleFor } from "./rate-limits";
@@ -9,7 +10,7 @@ import { RateLimitForm } from "./RateLimitForm";
 const POLL_MS = 5_000;
 
 /** The gateway's rate limits and their usage. */
-export function RateLimitsPanel() {
+export default function RateLimitsPage() {
   const limits = useQuery({ ...apiQuery("/api/rate-limits"), refetchInterval: POLL_MS });
   const [form, setForm] = useState<{ limit?: RateLimit } | null>(null);
   const add = (
@@ -19,7 +20,7 @@ export function RateLimitsPanel() {
   );
   const columns = [...shown, editColumn((limit) => setForm({ limit }))];
   return (
-    <>
+    <Page title={texts.title}>
       <Async query={limits} skeleton={<Skeleton height={144} />}>
         {({ items }) => {
           const rows = items.filter((item) => measures.some(([name]) => item[name]));
@@ -41,7 +42,7 @@ export function RateLimitsPanel() {
         }}
       </Async>
       {form && <RateLimitForm {...form} all={limits.data?.items ?? []} onClose={() => setForm(null)} />}
-    </>
+    </Page>
   );
 }
 
