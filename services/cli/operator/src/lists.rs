@@ -134,9 +134,11 @@ pub const SERVICE_ACCOUNTS: List = List {
         ("ROLE", "role"),
         ("SCOPES", "scopes"),
         ("KEYS", "keys"),
+        ("PROBLEM", "problem"),
     ],
     sql: as_json!(
-        "select id, name, role, scopes, devart.service_account_keys(id) as keys, created_at
+        "select id, name, role, scopes, devart.service_account_keys(id) as keys, created_at,
+                devart.service_account_problem(id) as problem
          from devart.service_accounts where project_id = (select devart.current_project())
          order by name"
     ),
