@@ -44,8 +44,16 @@ reset role;
 reset request.jwt.claims;
 --> support | ada@example.org | Added service account ci | role viewer
 --> support | ada@example.org | Added key of service account ci
---> support | ada@example.org | Deleted key of service account ci
 --> support | ada@example.org | Deleted service account ci | role viewer
+--> support | ada@example.org | Deleted key of service account ci
 
 select devart.set_user_suspended(devart_private.user_of('ada@example.org'), true);
 --> default | Suspended ada@example.org
+
+insert into devart.tasks (id, title) values ('01900000-0000-7000-8000-00005f3a9c1e', 'Private');
+select devart.cancel_task(id) from devart.tasks;
+delete from devart.tasks;
+select devart.erase(user_email => 'ada@example.org'), devart.erase(customer => 'acme');
+--> support | Deleted task 5f3a9c1e | status CANCELLED
+--> support | Erased the data of ada@example.org
+--> support | Erased the data of a customer

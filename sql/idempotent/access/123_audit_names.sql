@@ -117,7 +117,8 @@ begin
             when 'all' then 'all work'
             when 'customer' then concat_ws(' ', 'customer', v_row ->> 'customer')
             else devart_private.audit_label(
-                replace(v_row ->> 'scope', '_', ' '), coalesce(v_row ->> 'scope_id', p_entry.row_id))
+                replace(v_row ->> 'scope', '_', ' '),
+                coalesce(v_row ->> 'scope_id', p_entry.row_id))
             end
         when v_table in ('agent_api_keys', 'agent_sandboxes')
             then 'of ' || devart_private.audit_label('agent', coalesce(v_row ->> 'agent_id', (
@@ -131,6 +132,10 @@ begin
         when v_table = 'model_deployments' then format(
             '%s/%s of %s', v_row ->> 'provider', v_row ->> 'upstream',
             devart_private.audit_label('model', v_row ->> 'model_id'))
+        when v_table = 'erasures' then coalesce(case v_row ->> 'kind'
+            when 'user' then devart_private.audit_label('user', v_row ->> 'subject_id')
+            else (v_row ->> 'kind') || ' ' || right(v_row ->> 'subject_id', 8)
+            end, 'a ' || (v_row ->> 'kind'))
         when v_table = 'github_rules' then v_row ->> 'repository'
         when v_table = 'knowledge_base' then v_row ->> 'title'
         else coalesce(

@@ -9,7 +9,8 @@ set search_path = pg_catalog, pg_temp as $$
         "acknowledged_failures update": "Acknowledged failed task",
         "project_members delete": "Removed member", "user_roles delete": "Removed member",
         "suspended_users insert": "Suspended", "suspended_users delete": "Reinstated",
-        "stops delete": "Ended stop or pause"
+        "stops delete": "Ended stop or pause", "erasures insert": "Erased the data of",
+        "project_retention update": "Changed the retention of project"
     }'::jsonb ->> (p_table || ' ' || p_action), coalesce('{
         "insert": "Added", "update": "Changed", "delete": "Deleted", "request": "Requested",
         "correct": "Corrected", "trust": "Trusted", "extend": "Extended", "terminate": "Stopped",
@@ -45,17 +46,20 @@ create or replace function devart_private.audit_changes(p_entry devart.audit_log
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select string_agg(concat_ws(' ', replace(f.key, '_', ' '), case
-        when p_entry.before ? f.key and p_entry.after ? f.key
-            then devart_private.audit_value(p_entry.before -> f.key, p_names) || ' → '
-        else '' end || devart_private.audit_value(f.value, p_names)), ', ' order by f.key)
-    from jsonb_each(coalesce(p_entry.after, p_entry.before)) f
+        when p_entry.before is null or p_entry.after is null
+            then devart_private.audit_value(f.value, p_names)
+        else devart_private.audit_value(p_entry.before -> f.key, p_names) || ' → '
+            || devart_private.audit_value(p_entry.after -> f.key, p_names)
+        end), ', ' order by f.key)
+    from jsonb_each(coalesce(p_entry.before, '{}') || coalesce(p_entry.after, '{}')) f
     where case
         when p_entry.before is null or p_entry.after is null
-            then f.value not in ('null', '[]', '"none"') and f.key in (
+            then f.value not in ('null', '[]', '"none"') and (f.key in (
                 'role', 'scopes', 'budget_usd', 'period', 'action', 'reason', 'cron', 'events',
                 'requests_per_minute', 'tokens_per_minute', 'calls_in_flight', 'version',
                 'usd_per_unit')
-        else f.value is distinct from p_entry.before -> f.key and f.key not in (
+                or p_entry.table_name = 'tasks' and f.key in ('status', 'created_by'))
+        else p_entry.before ->> f.key is distinct from p_entry.after ->> f.key and f.key not in (
             'created_at', 'updated_at', 'updated_by', 'alerted_percent', 'next_alert_usd',
             'window_id') end
 $$;
