@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { inspect } from "./inspection.mjs";
-import { account, allPages, createTask, goTo, isLive, isLoaded, signedIn, signIn, sql, startRealtime, visitor } from "./surroundings.mjs";
+import { account, allPages, ask, createTask, goTo, isLive, isLoaded, signedIn, signIn, sql, startRealtime, visitor } from "./surroundings.mjs";
 
 const [lead, finance] = [account("viewer"), account("viewer")];
 sql("delete from devart.user_roles where role = 'viewer'");
@@ -75,10 +75,30 @@ test("no page asks for something that a project's admin is refused", async () =>
 });
 
 test("a removed member's open page says so", async () => {
+  await ask(member, "POST", "/api/service-accounts", { name: "reports", role: "viewer", scopes: [] });
   await admin.getByRole("button", { name: `Remove ${lead}` }).click();
   await admin.getByRole("button", { name: "Remove member" }).click();
   await member.getByRole("link", { name: "Go to your projects" }).waitFor();
   await inspect(member, "projects-refused");
+});
+
+test("a project is renamed, and deleted while it is empty", async () => {
+  sql("select devart.create_project('slaes')");
+  await admin.goto("/p/slaes/projects");
+  await submit("Rename", { "New name": "sales" });
+  await admin.waitForURL("**/p/sales/projects");
+  await admin.getByRole("button", { name: "Delete" }).click();
+  await admin.getByRole("button", { name: "Delete project" }).click();
+  await admin.getByText("Settings of default").waitFor();
+  assert.equal(sql("select string_agg(name, ' ' order by name) from devart.projects"), "default support");
+});
+
+test("an admin adopts the service account of a member who has left", async () => {
+  await admin.goto("/p/support/settings?tab=accounts");
+  await admin.getByRole("button", { name: "Adopt keys" }).click();
+  await admin.getByRole("button", { name: "Adopt account" }).click();
+  await admin.getByText("This account has a problem").waitFor({ state: "detached" });
+  assert.equal(sql("select devart.service_account_problem(id) is null from devart.service_accounts"), "t");
 });
 
 test("a billing user without a role sees costs and budgets only", async () => {

@@ -15,6 +15,7 @@ interface AnyRequest {
   query?: Record<string, unknown>;
   body?: unknown;
   key?: string;
+  project?: string;
   signal?: AbortSignal;
   /** It is read for as long as the signal lets it. */
   isLasting?: boolean;
@@ -56,7 +57,8 @@ async function send(method: Method, path: string, given: AnyRequest = {}): Promi
   const headers = new Headers({ accept: "application/json" });
   const token = await accessToken();
   if (token !== null) headers.set("authorization", `Bearer ${token}`);
-  if (projectName !== null) headers.set("x-devart-project", projectName);
+  const project = given.project ?? projectName;
+  if (project !== null) headers.set("x-devart-project", project);
   if (given.body !== undefined) headers.set("content-type", "application/json");
   if (method !== "get") headers.set("idempotency-key", given.key ?? newKey());
 

@@ -29,6 +29,8 @@ export type Request<P extends keyof paths, M extends Method> = Parameters<Operat
   Body<Operation<P, M>> & {
     /** Idempotency-Key: the same for the same wish. One is made when it is left out. */
     key?: string;
+    /** The project to act in, if not the current one. */
+    project?: string;
     signal?: AbortSignal;
   };
 

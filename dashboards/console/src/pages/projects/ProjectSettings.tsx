@@ -4,6 +4,7 @@ import { texts } from "@/texts/projects";
 import { Button, Card, Select, useAction, useConfirm } from "@/ui";
 import { roles } from "./fields";
 import { ProjectForm } from "./ProjectForm";
+import { RenameOrDelete } from "./RenameOrDelete";
 import { useBudgets } from "./use-budgets";
 
 export function ProjectSettings({ project }: { project: Schemas["Project"] }) {
@@ -25,7 +26,7 @@ export function ProjectSettings({ project }: { project: Schemas["Project"] }) {
     <Card
       title={texts.settingsOf(name)}
       actions={
-        <span className="flex gap-2">
+        <span className="flex flex-wrap justify-end gap-2">
           <Button size="sm" needs="installation" onClick={() => setEditing(true)}>
             {texts.setBudget}
           </Button>
@@ -34,6 +35,7 @@ export function ProjectSettings({ project }: { project: Schemas["Project"] }) {
               {archived_at ? texts.restore : texts.archive}
             </Button>
           )}
+          {name !== "default" && <RenameOrDelete name={name} />}
         </span>
       }
     >

@@ -140,7 +140,7 @@ function Standing({ run, asked }: { run: Run; asked: readonly { id: string }[] }
 }
 
 /** What the steps wait for that are neither done nor at work. */
-function useHeld(run: Run): ReadonlyMap<string, Held> {
+function useHeld(run: Run) {
   const enabled = run.status === "RUNNING" || run.status === "PAUSED";
   const tasksThat = (status: Schemas["TaskStatus"]) =>
     apiQuery("/api/tasks", { query: { workflow_run_id: run.id, status, limit: 200 } });

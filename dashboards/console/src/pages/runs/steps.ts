@@ -22,14 +22,14 @@ export function wordOf(step: Step, held: Held | undefined): string {
 }
 
 /** What holds each step, by its template. Others of a list may go on: then only people hold it. */
-export function heldSteps(
+export function heldSteps<T extends Held & Pick<Schemas["Task"], "template_id">>(
   steps: readonly Step[],
   templates: readonly Pick<Schemas["Template"], "id" | "key">[],
-  tasks: readonly (Held & Pick<Schemas["Task"], "template_id">)[],
-): ReadonlyMap<string, Held> {
+  tasks: readonly T[],
+): ReadonlyMap<string, T> {
   const lists = new Set(steps.filter((step) => typeof step.items === "number").map(({ key }) => key));
   const keys = new Map(templates.map((template) => [template.id, template.key]));
-  const held = new Map<string, Held>();
+  const held = new Map<string, T>();
   for (const task of tasks) {
     const key = keys.get(task.template_id ?? "");
     if (!key) continue;

@@ -18,6 +18,7 @@ import {
 } from "@/ui";
 import { AccountKeyDialog, type IssuedKey } from "./AccountKeyDialog";
 import { AccountKeys } from "./AccountKeys";
+import { AccountProblem } from "./AccountProblem";
 
 type Account = Schemas["ServiceAccount"];
 
@@ -74,6 +75,7 @@ function AccountCard({ account }: { account: Account }) {
           <Badge key={scope}>{texts.scopeWords[scope]}</Badge>
         ))}
       </p>
+      {account.problem && <AccountProblem account={account} />}
       <AccountKeys account={account} isMine={isMine} />
       {issued && (
         <AccountKeyDialog name={account.name} issued={issued} onClose={() => setIssued(null)} />
