@@ -625,6 +625,8 @@ export interface paths {
                     since?: string;
                     /** @description The last day, in UTC; from 1970-01-01 to 2999-12-31. */
                     until?: string;
+                    /** @description Return all rows at once. Spending between two pages can move a row from one to the other. */
+                    whole?: boolean;
                 };
                 header?: never;
                 path?: never;
@@ -637,7 +639,7 @@ export interface paths {
                         [name: string]: unknown;
                     };
                     content: {
-                        "application/json": components["schemas"]["Page_ReportRow"];
+                        "application/json": components["schemas"]["CostReport"];
                     };
                 };
             };
@@ -686,6 +688,8 @@ export interface paths {
                     since?: string;
                     /** @description The last day, in UTC; from 1970-01-01 to 2999-12-31. */
                     until?: string;
+                    /** @description Return all rows at once. Spending between two pages can move a row from one to the other. */
+                    whole?: boolean;
                 };
                 header?: never;
                 path?: never;
@@ -1150,12 +1154,19 @@ export interface paths {
         get: {
             parameters: {
                 query?: {
+                    /** @description An `actor` or `actor_name`, or the name of an agent or service account. */
                     actor?: string;
+                    /** @description For admins of the installation. By default, only the current project is listed. */
+                    all_projects?: boolean;
                     /** @description `next_cursor` of the previous page. */
                     cursor?: number;
                     limit?: number;
                     row_id?: string;
+                    /** @description The first day, in UTC; from 1970-01-01 to 2999-12-31. */
+                    since?: string;
                     table_name?: string;
+                    /** @description The last day, in UTC; from 1970-01-01 to 2999-12-31. */
+                    until?: string;
                 };
                 header?: never;
                 path?: never;
@@ -1169,6 +1180,57 @@ export interface paths {
                     };
                     content: {
                         "application/json": components["schemas"]["Page_AuditEntry"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/audit/csv": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Export the audit log */
+        get: {
+            parameters: {
+                query?: {
+                    /** @description An `actor` or `actor_name`, or the name of an agent or service account. */
+                    actor?: string;
+                    /** @description For admins of the installation. By default, only the current project is listed. */
+                    all_projects?: boolean;
+                    /** @description Begin with a byte order mark, which Excel needs to read the file as UTF-8. */
+                    bom?: boolean;
+                    /** @description `next_cursor` of the previous page. */
+                    cursor?: number;
+                    limit?: number;
+                    row_id?: string;
+                    /** @description The first day, in UTC; from 1970-01-01 to 2999-12-31. */
+                    since?: string;
+                    table_name?: string;
+                    /** @description The last day, in UTC; from 1970-01-01 to 2999-12-31. */
+                    until?: string;
+                };
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "text/csv": string;
                     };
                 };
             };
@@ -1809,6 +1871,237 @@ export interface paths {
         };
         put?: never;
         post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/config": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Export the configuration */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": Record<string, never>;
+                    };
+                };
+            };
+        };
+        /** Apply a configuration */
+        put: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["NewConfig"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["AppliedConfig"];
+                    };
+                };
+            };
+        };
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/config/schema": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get the configuration's JSON Schema */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": Record<string, never>;
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/erasures": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List erasures */
+        get: {
+            parameters: {
+                query?: {
+                    /** @description `next_cursor` of the previous page. */
+                    cursor?: string;
+                    limit?: number;
+                };
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Page_Erasure"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        /** Erase data */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: {
+                content: {
+                    "application/json": components["schemas"]["NewErasure"];
+                };
+            };
+            responses: {
+                202: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Erasure"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/erasures/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get an erasure */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Erasure"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/erasures/preview": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Preview an erasure */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: {
+                content: {
+                    "application/json": components["schemas"]["NewErasure"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["ErasurePreview"];
+                    };
+                };
+            };
+        };
         delete?: never;
         options?: never;
         head?: never;
@@ -3327,11 +3620,20 @@ export interface paths {
                     key_id?: string;
                     limit?: number;
                     outcome?: "running" | "succeeded" | "provider_error" | "interrupted" | "disconnected" | "lost" | "refused";
+                    /** @description The email address or id of the user whose personal key made the call. */
+                    owner?: string;
                     /** @description The id or name of the model that was used. */
                     service_id?: string;
                     /** @description Begun at this time or later. */
                     since?: components["schemas"]["Timestamp"];
+                    /** @description A tag, as `NAME=VALUE`. */
+                    tag?: string;
                     task_id?: string;
+                    /**
+                     * @description A word or phrase in the error, or in a request or response that you may read. The search
+                     *     can stop early: see `search` in the response.
+                     */
+                    text?: string;
                     /** @description Begun before this time. */
                     until?: components["schemas"]["Timestamp"];
                 };
@@ -3968,7 +4270,7 @@ export interface paths {
                 };
             };
         };
-        /** Change, archive or restore a project */
+        /** Change, rename, archive or restore a project */
         put: {
             parameters: {
                 query?: never;
@@ -3995,7 +4297,27 @@ export interface paths {
             };
         };
         post?: never;
-        delete?: never;
+        /** Delete an empty project */
+        delete: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Deleted */
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
         options?: never;
         head?: never;
         patch?: never;
@@ -4148,6 +4470,64 @@ export interface paths {
                         [name: string]: unknown;
                     };
                     content?: never;
+                };
+            };
+        };
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/retention": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get the project's retention periods */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Retention"];
+                    };
+                };
+            };
+        };
+        /** Set the project's retention periods */
+        put: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: {
+                content: {
+                    "application/json": components["schemas"]["Retention"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Retention"];
+                    };
                 };
             };
         };
@@ -4860,6 +5240,41 @@ export interface paths {
                 };
             };
         };
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/service-accounts/{id}/adopt": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Adopt a service account */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        delete?: never;
         options?: never;
         head?: never;
         patch?: never;
@@ -5884,6 +6299,11 @@ export interface paths {
                     /** @description Start of a time range, inclusive. See `event`. */
                     since?: components["schemas"]["Timestamp"];
                     status?: components["schemas"]["TaskStatus"];
+                    /**
+                     * @description A word or phrase in the title, description, payload, result or last error. The search can
+                     *     stop early: see `search` in the response.
+                     */
+                    text?: string;
                     /** @description Filter by whether a task comes from untrusted input. */
                     trust?: components["schemas"]["Trust"];
                     /** @description End of a time range, exclusive. */
@@ -8237,6 +8657,8 @@ export interface paths {
                     /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
+                    /** @description Also return each user's `projects`. */
+                    with_projects?: boolean;
                 };
                 header?: never;
                 path?: never;
@@ -10638,6 +11060,11 @@ export interface components {
             /** @description The log is full: further lines are dropped. */
             truncated: boolean;
         };
+        /** @description The result of applying a configuration. */
+        AppliedConfig: {
+            changes: components["schemas"]["ConfigChange"][];
+            warnings: components["schemas"]["ConfigWarning"][];
+        };
         /**
          * @description The role of a user or a service account.
          * @enum {string}
@@ -10756,13 +11183,26 @@ export interface components {
             action: string;
             /** @description `agent:<id>`, `user:<id>`, `service:<id>` or `role:<name>`. */
             actor: string;
+            /** @example ada@example.org */
+            actor_name: string;
             after?: unknown;
             at: components["schemas"]["Timestamp"];
             before?: unknown;
+            /** @example role viewer → admin */
+            changes?: string | null;
             /** Format: int64 */
             id: number;
+            /** @description The name of the resource. */
+            name: string;
+            /** @description The names of the ids in `before` and `after`. */
+            names: {
+                [key: string]: string;
+            };
+            project?: string | null;
             /** @description Of the row: its id, or what else names it. */
             row_id: string;
+            /** @example Changed member grace@example.org */
+            summary: string;
             /** @example service_registry */
             table_name: string;
         };
@@ -11093,6 +11533,20 @@ export interface components {
             /** @description Whether this task is waiting for a slot. */
             waiting: boolean;
         };
+        /** @description One changed entry. Secrets are masked. */
+        ConfigChange: {
+            /** @description Null if the entry is removed. */
+            after: unknown;
+            /** @description Null if the entry is added. */
+            before: unknown;
+            /** @example projects.support.budget.usd */
+            path: string;
+        };
+        /** @description An entry that was skipped or needs attention. */
+        ConfigWarning: {
+            message: string;
+            path: string;
+        };
         /** @description A charge that was corrected. */
         Correction: {
             /**
@@ -11115,6 +11569,14 @@ export interface components {
             amount_usd: components["schemas"]["Usd"];
             /** @description Why, for the ledger and the audit log. */
             reason: string;
+        };
+        /** @description A page of a cost report. */
+        CostReport: {
+            items: components["schemas"]["ReportRow"][];
+            /** @description Pass it as `cursor` for the next page; null on the last one. */
+            next_cursor: string | null;
+            /** @description The one project that the report covers; null if it covers all. */
+            only_project: string | null;
         };
         /** @description A new account and its key, shown this once. */
         CreatedServiceAccount: {
@@ -11315,6 +11777,48 @@ export interface components {
              * @description How many tasks were woken.
              */
             woken: number;
+        };
+        /** @description An erasure and its progress. */
+        Erasure: {
+            counts: components["schemas"]["ErasureCounts"];
+            created_at: components["schemas"]["Timestamp"];
+            finished_at: components["schemas"]["Timestamp"] | null;
+            /** Format: uuid */
+            id: string;
+            /** @description customer, task, call, user or tag; retention while the project's periods are applied. */
+            kind: string;
+            requested_by: string;
+            /** @description Why it is not making progress. */
+            waiting_for: string | null;
+        };
+        /** @description How much an erasure has found. */
+        ErasureCounts: {
+            /** Format: int64 */
+            approvals: number;
+            /** Format: int64 */
+            files: number;
+            /** Format: int64 */
+            model_calls: number;
+            /** Format: int64 */
+            runs: number;
+            /** Format: int64 */
+            tasks: number;
+            /** Format: int64 */
+            tool_calls: number;
+        };
+        /** @description What an erasure would remove. */
+        ErasurePreview: {
+            counts: components["schemas"]["ErasureCounts"];
+            /** @description False if counting stopped early. The erasure itself finds everything. */
+            is_complete: boolean;
+            /**
+             * Format: int64
+             * @description The tasks that would be cancelled first.
+             */
+            open_tasks: number;
+            /** @description The user's other projects, each of which needs its own erasure. */
+            other_projects: string[];
+            project: string;
         };
         /** @description Extends an open hold by dollars, by usage at the hold's prices, or only in time. */
         ExtendRequest: {
@@ -11524,6 +12028,21 @@ export interface components {
             /** @description Without `/v1`. Null: `GATEWAY_URL` is not set. */
             url: string | null;
         };
+        /** @description A running gateway. One older than 0.6.0 reports no name, version or tool servers. */
+        GatewayHealth: {
+            /** Format: uuid */
+            id: string;
+            /** @description Its host name and port. */
+            name: string | null;
+            online_since: components["schemas"]["Timestamp"];
+            providers: string[];
+            /**
+             * Format: int32
+             * @description The number of its tool servers.
+             */
+            tool_servers: number | null;
+            version: string | null;
+        };
         /** @description A key that calls models and tools through the gateway. */
         GatewayKey: {
             budget_usd?: components["schemas"]["Usd"] | null;
@@ -11627,7 +12146,7 @@ export interface components {
             /** @description The name of the agent, application or service account. */
             holder: string;
             /**
-             * @description True for an agent's or application's key, which keeps working. A service account's key is
+             * @description True for a key that keeps working: an agent's, an application's or an adopted one. Others are
              *     limited to the user's current role.
              */
             is_agents: boolean;
@@ -12000,6 +12519,11 @@ export interface components {
         };
         /** @description The caller. */
         Me: {
+            /**
+             * @description For a user without a role: the email addresses of up to three admins. Absent with open
+             *     sign-up or Supabase Auth.
+             */
+            admins_to_ask: string[];
             email: string | null;
             /** @description Whether your account is linked to Telegram. */
             has_telegram_link: boolean;
@@ -12015,6 +12539,8 @@ export interface components {
             reads_all_costs: boolean;
             /** @description Whether your role may read the project's prompts and tool results. */
             reads_prompts: boolean;
+            /** @description False: for a shared service you see only your project's spending, and no budget. */
+            reads_shared_costs: boolean;
             /** @description `admin`, `supervisor`, `viewer` or `agent`; null for a user without a role in the project. */
             role: string | null;
         };
@@ -12087,6 +12613,7 @@ export interface components {
             deployment_id: string | null;
             /** Format: int32 */
             duration_ms: number | null;
+            erased_at: components["schemas"]["Timestamp"] | null;
             error: string | null;
             /** @description The provider did not report its usage. */
             estimated: boolean;
@@ -12109,6 +12636,8 @@ export interface components {
             outcome: components["schemas"]["ModelCallOutcome"];
             /** Format: int32 */
             output_cap: number | null;
+            /** @description That user's email address, if you may see the key. */
+            owner: string | null;
             /** @description Some of the usage has no price. */
             partly_priced: boolean;
             /** @description The deployment's provider. */
@@ -12332,6 +12861,30 @@ export interface components {
              */
             task_id?: string | null;
         };
+        /** @description A configuration to apply. */
+        NewConfig: {
+            /** @description A document that matches `/api/config/schema`. */
+            config: unknown;
+            /** @description Check the document and list the changes without making them. */
+            dry_run?: boolean;
+            /** @description Remove or reset everything that the document omits. */
+            prune?: boolean;
+        };
+        /** @description What to erase in the current project: exactly one of the first five members. */
+        NewErasure: {
+            /** @description The id of a model call or a tool call, or its last 8 characters. */
+            call?: string | null;
+            /** @example c_42 */
+            customer?: string | null;
+            /** @description Keep the values of other tags that only the erased calls have. */
+            keep_tags?: boolean;
+            /** @description KEY=VALUE. */
+            tag?: string | null;
+            /** @description A task's id, or its last 8 characters. */
+            task?: string | null;
+            /** @description A user's email address, or the id of a removed account. */
+            user_email?: string | null;
+        };
         /** @description Something that happened. */
         NewEvent: {
             /** @description The event's key. Only the first event with a given name and key takes effect. */
@@ -12503,10 +13056,7 @@ export interface components {
         /** @description A project to create. */
         NewProject: {
             budget_usd?: components["schemas"]["Usd"] | null;
-            /**
-             * @description It cannot be changed later.
-             * @example support
-             */
+            /** @example support */
             name: string;
             period?: components["schemas"]["BudgetPeriod"] | null;
         };
@@ -13007,6 +13557,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_AgentActivity: {
@@ -13041,6 +13592,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_Alert: {
@@ -13058,6 +13610,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_Approval: {
@@ -13122,6 +13675,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_ApprovalGrant: {
@@ -13153,6 +13707,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_AuditEntry: {
@@ -13162,18 +13717,32 @@ export interface components {
                 action: string;
                 /** @description `agent:<id>`, `user:<id>`, `service:<id>` or `role:<name>`. */
                 actor: string;
+                /** @example ada@example.org */
+                actor_name: string;
                 after: unknown;
                 at: components["schemas"]["Timestamp"];
                 before: unknown;
+                /** @example role viewer → admin */
+                changes: string | null;
                 /** Format: int64 */
                 id: number;
+                /** @description The name of the resource. */
+                name: string;
+                /** @description The names of the ids in `before` and `after`. */
+                names: {
+                    [key: string]: string;
+                };
+                project: string | null;
                 /** @description Of the row: its id, or what else names it. */
                 row_id: string;
+                /** @example Changed member grace@example.org */
+                summary: string;
                 /** @example service_registry */
                 table_name: string;
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_Budget: {
@@ -13212,6 +13781,26 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
+        };
+        /** @description One page of a list. */
+        Page_Erasure: {
+            /** @description At most `limit`; fewer where they are large. */
+            items: {
+                counts: components["schemas"]["ErasureCounts"];
+                created_at: components["schemas"]["Timestamp"];
+                finished_at: components["schemas"]["Timestamp"] | null;
+                /** Format: uuid */
+                id: string;
+                /** @description customer, task, call, user or tag; retention while the project's periods are applied. */
+                kind: string;
+                requested_by: string;
+                /** @description Why it is not making progress. */
+                waiting_for: string | null;
+            }[];
+            /** @description Pass it as `cursor` for the next page; null on the last one. */
+            next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_Forecast: {
@@ -13234,6 +13823,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_GatewayKey: {
@@ -13269,6 +13859,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_GithubRule: {
@@ -13302,6 +13893,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_InboxItem: {
@@ -13342,6 +13934,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_Item: {
@@ -13374,6 +13967,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_KindCosts: {
@@ -13400,6 +13994,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_KnowledgeDocument: {
@@ -13434,6 +14029,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_LedgerEntry: {
@@ -13475,6 +14071,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_Model: {
@@ -13516,6 +14113,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_ModelCall: {
@@ -13543,6 +14141,7 @@ export interface components {
                 deployment_id: string | null;
                 /** Format: int32 */
                 duration_ms: number | null;
+                erased_at: components["schemas"]["Timestamp"] | null;
                 error: string | null;
                 /** @description The provider did not report its usage. */
                 estimated: boolean;
@@ -13565,6 +14164,8 @@ export interface components {
                 outcome: components["schemas"]["ModelCallOutcome"];
                 /** Format: int32 */
                 output_cap: number | null;
+                /** @description That user's email address, if you may see the key. */
+                owner: string | null;
                 /** @description Some of the usage has no price. */
                 partly_priced: boolean;
                 /** @description The deployment's provider. */
@@ -13612,6 +14213,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_ModelDeployment: {
@@ -13641,6 +14243,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_OutboxRow: {
@@ -13666,6 +14269,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_Outlier: {
@@ -13693,6 +14297,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_Person: {
@@ -13709,48 +14314,17 @@ export interface components {
                 /** @description Linked identities that can act for the account. Only for admins. */
                 known_at: string[];
                 last_sign_in_at: components["schemas"]["Timestamp"] | null;
+                /**
+                 * @description In lists, only with `with_projects`. Admins of the installation get all projects, a
+                 *     project's admins the current one, and others none.
+                 */
+                projects: components["schemas"]["UserProject"][] | null;
                 role: components["schemas"]["AppRole"] | null;
                 suspended_at: components["schemas"]["Timestamp"] | null;
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
-        };
-        /** @description One page of a list. */
-        Page_ReportRow: {
-            /** @description At most `limit`; fewer where they are large. */
-            items: {
-                /**
-                 * Format: int64
-                 * @description How many calls were settled.
-                 */
-                calls: number;
-                customer: string | null;
-                /**
-                 * Format: date
-                 * @example 2027-01-31
-                 */
-                day: string | null;
-                /** @description Shown to admins, billing users and that user. */
-                email: string | null;
-                key: string | null;
-                /** Format: uuid */
-                key_id: string | null;
-                /** @description The name of the model or other service. */
-                model: string | null;
-                /** @example 2027-01 */
-                month: string | null;
-                project: string | null;
-                spent_usd: components["schemas"]["Usd"];
-                /** @description The value of the tag that the report is grouped by. */
-                tag: string | null;
-                /**
-                 * Format: uuid
-                 * @description The owner of the personal key, or the user who created the task or its ancestor.
-                 */
-                user_id: string | null;
-            }[];
-            /** @description Pass it as `cursor` for the next page; null on the last one. */
-            next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_Run: {
@@ -13797,6 +14371,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_Sandbox: {
@@ -13847,6 +14422,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_Schedule: {
@@ -13879,6 +14455,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_Service: {
@@ -13912,6 +14489,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_ServiceAccount: {
@@ -13925,12 +14503,15 @@ export interface components {
                 /** @description Active keys. */
                 keys: components["schemas"]["AccountKey"][];
                 name: string;
+                /** @description Why the account or one of its keys does not work; null if all is well. */
+                problem: string | null;
                 /** @description The role, which limits what it can read and change. */
                 role: components["schemas"]["AppRole"];
                 scopes: components["schemas"]["Scope"][];
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_ServicePrice: {
@@ -13953,6 +14534,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_ServiceStatus: {
@@ -13989,6 +14571,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_Setting: {
@@ -14015,6 +14598,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_Start: {
@@ -14029,6 +14613,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_Step: {
@@ -14059,6 +14644,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_Task: {
@@ -14142,6 +14728,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_Template: {
@@ -14195,6 +14782,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_ToolCall: {
@@ -14241,6 +14829,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_Usage: {
@@ -14275,6 +14864,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_Waste: {
@@ -14289,6 +14879,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_WebhookDelivery: {
@@ -14327,6 +14918,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_WebhookMessage: {
@@ -14348,6 +14940,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
         Page_Workflow: {
@@ -14376,6 +14969,7 @@ export interface components {
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
             next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
         };
         /** @description Maintenance: retries, leases, schedules and rollups. */
         PeriodicWork: {
@@ -14403,6 +14997,11 @@ export interface components {
             /** @description Linked identities that can act for the account. Only for admins. */
             known_at: string[];
             last_sign_in_at: components["schemas"]["Timestamp"] | null;
+            /**
+             * @description In lists, only with `with_projects`. Admins of the installation get all projects, a
+             *     project's admins the current one, and others none.
+             */
+            projects: components["schemas"]["UserProject"][] | null;
             role: components["schemas"]["AppRole"] | null;
             suspended_at: components["schemas"]["Timestamp"] | null;
         };
@@ -14505,6 +15104,8 @@ export interface components {
         ProjectChanges: {
             /** @description An archived project keeps its history and accepts no new work. */
             archived?: boolean | null;
+            /** @description A new name. Clients that name the project must use it from then on. */
+            name?: string | null;
             prompt_role?: components["schemas"]["AppRole"] | null;
         };
         /** @description A user with a role in a project. */
@@ -14761,30 +15362,30 @@ export interface components {
              * @description How many calls were settled.
              */
             calls: number;
-            customer?: string | null;
+            customer: string | null;
             /**
              * Format: date
              * @example 2027-01-31
              */
-            day?: string | null;
+            day: string | null;
             /** @description Shown to admins, billing users and that user. */
-            email?: string | null;
-            key?: string | null;
+            email: string | null;
+            key: string | null;
             /** Format: uuid */
-            key_id?: string | null;
+            key_id: string | null;
             /** @description The name of the model or other service. */
-            model?: string | null;
+            model: string | null;
             /** @example 2027-01 */
-            month?: string | null;
-            project?: string | null;
+            month: string | null;
+            project: string | null;
             spent_usd: components["schemas"]["Usd"];
             /** @description The value of the tag that the report is grouped by. */
-            tag?: string | null;
+            tag: string | null;
             /**
              * Format: uuid
              * @description The owner of the personal key, or the user who created the task or its ancestor.
              */
-            user_id?: string | null;
+            user_id: string | null;
         };
         /** @description A request that waits in the inbox. */
         RequestedAllowance: {
@@ -14795,6 +15396,24 @@ export interface components {
         Resumption: {
             /** @description False: there was none. */
             resumed: boolean;
+        };
+        /** @description A project's retention periods. */
+        Retention: {
+            /**
+             * Format: int32
+             * @description Null keeps failed tasks and runs forever.
+             */
+            failed_task_days?: number | null;
+            /**
+             * Format: int32
+             * @description Null follows the setting `retention_days_model_bodies`.
+             */
+            model_body_days?: number | null;
+            /**
+             * Format: int32
+             * @description Null follows the setting `retention_days_tasks`.
+             */
+            task_days?: number | null;
         };
         /**
          * @description The verdict of a review, in GitHub's terms.
@@ -15105,7 +15724,19 @@ export interface components {
          *     accounts.
          * @enum {string}
          */
-        Scope: "tasks" | "agents" | "money" | "settings" | "stops" | "knowledge";
+        Scope: "tasks" | "agents" | "money" | "settings" | "stops" | "knowledge" | "config";
+        /** @description Only in the response to a search with `text`. */
+        SearchReport: {
+            /** @description The text around a match, by the item's id. */
+            excerpts: {
+                [key: string]: string;
+            };
+            /**
+             * @description The scan reached its limit before the end of the list. Continue with `next_cursor`, even if
+             *     this page is empty.
+             */
+            stopped_early: boolean;
+        };
         /** @description A service with a budget. */
         Service: {
             /** @description Percentages of the budget at which an alert goes out. */
@@ -15144,6 +15775,8 @@ export interface components {
             /** @description Active keys. */
             keys: components["schemas"]["AccountKey"][];
             name: string;
+            /** @description Why the account or one of its keys does not work; null if all is well. */
+            problem?: string | null;
             /** @description The role, which limits what it can read and change. */
             role: components["schemas"]["AppRole"];
             scopes: components["schemas"]["Scope"][];
@@ -15598,7 +16231,11 @@ export interface components {
         /** @description The health of each component. */
         SystemHealth: {
             bridges: components["schemas"]["BridgeHealth"][];
+            /** @description The gateways that have reported in the last 30 seconds. */
+            gateways: components["schemas"]["GatewayHealth"][];
             maintenance: components["schemas"]["PeriodicWork"];
+            /** @description Whether any model or tool server is enabled. */
+            needs_gateway: boolean;
             /** @description Each topic that has messages. */
             outbox: components["schemas"]["OutboxTopic"][];
             /** @description Each sandbox runner that has ever connected. */
@@ -16122,6 +16759,8 @@ export interface components {
              * @description Also the id of its service, which has its price, budget and pause.
              */
             id: string;
+            /** @description Whether a running gateway has it in its configuration. */
+            is_online: boolean;
             /** @description Why the latest connection failed, if it did. */
             last_error: string | null;
             name: string;
@@ -16259,6 +16898,18 @@ export interface components {
              */
             password?: string | null;
         };
+        /** @description A user's role, keys and spending in one project. */
+        UserProject: {
+            /**
+             * Format: int64
+             * @description Personal gateway keys that are neither revoked nor expired.
+             */
+            keys: number;
+            project: string;
+            role: components["schemas"]["AppRole"] | null;
+            /** @description Spent by their personal keys and their tasks in this month (UTC). */
+            spent_usd: components["schemas"]["Usd"];
+        };
         /**
          * @description An approver's vote.
          * @enum {string}
@@ -16335,6 +16986,11 @@ export interface components {
         WebhookEndpoint: {
             created_at: components["schemas"]["Timestamp"];
             disabled_reason: string | null;
+            /**
+             * Format: uuid
+             * @description Only in the response that creates it: another endpoint of the project with the same URL.
+             */
+            duplicate_of: string | null;
             events: string[];
             failing_since: components["schemas"]["Timestamp"] | null;
             format: components["schemas"]["WebhookFormat"];
