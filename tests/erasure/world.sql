@@ -7,8 +7,8 @@ select devart.set_setting('outbox_topics',
 select devart.create_webhook_endpoint('https://hook.invalid', '{*}');
 select devart.update_budget_defaults('{"customer_budget_usd": 50, "task_budget_usd": 20}');
 select devart.create_workflow('{"name": "w", "templates": [
-    {"key": "a", "title_template": "{{name}}", "max_retries": 0},
-    {"key": "b", "title_template": "then {{name}}", "depends_on": ["a"]}],
+    {"key": "a", "title_template": "{{variables.name}}", "max_retries": 0},
+    {"key": "b", "title_template": "then {{variables.name}}", "depends_on": ["a"]}],
     "variables_schema": {"type": "object", "properties": {"name": {"type": "string"}}}}');
 
 create schema probe;
@@ -79,7 +79,7 @@ begin
     perform devart.begin_step(task, lease, 'bad'), devart.fail_step(task, lease, 'bad', m);
     perform devart.append_task_logs(task, lease, array[m]);
     perform devart.finish_tool_call(task, lease,
-        (devart.begin_tool_call(task, lease, 'lookup', j::text) ->> 'call_id')::uuid, j::text);
+        (select call_id from devart.begin_tool_call(task, lease, 'lookup', j::text)), j::text);
     perform devart.charge_service(service, 0.01, task, m);
     perform devart.correct_charge(c.id, -0.001, m) from devart.charges c
     where c.task_id = task and c.amount_usd = 0.01;

@@ -21,6 +21,7 @@ import { projects } from "./projects";
 import { people } from "./people";
 import { audit } from "./audit";
 import { webhooks } from "./webhooks";
+import { erasure } from "./erasure";
 import { grafana } from "./grafana";
 
 /** All pages, as the navigation lists them. The first one is where people begin. */
@@ -49,5 +50,6 @@ export const pages: readonly PageDefinition[] = [
   projects,
   people,
   webhooks,
+  erasure,
   audit,
 ];

@@ -22,6 +22,7 @@ export const texts = {
   settings: { title: "Settings", about: "Configuration, service accounts and rules" },
   projects: { title: "Projects", about: "Teams, with their members and budgets" },
   people: { title: "Users", about: "Accounts, with their projects, roles, keys and spending" },
+  erasure: { title: "Data", about: "Retention and erasure" },
   audit: { title: "Audit", about: "A log of changes and their authors" },
   webhooks: { title: "Webhooks", about: "Events sent to other systems" },
   grafana: { title: "Grafana", about: "Metrics over time" },

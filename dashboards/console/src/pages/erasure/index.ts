@@ -1,0 +1,12 @@
+import { Eraser } from "lucide-react";
+import { definePage } from "@/app";
+import { texts } from "@/texts/pages";
+
+export const erasure = definePage({
+  path: "/erasure",
+  ...texts.erasure,
+  icon: Eraser,
+  under: "/settings",
+  needs: "admin",
+  load: () => import("./ErasurePage"),
+});
