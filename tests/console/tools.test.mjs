@@ -344,3 +344,17 @@ test("an approver changes the amount of a budget request", async () => {
   await isQueued(task);
   assert.equal(Number(sql("select budget_usd from devart.service_registry where name = 'dear'")), 50);
 });
+
+test("Health lists the gateway, and without one its tool servers are offline", async (t) => {
+  await page.goto("/health");
+  await page.getByRole("table", { name: "Gateways" }).getByText("2 tool servers").waitFor();
+  await inspect(page, "health-gateway");
+
+  sql("alter table devart.gateways add constraint no_reports check (false) not valid; delete from devart.gateways");
+  t.after(() => sql("alter table devart.gateways drop constraint no_reports"));
+  await page.reload();
+  await page.getByText("The gateway is down").waitFor();
+  await page.goto("/tools");
+  await page.getByRole("table", { name: "Tool servers" }).getByRole("row", { name: "clock" }).getByText("Offline").waitFor();
+  await inspect(page, "tools-offline");
+});

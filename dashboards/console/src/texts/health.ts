@@ -14,7 +14,7 @@ export const texts = {
   standsStillBody:
     "Retries, lease expiry and schedules are delayed. The scheduler runs in the API, so check the API's log.",
   isDown: (name: string) => `The ${name} bridge is down`,
-  isDownBody: "Its messages stay queued, in order, until it reconnects. Check its log on the server:",
+  isDownBody: "Its messages stay queued, in order, until it reconnects. Check its log on the server.",
   hasBuried: (count: string) => `${count} could not be delivered`,
   hasBuriedBody: "Delivery failed repeatedly. An admin can replay or purge them.",
   look: "View dead letters",
@@ -28,6 +28,17 @@ export const texts = {
   onTheirWayHint: "Queued for other systems",
   givenUp: "Dead letters",
   givenUpHint: "Messages that could not be delivered",
+
+  gateways: "Gateways",
+  gateway: "Gateway",
+  noGateways: "No gateway is connected.",
+  gatewayDown: "The gateway is down",
+  gatewayDownBody: "Calls to models and tool servers fail until a gateway connects. Check the log of devart-gateway.",
+  serves: "Providers and tools",
+  toolServers: (count: number) => (count === 1 ? "1 tool server" : `${count} tool servers`),
+  version: "Version",
+  oldVersion: "Before 0.6.0",
+  since: "Online since",
 
   sidecars: "Sidecars",
   noSidecars: "No sidecar has a database login yet.",

@@ -14,6 +14,8 @@ export const texts = {
   health: "Health",
   working: "Working",
   failing: "Failing",
+  offline: "Offline",
+  offlineHint: "No running gateway has this server. Start the gateway, or check GATEWAY_MCP_CONFIG.",
   checked: "Last checked",
   untrusted: "Untrusted input",
   noReplay: "Replay off",

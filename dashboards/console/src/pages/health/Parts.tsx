@@ -1,7 +1,8 @@
 import { useCan } from "@/api";
-import { PageLink } from "@/app";
+import { config, PageLink } from "@/app";
 import { texts } from "@/texts/health";
 import { Async, Callout, Code, Count, devartCommand, formatDuration, Mark, Skeleton, Stat } from "@/ui";
+import { Gateways } from "./Gateways";
 import { bridgeState, type Health, logOf, sidecarsOf, standsStill, totalsOf } from "./health";
 import { Outbox } from "./Outbox";
 import { Sidecars } from "./Sidecars";
@@ -16,6 +17,7 @@ export function Parts() {
         <div className="flex flex-col gap-4 pb-6">
           <Troubles health={health} />
           <Figures health={health} />
+          <Gateways gateways={health.gateways} />
           <Sidecars bridges={sidecarsOf(health)} />
           <Outbox topics={health.outbox} />
         </div>
@@ -39,7 +41,8 @@ function Troubles({ health }: { health: Health }) {
   const down = health.bridges.filter((it) => bridgeState(it) === "failed");
   const impaired = sidecarsOf(health).filter((it) => bridgeState(it) === "person");
   const { buried } = totalsOf(health);
-  if (!standsStill(health) && down.length + impaired.length === 0 && buried === 0) {
+  const lacksGateway = health.needs_gateway && health.gateways.length === 0;
+  if (!standsStill(health) && !lacksGateway && down.length + impaired.length === 0 && buried === 0) {
     return (
       <p className="flex flex-wrap items-center gap-x-2 text-sm">
         <Mark state="done" label={texts.fine} />
@@ -54,10 +57,15 @@ function Troubles({ health }: { health: Health }) {
           {texts.standsStillBody}
         </Callout>
       )}
+      {lacksGateway && (
+        <Callout tone="failed" title={texts.gatewayDown}>
+          {texts.gatewayDownBody}
+        </Callout>
+      )}
       {down.map((bridge) => (
         <Callout key={bridge.name} tone="failed" title={texts.isDown(bridge.name)}>
-          <p className="mb-2">{texts.isDownBody}</p>
-          <Code text={devartCommand("logs", logOf(bridge))} />
+          <p className="not-last:mb-2">{texts.isDownBody}</p>
+          {config().is_clone && <Code text={devartCommand("logs", logOf(bridge))} />}
         </Callout>
       ))}
       {impaired.map(({ name, problem }) => (

@@ -3,6 +3,8 @@ import { bridgeState, type Health, logOf, sidecarsOf, standsStill, totalsOf } fr
 
 const health: Health = {
   maintenance: { seconds_since_success: 0.4, put_off: 0 },
+  gateways: [],
+  needs_gateway: false,
   bridges: [],
   sandbox_runners: [],
   outbox: [

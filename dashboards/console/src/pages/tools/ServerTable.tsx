@@ -14,6 +14,17 @@ export function ServerTable({ servers }: { servers: readonly Server[] }) {
   );
 }
 
+function ServerHealth({ server: { is_online, last_error } }: { server: Server }) {
+  const problem = is_online ? last_error : texts.offlineHint;
+  if (problem === null) return <Mark state="done" label={texts.working} />;
+  return (
+    <div className="flex flex-col gap-1 py-2">
+      <Mark state="failed" label={is_online ? texts.failing : texts.offline} />
+      <p className="text-xs wrap-anywhere text-muted">{problem}</p>
+    </div>
+  );
+}
+
 const columns: Column<Server>[] = [
   {
     id: "name",
@@ -35,12 +46,7 @@ const columns: Column<Server>[] = [
     header: texts.health,
     width: "100%",
     phone: "detail",
-    cell: ({ last_error }) => (
-      <div className="flex flex-col gap-1 py-2">
-        {last_error === null ? <Mark state="done" label={texts.working} /> : <Mark state="failed" label={texts.failing} />}
-        {last_error && <p className="text-xs wrap-anywhere text-muted">{last_error}</p>}
-      </div>
-    ),
+    cell: (server) => <ServerHealth server={server} />,
   },
   { id: "checked", header: texts.checked, width: "auto", align: "right", cell: ({ reported_at }) => <Time at={reported_at} /> },
 ];
