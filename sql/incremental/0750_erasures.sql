@@ -55,11 +55,13 @@ create table devart_private.erased_messages (
 create index erased_messages_erasure_idx
     on devart_private.erased_messages (erasure_id, day, owner_id);
 
--- Instead of an index on tasks.replay_of, which every claim would pay for. It outlives its tasks.
+-- The forks and repetitions of a task, instead of an index that every claim would pay for. For a
+-- deleted task, also its children and the events that it waited for.
 create table devart_private.task_copies (
     original_id uuid not null,
-    task_id uuid not null,
-    primary key (original_id, task_id)
+    id uuid not null,
+    kind text not null default 'tasks',
+    primary key (original_id, id)
 );
 insert into devart_private.task_copies
 select t.replay_of, t.id from devart.tasks t where t.replay_of is not null;

@@ -106,6 +106,8 @@ impl World {
         self.settled().await;
         self.sql(&format!("select probe.work('{id}', '{marker}')"))
             .await?;
+        self.sql(&format!("select devart.pause('task', '{id}', '{marker}')"))
+            .await?;
         Ok(id.to_owned())
     }
 

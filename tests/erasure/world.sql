@@ -14,8 +14,8 @@ select devart.create_workflow('{"name": "w", "templates": [
 create schema probe;
 create table probe.leases (task_id uuid, token uuid);
 
--- A row's text has compressed values in full, and bytes as hexadecimal digits. The index of titles
--- fills in the background, so its rows count only once their task is gone.
+-- A row's text has compressed values in full, and bytes as hexadecimal digits. Maintenance fills
+-- and empties two tables at its own pace, so their rows count only once their task or run is gone.
 create function probe.find(marker text) returns jsonb language plpgsql as $$
 declare
     t record;
@@ -28,6 +28,7 @@ begin
           and c.relnamespace::regnamespace::text not in ('pg_catalog', 'information_schema')
     loop
         execute format('select count(*) from %s r where (r.*)::text ~* $1 %s', t.id, case t.relname
+            when 'ended_work' then 'and run_id not in (select id from devart.workflow_runs)'
             when 'task_titles' then 'and task_id not in (select id from devart.tasks)' end)
         into n using marker || '|' || encode(convert_to(marker, 'UTF8'), 'hex');
         hits := hits || jsonb_build_object(t.relname, nullif(n, 0));
@@ -67,7 +68,7 @@ create function probe.start(task uuid) returns text language sql as $$
     select devart.gateway_token(task, token) from probe.leases where task_id = task
 $$;
 
--- Leaves the task paused and waiting for an approval, with a child, a fork and a repetition.
+-- Leaves the task waiting for an approval, with a child, a fork and a repetition.
 create function probe.work(task uuid, m text) returns void language plpgsql as $$
 declare
     lease uuid := (select token from probe.leases where task_id = task);
@@ -81,7 +82,7 @@ begin
     perform devart.finish_tool_call(task, lease,
         (select call_id from devart.begin_tool_call(task, lease, 'lookup', j::text)), j::text);
     perform devart.charge_service(service, 0.01, task, m);
-    perform devart.correct_charge(c.id, -0.001, m) from devart.charges c
+    perform devart.correct_charge(c.id, 0.009, m) from devart.charges c
     where c.task_id = task and c.amount_usd = 0.01;
     perform devart.emit_event('paid', j, m), devart.await_event(task, lease, 'paid', key => m);
 
@@ -100,7 +101,6 @@ begin
         'task_id', task, 'lease_token', lease, 'offset', 0,
         'items', jsonb_build_array(jsonb_build_object('chunk', to_jsonb(m)::text)))));
     perform devart.begin_tool_call(task, lease, 'refund', j::text, approval => true);
-    perform devart.pause('task', task, m);
 end
 $$;
 
@@ -109,7 +109,7 @@ create function probe.run(m text) returns void language plpgsql as $$
 declare
     run uuid;
 begin
-    select r.id into run from devart.workflows w,
+    select r into run from devart.workflows w,
         devart.trigger_workflow(w.id, jsonb_build_object('name', m), m, m) r;
     perform devart.report_task_failure(t.id, probe.claim(t.id), m, false)
     from devart.tasks t where t.workflow_run_id = run and t.status = 'TODO';

@@ -86,17 +86,44 @@ begin
 end
 $$;
 
+-- Null for an event without a key, which is meant for any task.
+create or replace function devart_private.event_digest(p_name text, p_key text)
+returns uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select left(encode(sha256(convert_to(p_name || ' ' || nullif(p_key, ''), 'UTF8')), 'hex'), 32)
+        ::uuid
+$$;
+
+create or replace function devart_private.events_of_tasks(p_ids uuid[])
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return array_remove(array(
+        select devart_private.event_digest(w.event_name, w.event_key) from devart.task_waits w
+        where w.task_id = any (p_ids)
+        union
+        select devart_private.event_digest(s.result ->> 'name', s.result ->> 'key')
+        from devart.task_steps s where s.task_id = any (p_ids) and s.effect = 'wait'
+        union
+        select c.id from devart_private.task_copies c
+        where c.original_id = any (p_ids) and c.kind = 'events'), null);
+end
+$$;
+
 -- Adds everything that may hold a copy of these tasks' content: children, forks, later turns of
 -- their conversations, and their runs. Returns how many ids are new.
 create or replace function devart_private.follow_tasks(p_erasure_id uuid, p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
+    perform devart_private.note_erased(
+        p_erasure_id, 'events', devart_private.events_of_tasks(p_ids), 'erased');
     return devart_private.note_task_records(p_erasure_id, p_ids)
         + devart_private.note_erased(p_erasure_id, 'tasks', array(
             select t.id from devart.tasks t where t.parent_task_id = any (p_ids)
             union all
-            select c.task_id from devart_private.task_copies c where c.original_id = any (p_ids)
+            select c.id from devart_private.task_copies c
+            where c.original_id = any (p_ids) and c.kind = 'tasks'
             union all
             select later.task_id from (
                 select c.key_id, min(c.turn) as turn from devart_private.conversation_turns c

@@ -19,27 +19,6 @@ begin
 end
 $$;
 
--- Deletes the tasks' queued GitHub messages, and the events with a key that only they wait for.
-create or replace function devart_private.erase_task_messages(p_erasure_id uuid, p_ids uuid[])
-returns void language sql
-set search_path = pg_catalog, pg_temp as $$
-    delete from devart_private.outbox o
-    using devart_private.github_links l join devart_private.github_said s on s.link_id = l.id
-    where (l.task_id = any (p_ids) or l.run_id = any (p_ids)) and o.id = s.outbox_id;
-    delete from devart.events v
-    using devart_private.erasures e, (
-        select w.event_name, w.event_key from devart.task_waits w where w.task_id = any (p_ids)
-        union
-        select s.result ->> 'name', s.result ->> 'key' from devart.task_steps s
-        where s.task_id = any (p_ids) and s.effect = 'wait' and s.result ->> 'reason' = 'event') a
-    where e.id = p_erasure_id and e.kind <> 'retention' and v.key <> ''
-      and (v.name, v.key, v.project_id) = (a.event_name, a.event_key, e.project_id)
-      and not exists (
-          select from devart.task_waits w
-          where w.kind = 'event' and w.task_id <> all (p_ids)
-            and (w.event_name, w.event_key, w.project_id) = (v.name, v.key, v.project_id))
-$$;
-
 -- p_ids: tasks or runs. Returns whether any was open.
 create or replace function devart_private.cancel_erased(p_ids uuid[])
 returns boolean language plpgsql
@@ -79,9 +58,10 @@ begin
     if v_ids is null then
         return true;
     end if;
-    perform devart_private.erase_task_messages(p_erasure_id, v_ids || array(
-        select t.id from devart.tasks t
-        where t.workflow_run_id = any (v_ids) and t.status = 'WAITING'));
+    delete from devart_private.outbox o
+    using devart_private.github_links l join devart_private.github_said s on s.link_id = l.id
+    where (l.task_id = any (v_ids) or l.run_id = any (v_ids)) and o.id = s.outbox_id
+      and s.what <> 'check';
     perform devart_private.cancel_erased(v_ids);
     perform devart_private.advance_erased(p_erasure_id, v_ids, 'cancelled');
     return false;

@@ -120,6 +120,15 @@ begin
             set spent_usd = d.spent_usd + excluded.spent_usd, calls = d.calls + excluded.calls
         $sql$, v_alias)),
 
+    ('events', p_erasure.counts ? 'events', 'devart.events', 'touched_at', v_project, $sql$
+        delete from {source} r
+        where {batch}
+          and devart_private.is_erased(($1).id, devart_private.event_digest(r.name, r.key))
+          and not exists (
+              select from devart.task_waits w
+              where w.kind = 'event'
+                and (w.event_name, w.event_key, w.project_id) = (r.name, r.key, r.project_id))
+        $sql$),
     ('alerts', v_has_ids, 'devart.alerts', 'id', 'true', $sql$
         delete from {source} r
         where {batch} and devart_private.mentions_erased(($1).id, r.payload)$sql$),
@@ -142,8 +151,11 @@ begin
         update {source} r
         set before = devart_private.audited_without_content(r.table_name, r.before),
             after = devart_private.audited_without_content(r.table_name, r.after)
-        where {batch} and r.table_name in ('tasks', 'stops', 'budgets')
-          and devart_private.mentions_erased(($1).id, coalesce(r.before, r.after))$sql$),
+        where {batch} and r.table_name in ('tasks', 'stops', 'budgets', 'charges', 'agent_sandboxes')
+          and devart_private.mentions_erased(($1).id, jsonb_build_array(
+              r.row_id, r.before, r.after, (
+              select jsonb_agg(array[c.task_id, c.hold_id]) from devart.charges c
+              where c.id = case r.table_name when 'charges' then r.row_id::uuid end)))$sql$),
 
     ('forget ids', v_has_ids, 'devart_private.erased_ids', 'id', 'r.erasure_id = ($1).id',
      'delete from {source} r where {batch}');

@@ -6,22 +6,54 @@ returns jsonb language sql stable strict
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_object_agg(m.key, m.value) from jsonb_each(p_row) m
     where case p_table
-        when 'tasks' then m.key in ('id', 'status', 'created_at', 'created_by', 'project_id')
+        when 'tasks' then m.key in ('id', 'status', 'trust', 'created_at', 'created_by')
+        when 'agent_sandboxes' then m.key in ('agent_id', 'task_id', 'image')
         else m.key not in ('customer', 'reason') end
 $$;
 
--- customer_scope_id lets a later erasure find the task's history. Retention and erasure, which
--- delete through forget_tasks, write no entry for each task.
+-- Whether retention or an erasure is deleting, rather than a user.
+create or replace function devart_private.is_forgetting_tasks()
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart_private.retention_rounds r
+        where r.table_name = 'tasks' and r.deletes_in = pg_current_xact_id());
+end
+$$;
+
+-- Lets a later erasure of the task find what its deletion cuts off from it.
+create or replace function devart_private.remember_task_copies()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    if not devart_private.is_forgetting_tasks() then
+        insert into devart_private.task_copies (original_id, id, kind)
+        select old.id, t.id, 'tasks' from devart.tasks t where t.parent_task_id = old.id
+        union all (
+            select old.id, later.task_id, 'tasks' from devart_private.conversation_turns c
+            join devart_private.conversation_turns later
+                on later.key_id = c.key_id and later.turn > c.turn and not later.is_copy
+            where c.task_id = old.id and not c.is_copy order by later.turn limit 1)
+        union all
+        select old.id, e, 'events' from unnest(devart_private.events_of_tasks(array[old.id])) e
+        on conflict do nothing;
+    end if;
+    return old;
+end
+$$;
+create or replace trigger tasks_remember_copies before delete on devart.tasks
+    for each row execute function devart_private.remember_task_copies();
+
+-- customer_scope_id lets an erasure of the customer find the task's history.
 create or replace function devart_private.audit_deleted_tasks()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_ids uuid[];
 begin
-    if exists (
-        select from devart_private.retention_rounds r
-        where r.table_name = 'tasks' and r.deletes_in = pg_current_xact_id()
-    ) then
+    if devart_private.is_forgetting_tasks() then
         return null;
     end if;
     insert into devart.audit_log (actor, action, table_name, row_id, before, project_id)

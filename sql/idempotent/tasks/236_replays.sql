@@ -57,7 +57,7 @@ begin
             p_task_id, p_key, v_digest);
     end if;
     perform devart_private.copy_task_content(p_task_id, v_task.id);
-    insert into devart_private.task_copies (original_id, task_id) values (p_task_id, v_task.id);
+    insert into devart_private.task_copies (original_id, id) values (p_task_id, v_task.id);
     v_old.subject_id := p_task_id;
     insert into devart_private.task_editors (task_id, editor, edited_at)
     select v_task.id, i.id, max(i.acted_at)
