@@ -83,6 +83,7 @@ nav:
       - operations/erasure.md
       - operations/security.md
       - operations/access.md
+      - operations/audit.md
       - operations/accounts.md
       - operations/sso.md
       - operations/rabbitmq.md
