@@ -24,7 +24,8 @@ test("an admin of the installation reads and exports the costs of all projects",
   await admin.getByRole("row", { name: /support.*smart.*\$12\.00/ }).waitFor();
   await inspect(admin, "costs-report");
   const download = admin.waitForEvent("download");
-  await admin.getByRole("button", { name: "Export report" }).click();
+  await admin.getByRole("button", { name: "Export" }).click();
+  await admin.getByRole("menuitem", { name: "Report by model, for all projects" }).click();
   assert.equal(
     await readFile(await (await download).path(), "utf8"),
     "\uFEFFproject,model,calls,spent_usd\r\nsales,smart,1,340.000000\r\nsupport,smart,1,12.000000\r\n",
@@ -39,6 +40,31 @@ test("the other exports also tell Excel that they are UTF-8", async () => {
     await admin.getByRole("menuitem").nth(position).click();
     assert.match(await readFile(await (await download).path(), "utf8"), /^\uFEFF\w+,/);
   }
+});
+
+test("the page names its project, and a failed export saves no file", async () => {
+  await admin.getByText("Covers only the project support.").waitFor();
+  const body = "id\r\n1\r\nERROR: This export is incomplete. Try again.\r\n";
+  await admin.route("**/api/charges/csv?*", (route) => route.fulfill({ body }));
+  await admin.getByRole("button", { name: "Export CSV" }).click();
+  await admin.getByRole("menuitem", { name: "Ledger" }).click();
+  await admin.getByText("no file was saved").first().waitFor();
+});
+
+test("the audit log shows and exports all projects, with names", async () => {
+  await admin.goto("/audit");
+  await admin.getByText("Covers only the project default.").waitFor();
+  await admin.getByLabel("All projects").click();
+  const entry = admin.getByText("Added budget for project sales");
+  await entry.waitFor();
+  await inspect(admin, "audit-all-projects");
+  const download = admin.waitForEvent("download");
+  await admin.getByRole("button", { name: "Export CSV" }).click();
+  const file = await readFile(await (await download).path(), "utf8");
+  assert.ok(file.includes(`Added member ${lead},role admin`), file);
+  await entry.click();
+  await admin.getByRole("definition").getByText("$500.00").waitFor();
+  await inspect(admin, "audit-entry");
 });
 
 test("a project's admin sees its own spending and sets the default per member", async () => {

@@ -3,12 +3,14 @@ import { config } from "@/lib/config";
 import { readAnswer, writeJson } from "@/lib/json";
 import { newKey } from "@/lib/key";
 import { accessToken } from "./auth";
-import { ApiError, unreachable } from "./problem";
+import { ApiError, interrupted, unreachable } from "./problem";
 import type { Answer, Method, Optional, PathOf, Request } from "./types";
 
 const READ_TIMEOUT_MS = 20_000;
 const WRITE_TIMEOUT_MS = 60_000;
 const DOWNLOAD_TIMEOUT_MS = 600_000;
+const MAX_PAGE_ROWS = 200;
+const INCOMPLETE = /\r\n"?ERROR: This export is incomplete\..*\r\n$/;
 
 interface AnyRequest {
   path?: Record<string, unknown>;
@@ -19,6 +21,11 @@ interface AnyRequest {
   signal?: AbortSignal;
   /** It is read for as long as the signal lets it. */
   isLasting?: boolean;
+}
+
+interface Page {
+  items: unknown[];
+  next_cursor?: string | null;
 }
 
 type Listener = (isReachable: boolean) => void;
@@ -98,10 +105,27 @@ async function call<P extends PathOf<M>, M extends Method>(
   return (text === "" ? undefined : readAnswer(text)) as Answer<P, M>;
 }
 
+/** All pages of a list as one. */
+async function allPages<P extends PathOf<"get">>(path: P, given: AnyRequest): Promise<Answer<P, "get">> {
+  const items: unknown[] = [];
+  let page: Page | undefined;
+  do {
+    const query: Record<string, unknown> = { ...given.query, limit: MAX_PAGE_ROWS, cursor: page?.next_cursor };
+    page = (await call("get", path, { ...given, query })) as unknown as Page;
+    items.push(...page.items);
+  } while (page.next_cursor);
+  return { ...page, items } as unknown as Answer<P, "get">;
+}
+
+function get<P extends PathOf<"get">>(path: P, given: AnyRequest | undefined) {
+  return given?.query?.limit === Infinity ? allPages(path, given) : call("get", path, given);
+}
+
 /** One call; throws `ApiError`. */
 export const api = {
+  /** With `limit: Infinity`, it reads all pages of a list. */
   get: <P extends PathOf<"get">>(path: P, ...[given]: Optional<Request<P, "get">>) =>
-    call("get", path, given),
+    get(path, given),
   post: <P extends PathOf<"post">>(path: P, ...[given]: Optional<Request<P, "post">>) =>
     call("post", path, given),
   put: <P extends PathOf<"put">>(path: P, ...[given]: Optional<Request<P, "put">>) =>
@@ -129,9 +153,12 @@ export const api = {
     ...[given]: Optional<Request<P, "get">>
   ) => {
     const answer = await send("get", path, { ...given, isLasting: true, signal: AbortSignal.timeout(DOWNLOAD_TIMEOUT_MS) });
+    const content = await answer.blob().catch(() => null);
+    // A proxy can turn an aborted export into one that ends normally.
+    if (!content || INCOMPLETE.test(await content.slice(-1000).text())) throw interrupted();
     const link = document.createElement("a");
     // A blob has the console's origin, so it must never have a type that a browser renders.
-    link.href = URL.createObjectURL(new Blob([await answer.blob()], { type: "application/octet-stream" }));
+    link.href = URL.createObjectURL(new Blob([content], { type: "application/octet-stream" }));
     link.download = name;
     link.click();
     URL.revokeObjectURL(link.href);

@@ -51,3 +51,7 @@ export function asSentence(text: string): string {
   const end = /[.!?:]$/.test(trimmed) ? "" : ".";
   return `${first}${trimmed.slice(1)}${end}`;
 }
+
+export function interrupted(): ApiError {
+  return new ApiError(502, { code: "interrupted", detail: texts.interrupted });
+}

@@ -21,7 +21,7 @@ export function Actor({ who }: { who: string | null | undefined }): ReactNode {
   const [kind = "", id = ""] = who.split(/:(.*)/);
   if (kind === "agent") return <EntityLink kind="agent" id={id} />;
   if (kind === "user" && id === me?.id) return texts.you;
-  if (kind === "role") return id === "authenticator" ? texts.scheduler : id.replace(/^devart_/, "");
+  if (kind === "role") return texts.databaseRole(id);
   return <Named who={who} kind={kind} id={id} />;
 }
 

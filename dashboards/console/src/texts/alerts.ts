@@ -1,5 +1,6 @@
 import { formatExactTime, formatMoney } from "@/lib/format";
 import { writeJson } from "@/lib/json";
+import { unitWords } from "@/lib/units";
 import type { State } from "./states";
 
 /** What people are told, in the words that Telegram has for it, too. */
@@ -110,7 +111,7 @@ const words: Record<string, (it: Payload) => Told> = {
   }),
   usage_unpriced: (it) => ({
     state: "person",
-    title: `${text(it.service)} has no price for ${text(it.unit)}`,
+    title: `${text(it.service)} has no price for ${unitWords(text(it.unit))}`,
     more: "This usage is not charged until you set a price",
     ...about("service", it.service_id),
   }),

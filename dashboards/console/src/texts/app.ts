@@ -98,5 +98,10 @@ export const texts = {
     document: "Document",
   } as Record<string, string>,
   help: "Help",
-  scheduler: "the scheduler",
+  databaseRole: (role: string) => {
+    if (role === "authenticator") return "the scheduler";
+    if (role === "devart_gateway") return "the gateway";
+    const bridge = /^devart_bridge_(.+)/.exec(role)?.[1];
+    return bridge ? `the ${bridge} service` : `database user ${role}`;
+  },
 };

@@ -10,7 +10,10 @@ export const texts = {
   tagName: "Tag name",
   exampleTag: "customer",
   allProjects: "All projects",
-  exportReport: "Export report",
+  coversAll: "Covers all projects.",
+  coversOnly: (project: string) => `Covers only the project ${project}.`,
+  reportCoversAll: "The Report tab can show all projects.",
+  exportReport: (group: string, isAll: boolean) => `Report by ${group}${isAll ? ", for all projects" : ""}`,
   projectBudgets: "Project budgets",
 
   exportCsv: "Export CSV",

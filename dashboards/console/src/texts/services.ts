@@ -1,4 +1,5 @@
 import { devartCommand, formatCount } from "@/lib/format";
+import { unitWords } from "@/lib/units";
 
 export const texts = {
   title: "Services",
@@ -120,7 +121,7 @@ export const texts = {
     "No prices yet. Agents can report dollar amounts, but usage such as tokens is rejected until its unit has a price.",
   setPrice: "Set price",
   setPriceTitle: (name: string) => `Set a price for ${name}`,
-  correctPriceTitle: (unit: string) => `Correct the price of ${unit}`,
+  correctPriceTitle: (unit: string) => `Correct the price of ${unitWords(unit)}`,
   priceSet: "Price set",
   priceHint: "Replaces the unit's current price. Existing holds keep the old price.",
   correctHint:
@@ -145,11 +146,11 @@ export const texts = {
   earlierPrices: (count: number) => (count === 1 ? "Show 1 earlier price" : `Show ${count} earlier prices`),
   changePrice: "Change price",
   correctPrice: "Correct price",
-  endPriceTitle: (unit: string) => `Remove the price of ${unit}?`,
+  endPriceTitle: (unit: string) => `Remove the price of ${unitWords(unit)}?`,
   endPriceBody: "Usage in this unit is rejected until you set a new price.",
   endPriceAction: "Remove price",
   priceEnded: "Price removed",
-  priceActions: (unit: string) => `Actions for ${unit}`,
+  priceActions: (unit: string) => `Actions for ${unitWords(unit)}`,
 
   shared: "Shared",
   ownSpending: "Shows this project's spending only",

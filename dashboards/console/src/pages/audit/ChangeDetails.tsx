@@ -1,15 +1,15 @@
-import { apiQuery, useQuery } from "@/api";
-import { Actor, Details, type DetailsProps, EntityLink, PageLink, Section } from "@/app";
+import { apiQuery, useCan, useMe, useQuery } from "@/api";
+import { Details, type DetailsProps, EntityLink, PageLink, Section } from "@/app";
 import { rowOf } from "@/live";
 import { texts } from "@/texts/audit";
 import { formatExactTime, Json, KeyValues, ShortId, Time } from "@/ui";
-import { type Change, thingOf } from "./change";
+import { type Change, kinds } from "./change";
 import { differences } from "./difference";
 import { DifferenceView } from "./DifferenceView";
 
 export default function ChangeDetails({ id }: DetailsProps) {
   // The list goes back by id: this one is the first before the one after it.
-  const query = { cursor: Number(id) + 1, limit: 1 };
+  const query = { cursor: Number(id) + 1, limit: 1, all_projects: useCan()("installation") };
   const change = useQuery({
     ...apiQuery("/api/audit", { query }),
     select: (page) => rowOf(page, id),
@@ -17,10 +17,10 @@ export default function ChangeDetails({ id }: DetailsProps) {
   return (
     <Details
       query={change}
-      title={titleOf}
-      subtitle={({ actor, at }) => (
+      title={({ summary }) => summary}
+      subtitle={({ actor_name, at }) => (
         <>
-          <Actor who={actor} /> <span>{formatExactTime(at)}</span>
+          <span>{actor_name}</span> <span>{formatExactTime(at)}</span>
         </>
       )}
     >
@@ -34,34 +34,33 @@ export default function ChangeDetails({ id }: DetailsProps) {
   );
 }
 
-function titleOf(change: Change): string {
-  const { word, name } = thingOf(change);
-  return [texts.actions[change.action] ?? change.action, word, name].filter(Boolean).join(" ");
-}
-
-function About({ change: { table_name, row_id, actor, at, ...rest } }: { change: Change }) {
-  const { word, name, kind } = thingOf({ table_name, ...rest });
+function About({ change }: { change: Change }) {
+  const { table_name, row_id, name, action, actor, actor_name, project, at } = change;
+  const isHere = project === useMe()?.project;
+  const kind = isHere && action !== "delete" ? kinds[table_name] : undefined;
+  const scope: Record<string, string> = isHere ? {} : { projects: "all" };
   return (
     <KeyValues
       items={[
         [
-          word.charAt(0).toUpperCase() + word.slice(1),
+          kind ? texts.resource : texts.row,
           kind ? (
             <EntityLink key="thing" kind={kind} id={row_id} className="text-accent-ink hover:underline">
-              {name ?? undefined}
+              {name}
             </EntityLink>
           ) : (
             <ShortId key="thing" id={row_id} />
           ),
         ],
+        [texts.project, project],
         [texts.when, <Time key="when" at={at} />],
         [
           texts.more,
           <span key="more" className="flex flex-wrap gap-x-4">
-            <PageLink to="/audit" search={{ table_name, row_id }}>
+            <PageLink to="/audit" search={{ table_name, row_id, ...scope }}>
               {texts.all}
             </PageLink>
-            <PageLink to="/audit" search={{ actor }}>
+            <PageLink to="/audit" search={{ actor: actor.startsWith("role:") ? actor_name : actor, ...scope }}>
               {texts.allBy}
             </PageLink>
           </span>,
@@ -73,11 +72,11 @@ function About({ change: { table_name, row_id, actor, at, ...rest } }: { change:
 
 const titles: Record<string, string> = { insert: texts.made, delete: texts.content };
 
-function Content({ change: { action, before, after } }: { change: Change }) {
+function Content({ change: { action, before, after, names } }: { change: Change }) {
   return (
     <>
       <Section title={titles[action] ?? texts.changed}>
-        <DifferenceView differences={differences(before, after)} isUpdate={action === "update"} />
+        <DifferenceView differences={differences(before, after)} names={names} isUpdate={!!before && !!after} />
       </Section>
       <Section title={texts.whole}>
         <Json value={after ?? before} open={0} />

@@ -1,30 +1,35 @@
 import { ArrowRight } from "lucide-react";
 import type { ReactNode } from "react";
 import { writeJson } from "@/api";
-import { EntityName } from "@/app";
+import { unitWords } from "@/lib/units";
 import { texts } from "@/texts/audit";
 import { cx, formatExactTime, Money } from "@/ui";
-import { memberName } from "./change";
 import { compareLines, type Difference, type Part } from "./difference";
 
 interface DifferenceViewProps {
   differences: Difference[];
+  /** Shown in place of ids. */
+  names: Record<string, string>;
   /** Both sides are shown; else there is only one. */
   isUpdate: boolean;
 }
 
 /** Member by member: what was and what is. Long texts line by line. */
-export function DifferenceView({ differences, isUpdate }: DifferenceViewProps) {
+export function DifferenceView({ differences, names, isUpdate }: DifferenceViewProps) {
+  const named = (value: unknown): unknown => {
+    if (Array.isArray(value)) return value.map(named);
+    return typeof value === "string" && Object.hasOwn(names, value) ? names[value] : value;
+  };
   return (
     <dl className="divide-y rounded border text-sm">
       {differences.map(({ name, before, after }) => (
         <div key={name} className="grid gap-x-4 gap-y-1 px-3 py-2 sm:grid-cols-[160px_minmax(0,1fr)]">
-          <dt className="break-words text-muted">{memberName(name)}</dt>
+          <dt className="break-words text-muted">{name.replace(/_id$/, "").replaceAll("_", " ")}</dt>
           <dd className="min-w-0">
             {isUpdate ? (
-              <Both name={name} before={before} after={after} />
+              <Both name={name} before={named(before)} after={named(after)} />
             ) : (
-              <Value name={name} value={after ?? before} />
+              <Value name={name} value={named(after ?? before)} />
             )}
           </dd>
         </div>
@@ -59,7 +64,7 @@ function Value({ name, value }: { name: string; value: unknown }): ReactNode {
   if (typeof value === "number" && name.endsWith("_usd")) return <Money usd={value} />;
   if (isLong(value)) return <Lines parts={[{ kind: "same", lines: written(value).split("\n") }]} />;
   if (typeof value === "string" && isMoment(value)) return formatExactTime(value);
-  if (typeof value === "string" && isPerson(name, value)) return <EntityName kind="person" id={value} />;
+  if (typeof value === "string" && name === "unit") return unitWords(value);
   return <span className="break-words">{written(value)}</span>;
 }
 
@@ -116,11 +121,6 @@ function isLong(value: unknown): boolean {
 
 function isMoment(text: string): boolean {
   return /^\d{4}-\d\d-\d\dT\d\d:/.test(text);
-}
-
-/** People are known by their ids: `created_by`, `user_id`. */
-function isPerson(name: string, value: string): boolean {
-  return /(_by|^user_id)$/.test(name) && /^[\da-f-]{36}$/.test(value);
 }
 
 /** JSON in lines, as far as it has some. */

@@ -1,6 +1,7 @@
 import { type ReactNode, useState } from "react";
 import { EntityLink } from "@/app";
 import type { Period } from "@/lib/periods";
+import { unitWords } from "@/lib/units";
 import { useList } from "@/live";
 import { texts } from "@/texts/costs";
 import {
@@ -82,7 +83,7 @@ const quantities: Column<Usage>[] = [
     header: texts.groups.unit,
     width: "auto",
     phone: "title",
-    cell: ({ unit }) => <span className="font-mono text-xs">{unit}</span>,
+    cell: ({ unit }) => unitWords(unit ?? ""),
   },
   {
     id: "quantity",

@@ -1,6 +1,7 @@
-import { type Schemas, apiQuery, useQuery } from "@/api";
+import { type Schemas, useQuery } from "@/api";
 import { EntityLink } from "@/app";
 import { isReliable } from "@/lib/forecast";
+import { wholeList } from "@/live";
 import { texts } from "@/texts/costs";
 import { Async, Card, type Column, ForecastTime, formatMoney, Money, MoneyBar, Table, Time } from "@/ui";
 
@@ -8,12 +9,12 @@ type Forecast = Schemas["Forecast"];
 
 /** What each service will have spent when its budget starts again, and which runs out before. */
 export function Forecasts() {
-  const forecasts = useQuery(apiQuery("/api/analytics/forecast", { query: { limit: 200 } }));
+  const forecasts = useQuery(wholeList("/api/analytics/forecast"));
   return (
     <Card flush title={texts.forecast}>
       <p className="px-4 pb-2 text-sm text-muted">{texts.forecastHint}</p>
       <Async query={forecasts}>
-        {({ items }) =>
+        {(items) =>
           items.length === 0 ? (
             <p className="px-4 pb-4 text-sm text-muted">{texts.noForecast}</p>
           ) : (

@@ -49,7 +49,7 @@ export function Ledger({ period }: { period: Period }) {
 }
 
 async function findServices(words: string) {
-  const { items } = await api.get("/api/services", { query: { limit: 200 } });
+  const { items } = await api.get("/api/services", { query: { limit: Infinity } });
   const wanted = words.trim().toLowerCase();
   return items
     .filter(({ name }) => name.toLowerCase().includes(wanted))

@@ -1,7 +1,4 @@
-import { Download } from "lucide-react";
-import { useState } from "react";
-import { api, type Schemas, useCan, useMe, writeJson } from "@/api";
-import type { Period } from "@/lib/periods";
+import { type Schemas, useCan, useMe, writeJson } from "@/api";
 import { useList } from "@/live";
 import { texts } from "@/texts/costs";
 import {
@@ -18,12 +15,11 @@ import {
   Skeleton,
   Switch,
   Table,
-  useAction,
 } from "@/ui";
 import { ProjectBudgets } from "./ProjectBudgets";
+import type { Group, ReportChoice } from "./use-report";
 
 type Row = Schemas["ReportRow"];
-type Group = keyof typeof texts.reportGroups;
 
 const groups = (["project", "user", "key", "customer", "model", "month", "tag"] as const).map((value) => ({
   value,
@@ -31,25 +27,11 @@ const groups = (["project", "user", "key", "customer", "model", "month", "tag"] 
 }));
 
 /** Spending by project, user, key, customer, model, month or tag. */
-export function Report({ period }: { period: Period }) {
+export function Report({ choice }: { choice: ReportChoice }) {
   const readsAll = useCan()("billing");
   const isMember = !!useMe()?.role;
-  const [group, setGroup] = useState<Group>(readsAll ? "project" : "user");
-  const [tag, setTag] = useState("");
-  const [isAll, setAll] = useState(readsAll);
-  const shown: Group[] = isAll && group !== "project" ? ["project", group] : [group];
-  const tagName = tag.replaceAll(",", "").trim() || texts.exampleTag;
-  const by = shown.map((it) => (it === "tag" ? `tag:${tagName}` : it)).join(",");
-  const query = { by, all_projects: isAll, ...period };
+  const { group, setGroup, tag, setTag, isAll, setAll, shown, query } = choice;
   const report = useList("/api/analytics/report", { query });
-  const download = useAction({
-    run: () =>
-      api.download(`devart-costs-${period.since}-${period.until}.csv`, "/api/analytics/report/csv", {
-        query: { ...query, bom: true },
-      }),
-    touches: [],
-    done: texts.exported,
-  });
   return (
     <div className="flex flex-col gap-3 pb-4">
       <div className="flex flex-wrap items-center gap-3">
@@ -62,11 +44,6 @@ export function Report({ period }: { period: Period }) {
           </div>
         )}
         {readsAll && isMember && <Switch label={texts.allProjects} value={isAll} onChange={setAll} />}
-        <div className="ml-auto">
-          <Button icon={Download} isBusy={download.isBusy} onClick={() => download.start()}>
-            {texts.exportReport}
-          </Button>
-        </div>
       </div>
       <Card flush title={texts.spentBy(texts.reportGroups[group].toLowerCase())}>
         {report.error ? (

@@ -1,4 +1,4 @@
-import { api, apiQuery, useQuery } from "@/api";
+import { api, useQuery } from "@/api";
 import { before, daysOf, type Period, periodText } from "@/lib/periods";
 import { wholeList } from "@/live";
 import { texts } from "@/texts/costs";
@@ -49,14 +49,12 @@ function Totals({ period, usage }: { period: Period; usage: Usage[] | undefined 
   const earlier = useQuery(
     wholeList("/api/analytics/service-usage", { query: { by: "day", ...before(period) } }),
   ).data;
-  const waste = useQuery(
-    apiQuery("/api/analytics/waste", { query: { limit: 200, ...period } }),
-  ).data;
-  const forecast = useQuery(apiQuery("/api/analytics/forecast", { query: { limit: 200 } })).data;
+  const waste = useQuery(wholeList("/api/analytics/waste", { query: period })).data;
+  const forecast = useQuery(wholeList("/api/analytics/forecast")).data;
   const spent = usage && sum(usage.map((it) => it.spent_usd));
   const spentBefore = earlier && sum(earlier.map((it) => it.spent_usd));
-  const wasted = waste && sum(waste.items.map((it) => it.wasted_usd));
-  const held = forecast && sum(forecast.items.map((it) => it.held_usd));
+  const wasted = waste && sum(waste.map((it) => it.wasted_usd));
+  const held = forecast && sum(forecast.map((it) => it.held_usd));
   return (
     <>
       <Stat

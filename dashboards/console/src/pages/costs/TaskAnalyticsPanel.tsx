@@ -10,9 +10,10 @@ import { Ledger } from "./Ledger";
 import { Outliers } from "./Outliers";
 import { Report } from "./Report";
 import { Spending } from "./Spending";
+import type { ReportChoice } from "./use-report";
 
 /** What work has cost: by task, by service, and each amount. */
-export function TaskAnalyticsPanel({ period }: { period: Period }) {
+export function TaskAnalyticsPanel({ period, report }: { period: Period; report: ReportChoice }) {
   // Whatever is spent changes the row of its service.
   useFresh("service_registry", () => void refetch(["analytics"]));
   // Members do not see the rows of shared services, but see their project's budget.
@@ -45,7 +46,7 @@ export function TaskAnalyticsPanel({ period }: { period: Period }) {
           ),
         },
         { id: "ledger", label: texts.ledger, content: <Ledger period={period} /> },
-        { id: "report", label: texts.report, content: <Report period={period} /> },
+        { id: "report", label: texts.report, content: <Report choice={report} /> },
       ]}
     />
   );

@@ -31,6 +31,6 @@ it("knows no growth from nothing", () => {
 });
 
 it("says what was used, whatever agents wrote there", () => {
-  expect(usageText({ input_token: 1200, odd: null, call: 1 }, String)).toBe("1200 input_token, 1 call");
+  expect(usageText({ input_token: 1200, odd: null, call: 1 }, String)).toBe("1200 input tokens, 1 call");
   expect(usageText("nonsense", String)).toBe("");
 });

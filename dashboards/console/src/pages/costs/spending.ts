@@ -1,4 +1,5 @@
 import { daysOf, type Period } from "@/lib/periods";
+import { unitWords } from "@/lib/units";
 import type { Usage } from "./types";
 
 export interface Series {
@@ -39,11 +40,11 @@ export function growth(now: number, earlier: number): number | null {
   return earlier > 0 ? now / earlier - 1 : null;
 }
 
-/** `1,200 input_token, 300 output_token`. */
+/** `1,200 input tokens, 300 output tokens`. */
 export function usageText(usage: unknown, format: (value: number) => string): string {
   if (typeof usage !== "object" || usage === null) return "";
   return Object.entries(usage)
     .filter((entry): entry is [string, number] => typeof entry[1] === "number")
-    .map(([unit, quantity]) => `${format(quantity)} ${unit}`)
+    .map(([unit, quantity]) => `${format(quantity)} ${unitWords(unit, quantity)}`)
     .join(", ");
 }

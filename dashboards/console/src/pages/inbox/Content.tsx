@@ -1,5 +1,5 @@
 import { apiQuery, type Schemas, useQuery } from "@/api";
-import { Account, EntityLink, EntityName, PageLink, Section } from "@/app";
+import { Actor, EntityLink, EntityName, PageLink, Section } from "@/app";
 import { texts } from "@/texts/inbox";
 import { ErrorText, KeyValues, Skeleton } from "@/ui";
 import { ExactText } from "@/ui/exact-text";
@@ -153,13 +153,11 @@ function StoppedBy({ id }: { id: string }) {
   const stop = useQuery(apiQuery("/api/stop")).data?.stops.find((it) => it.id === id);
   if (!stop) return null;
   const { scope, scope_id: paused } = stop;
-  // "user:<id>"
-  const [kind, who = ""] = stop.stopped_by.split(":");
   return (
     <KeyValues
       items={[
         !!paused && [texts.paused, <EntityName kind={scope} id={paused} />],
-        [texts.stoppedBy, kind === "user" ? <Account id={who} /> : stop.stopped_by],
+        [texts.stoppedBy, <Actor who={stop.stopped_by} />],
       ]}
     />
   );

@@ -1,6 +1,7 @@
 import { Ellipsis } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { api, apiQuery, type Schemas, useQuery } from "@/api";
+import { unitWords } from "@/lib/units";
 import { texts } from "@/texts/services";
 import {
   Async,
@@ -82,7 +83,7 @@ const columnsOf = (service: Service): Column<Price>[] => [
     header: texts.unit,
     width: "auto",
     phone: "title",
-    cell: ({ unit }) => <span className="font-mono text-xs">{unit}</span>,
+    cell: ({ unit }) => <span title={unit}>{unitWords(unit)}</span>,
   },
   {
     id: "price",
