@@ -57,6 +57,7 @@ begin
         when v_kind <> 'role' then devart_private.audit_label(v_kind, v_id)
         when v_id = 'authenticator' then 'the scheduler'
         when v_id = 'supabase_auth_admin' then 'Supabase Auth'
+        when v_id = 'devart_owner' then 'devart'
         when v_id = 'devart_gateway' then 'the gateway'
         when v_id ^@ 'devart_bridge_' then format('the %s service', substr(v_id, 15))
         else 'database user ' || v_id end;

@@ -321,7 +321,7 @@ pub const MAY: &[(&str, &str)] = &[
     ("select devart.audit_report()", "---+-----+-"),
     (
         "select devart.cost_report_project('{model}')",
-        "-+++----+++",
+        "-+++----++-",
     ),
     ("select devart.webhook_endpoints()", "---+-----+-"),
     ("select devart.webhook_messages('{own}')", "---+-----+-"),

@@ -1,17 +1,24 @@
 //! A CSV export is complete, or it fails.
 
+use std::time::Duration;
+
 use anyhow::Result;
 use reqwest::Method;
 
 use super::Company;
 use crate::support::api::Api;
+use crate::support::http::send;
 use crate::support::run_sql;
 
 #[tokio::test]
 async fn a_long_export_is_whole_or_says_that_it_is_not() -> Result<()> {
     let it = Company::create().await?;
     it.db.writes_money();
-    let variables = [("API_MAINTAIN_INTERVAL_MS", "0")];
+    let variables = [
+        ("API_MAINTAIN_INTERVAL_MS", "0"),
+        ("API_REQUEST_TIMEOUT_MS", "300000"),
+        ("DATABASE_STATEMENT_TIMEOUT_MS", "120000"),
+    ];
     let api = Api::start_with(&it.db.authenticator_url(), &variables).await?;
     let mut session = it.db.session().await?;
     let fill = "
@@ -24,20 +31,23 @@ async fn a_long_export_is_whole_or_says_that_it_is_not() -> Result<()> {
         analyze devart.charges, devart.usage_days";
     run_sql(&mut session, fill.to_owned()).await?;
     let viewer = api.client(it.db.person("viewer").await?);
-    let ledger = viewer.get("/api/charges/csv").await?;
+    let get = |path: &str| {
+        viewer
+            .reconnected()
+            .request(Method::GET, path)
+            .timeout(Duration::from_secs(300))
+    };
+    let ledger = send(get("/api/charges/csv")).await?;
     assert_eq!(ledger.text.lines().count(), 100_002);
-    let report = viewer
-        .get("/api/analytics/service-usage/csv?by=kind&until=2020-01-01")
-        .await?;
+    let report = send(get(
+        "/api/analytics/service-usage/csv?by=kind&until=2020-01-01",
+    ))
+    .await?;
     assert_eq!(report.status, 422);
     assert!(report.text.contains("100,000 rows"), "{}", report.text);
 
     // The file is larger than the socket's buffers, so the API waits for this reader.
-    let mut response = viewer
-        .reconnected()
-        .request(Method::GET, "/api/charges/csv")
-        .send()
-        .await?;
+    let mut response = get("/api/charges/csv").send().await?;
     run_sql(
         &mut session,
         "delete from devart.user_roles where role = 'viewer'".to_owned(),

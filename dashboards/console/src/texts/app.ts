@@ -100,6 +100,7 @@ export const texts = {
   help: "Help",
   databaseRole: (role: string) => {
     if (role === "authenticator") return "the scheduler";
+    if (role === "devart_owner") return "devart";
     if (role === "devart_gateway") return "the gateway";
     const bridge = /^devart_bridge_(.+)/.exec(role)?.[1];
     return bridge ? `the ${bridge} service` : `database user ${role}`;

@@ -14,7 +14,7 @@ macro_rules! stop_columns {
 const LIST: &str = concat!(
     "select ",
     stop_columns!(),
-    " from devart.stops order by id desc limit 1000"
+    " from devart.stops order by id desc"
 );
 const IS_STOPPED: &str = "select exists (select from devart.stops where scope = 'all')";
 const STOP: &str = concat!(

@@ -45,7 +45,7 @@ pub struct Stop {
 pub struct Stops {
     /// Whether everything in the current project is stopped.
     pub stopped: bool,
-    /// All stops and pauses, the latest first; at most 1000.
+    /// All stops and pauses, the latest first.
     pub stops: Vec<Stop>,
 }
 

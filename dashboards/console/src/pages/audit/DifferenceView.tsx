@@ -24,7 +24,7 @@ export function DifferenceView({ differences, names, isUpdate }: DifferenceViewP
     <dl className="divide-y rounded border text-sm">
       {differences.map(({ name, before, after }) => (
         <div key={name} className="grid gap-x-4 gap-y-1 px-3 py-2 sm:grid-cols-[160px_minmax(0,1fr)]">
-          <dt className="break-words text-muted">{name.replace(/_id$/, "").replaceAll("_", " ")}</dt>
+          <dt className="break-words text-muted">{name.replace(/(?<!scope)_id$/, "").replaceAll("_", " ")}</dt>
           <dd className="min-w-0">
             {isUpdate ? (
               <Both name={name} before={named(before)} after={named(after)} />

@@ -45,8 +45,7 @@ async fn deferred_services(connection: &mut PgConnection) -> Result<Vec<String>>
         "select format('%s until %s UTC', s.name, date_trunc('second', s.deferred_until at time zone 'UTC'))
          from devart.service_registry s
          where s.deferred_until > now()
-         order by s.deferred_until
-         limit 20",
+         order by s.deferred_until",
     )
     .fetch_all(connection)
     .await
