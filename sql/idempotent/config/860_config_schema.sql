@@ -159,7 +159,8 @@ begin
                 when v_unknown is not null
                     then 'unknown field. `devart config schema` lists the fields'
                 when v_problem like 'null is not %'
-                    then 'the value is missing. Give one, write {} for no fields, or remove the key'
+                    then 'the value is missing. Remove the key, or give it a value'
+                        || case when v_problem like '%"object"' then ' such as {}' else '' end
                 -- Without the value, which can contain secrets.
                 when v_problem like '[%' then 'must not be a list. Write entries as NAME: VALUE'
                 when v_problem like '{%' then 'must not be a mapping'

@@ -3,9 +3,11 @@
 
 -- The last field of a path.
 create or replace function devart_private.config_kind(p_path text[])
-returns text language sql immutable
+returns text language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
-    select p_path[(cardinality(p_path) - 1) / 2 * 2 + 1]
+begin
+    return p_path[(cardinality(p_path) - 1) / 2 * 2 + 1];
+end
 $$;
 
 -- The entries of a checked file, with those that it implies.
@@ -35,9 +37,10 @@ create or replace function devart_private.config_default(p_path text[], p_value 
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
+    if p_path[1] = 'settings' then
+        return (select d.value from devart_private.setting_defaults d where d.key = p_path[2]);
+    end if;
     return case devart_private.config_kind(p_path)
-        when 'settings'
-            then (select d.value from devart_private.setting_defaults d where d.key = p_path[2])
         when 'prompt_role' then '"viewer"'
         when 'archived' then 'false'
         when 'models' then jsonb_build_object('upstream', p_path[2])

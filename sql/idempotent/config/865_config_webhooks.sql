@@ -88,12 +88,16 @@ begin
     if v_id is null then
         v_id := devart.create_webhook_endpoint(p_new ->> 'url', v_events, p_new ->> 'format')
             ->> 'id';
+        update devart_private.webhook_endpoints w set name = p_name where w.id = v_id;
+        v_changed := devart_private.config_changed_fields(
+            p_new - 'secret' || '{"enabled": true}', p_new);
     end if;
     -- With url among its columns, a change of the format is audited too.
     update devart_private.webhook_endpoints w
-    set name = p_name, format = p_new ->> 'format', url = w.url where w.id = v_id;
+    set format = p_new ->> 'format', url = w.url where w.id = v_id and v_changed ? 'format';
     perform devart.update_webhook_endpoint(
-        v_id, p_new ->> 'url', v_events, (v_changed -> 'enabled')::boolean);
+        v_id, p_new ->> 'url', v_events, (v_changed -> 'enabled')::boolean)
+    where v_changed ?| '{url,events,enabled}';
     update devart_private.webhook_endpoints w
     set secret = decode(substr(v_changed ->> 'secret', 7), 'base64'),
         previous_secret = case when p_old is not null then w.secret end,

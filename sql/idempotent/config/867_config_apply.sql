@@ -1,9 +1,9 @@
 -- Applying a configuration. It calls the functions behind the single commands, so their rules hold.
 -- It runs as an operator, because it crosses projects and the scope config opens none of them.
 
--- The entries that have to change. new is null for one that goes.
+-- The entries of these kinds that have to change. new is null for one that goes.
 create or replace function devart_private.config_plan(
-    p_state jsonb, p_entries jsonb, p_prune boolean
+    p_state jsonb, p_entries jsonb, p_prune boolean, p_kinds text[]
 )
 returns table (path text[], kind text, old jsonb, new jsonb) language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -14,6 +14,7 @@ begin
         where (p_prune or e.value is not null) and s.value is distinct from e.value
     loop
         kind := devart_private.config_kind(path);
+        continue when kind <> all (p_kinds);
         if kind = 'webhooks' and old is not null then
             new := jsonb_build_object('url', old -> 'url', 'secret', old -> 'secret')
                 || (new - array(select u.field from devart_private.config_unset_variables(new) u));
@@ -116,10 +117,10 @@ declare
 begin
     for v_path, v_scope, v_id, v_old, v_new in
         select c.path, u.scope, u.id, c.old, c.new
-        from devart_private.config_plan(devart_private.config_state(), p_entries, p_prune) c
+        from devart_private.config_plan(
+            devart_private.config_state(), p_entries, p_prune, p_kinds) c
         left join devart_private.config_subjects() u
             on u.path = trim_array(c.path, cardinality(c.path) % 2)
-        where c.kind = any (p_kinds)
         -- An archived project accepts no new webhooks.
         order by c.kind = 'archived' and c.new = 'true', array_position(p_kinds, c.kind),
             c.new is not null, c.path
@@ -158,15 +159,14 @@ begin
         p_entries, p_prune, '{archived,prompt_role,retention,groups,tool_rules,webhooks}');
     perform devart_private.lock_config_money(
         array_agg(c.path[2]) filter (where c.kind = 'budget_defaults'))
-    from devart_private.config_plan(v_before, p_entries, p_prune) c
-    where c.path[1] = 'models' or c.kind in ('budget', 'budget_defaults', 'limits', 'shared_with')
+    from devart_private.config_plan(v_before, p_entries, p_prune,
+        '{models,deployments,fallback,shared_with,budget,budget_defaults,limits}') c
     having count(*) > 0;
     perform devart_private.put_config_entries(p_entries, p_prune, '{models}');
     -- So that reversing a fallback does not pass through a cycle.
     perform devart.update_service(s.id, '{"substitute_service_id": null}')
-    from devart_private.config_plan(v_before, p_entries, p_prune) c
-    join devart.service_registry s on s.name = c.path[2]
-    where c.kind = 'fallback';
+    from devart_private.config_plan(v_before, p_entries, p_prune, '{fallback}') c
+    join devart.service_registry s on s.name = c.path[2];
     perform devart_private.put_config_entries(p_entries, p_prune, '{deployments,fallback}');
     perform devart_private.put_config_entries(
         p_entries, p_prune, '{shared_with,budget,budget_defaults,limits}');
