@@ -92,7 +92,7 @@ def check_tool_servers() -> None:
 
 
 def check_network() -> None:
-    """The services get the proxy and the CA, and no Ingress host leads to metrics."""
+    """Every service gets the proxy and the CA, and no Ingress host leads to metrics."""
     for name, workload in objects("deployments", "devart").items():
         if name != "postgrest":
             _, env = container(workload)

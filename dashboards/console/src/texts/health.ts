@@ -38,7 +38,7 @@ export const texts = {
   toolServers: (count: number) => (count === 1 ? "1 tool server" : `${count} tool servers`),
   version: "Version",
   oldVersion: "Before 0.6.0",
-  since: "Online since",
+  since: "Started",
 
   sidecars: "Sidecars",
   noSidecars: "No sidecar has a database login yet.",
