@@ -29,11 +29,12 @@ const pages = {
   x: "Projects",
   p: "Users",
   u: "Audit",
+  j: "Data",
   ",": "Settings",
 };
 
 /** What these pages show has no page of its own. */
-const WHOLE = ["Overview", "Inbox", "Tools", "Models", "Keys", "Budgets", "Rate limits", "Costs", "Grafana", "Projects", "Settings"];
+const WHOLE = ["Overview", "Inbox", "Tools", "Models", "Keys", "Budgets", "Rate limits", "Costs", "Grafana", "Projects", "Data", "Settings"];
 
 /** So often Tab is pressed at most: no page has so many stops. */
 const MOST_STOPS = 300;

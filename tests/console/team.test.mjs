@@ -26,12 +26,11 @@ test("a link to the inbox opens its own request, or none", async () => {
   // The inbox's cached list lacks the second request.
   await goTo(lead, "Tasks");
   const { id } = await made("/api/tasks", { title: "Close the account", needs_approval: true });
-  await lead.mouse.move(0, 0);
+  assert.equal(new URL(lead.url()).search, "");
   await lead.getByRole("link", { name: "Close the account" }).click();
   await lead.getByRole("link", { name: "Review in the inbox" }).click();
   await lead.getByRole("article", { name: "Close the account" }).waitFor();
-  await lead.goto(`/inbox?item=${id}`);
-  await lead.waitForURL("**/p/support/**");
+  await lead.goto(`/p/support/inbox?item=${id}`);
   await lead.getByRole("article", { name: "Close the account" }).waitFor();
   await ask(lead, "POST", `/api/tasks/${id}/cancel`, {});
   await lead.reload();
@@ -67,6 +66,7 @@ test("a viewer sees the budgets that apply, and only useful pages and commands",
   await viewer.getByText("retired").waitFor();
   await goTo(viewer, "Keys");
   await viewer.getByText("devart --project sales key create laptop", { exact: true }).waitFor();
+  await viewer.getByText("devart login http").waitFor();
 });
 
 test("a supervisor sees who asks for more, and approves another amount", async () => {

@@ -366,7 +366,7 @@ pub const MAY: &[(&str, &str)] = &[
               where u.id <> devart.my_user_id() and u.invited_until is null) u",
         "---+-------",
     ),
-    ("select from devart.user_projects()", "---+-------"),
+    ("read: select from devart.user_projects()", "---+-------"),
     ("select devart.admins_to_ask()", "-+++----++-"),
     (
         "select count(*) from devart.suspended_users()",

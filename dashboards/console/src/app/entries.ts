@@ -1,6 +1,6 @@
-import { useLocation } from "@tanstack/react-router";
 import { useCan, useMe } from "@/api/roles";
 import { allPages, type PageDefinition } from "@/routing/registry";
+import { usePath } from "@/routing/url";
 import { useOverview } from "./overview";
 import { BILLING_PAGES } from "./project";
 
@@ -22,7 +22,7 @@ export function useEntries(): Entry[] {
   const me = useMe();
   const pages = usePages();
   const overview = useOverview();
-  const path = useLocation({ select: (location) => location.pathname });
+  const path = usePath();
   if (!me) return [];
   const hasAgents = overview?.agents.some((it) => it.agents > 0) || overview?.queue.some((it) => it.tasks > 0);
   const isHere = (page: PageDefinition) => path === page.path || path.startsWith(`${page.path}/`);

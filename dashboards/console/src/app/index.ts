@@ -21,4 +21,4 @@ export { config } from "@/lib/config";
 export { definePage, type DetailsProps } from "@/routing/registry";
 export { useStops } from "./stop";
 export { useTheme } from "@/lib/theme";
-export { useSearch, useSetSearch } from "@/routing/url";
+export { usePath, useSearch, useSetSearch } from "@/routing/url";

@@ -1,9 +1,10 @@
-import { Link, useLocation } from "@tanstack/react-router";
+import { Link } from "@tanstack/react-router";
 import { Ellipsis, PanelLeftClose, PanelLeftOpen } from "lucide-react";
 import { useState } from "react";
 import { basePath } from "@/lib/base-path";
 import { cx } from "@/lib/cx";
 import type { PageDefinition } from "@/routing/registry";
+import { usePath } from "@/routing/url";
 import { texts } from "@/texts/app";
 import { IconButton } from "@/ui/button";
 import { Dialog } from "@/ui/dialog";
@@ -82,7 +83,7 @@ function Item({ page, isHere, isCollapsed, count }: ItemProps) {
 
 /** The pages that share the current page's entry. */
 export function PageTabs() {
-  const path = useLocation({ select: (location) => location.pathname });
+  const path = usePath();
   const tabs = useEntries().find((entry) => entry.isHere)?.tabs ?? [];
   if (tabs.length < 2 || !tabs.some((page) => page.path === path)) return null;
   return (

@@ -57,7 +57,7 @@ export function InProject({ children }: { children: ReactNode }) {
       </Notice>
     );
   }
-  if (me?.role === null && !BILLING_PAGES.includes(path)) return <Navigate replace to={COST_REPORT} />;
+  if (me?.role === null && me.reads_all_costs && !BILLING_PAGES.includes(path)) return <Navigate replace to={COST_REPORT} />;
   return (
     <>
       {isArchived && <Notice title={texts.archived} />}

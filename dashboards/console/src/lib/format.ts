@@ -113,7 +113,7 @@ export function shellWord(text: string): string {
 }
 
 /** As the console suggests them, these commands are about the whole installation. */
-const WITHOUT_PROJECT = /^(demo|logs|model|outbox|user|login|github app-manifest)/;
+const WITHOUT_PROJECT = /^(demo|logs|model|outbox|user|login|github app-manifest)\b/;
 
 /** A devart command for the current project. In a clone, it is pasted in the clone's root. */
 export function devartCommand(...words: readonly string[]): string {

@@ -1,23 +1,26 @@
 import { useQuery } from "@tanstack/react-query";
 import { api } from "@/api/client";
 import { type Role, useCan } from "@/api/roles";
+import { config } from "@/lib/config";
 
 type Names = ReadonlyMap<string, string>;
 
 const none: Names = new Map();
 
 const agents = async (): Promise<Names> => {
-  const { items } = await api.get("/api/agents", { query: { limit: 200 } });
+  const { items } = await api.get("/api/agents", { query: { limit: Infinity } });
   return new Map(items.map((agent) => [agent.id, agent.name]));
 };
 
 const people = async (): Promise<Names> => {
-  const { items } = await api.get("/api/users", { query: { limit: 200 } });
+  // Supabase Auth may also hold the accounts of all customers.
+  const limit = config().supabase_url === config().api_url ? Infinity : 200;
+  const { items } = await api.get("/api/users", { query: { limit } });
   return new Map(items.map((person) => [person.id, person.email]));
 };
 
 const scripts = async (): Promise<Names> => {
-  const { items } = await api.get("/api/service-accounts", { query: { limit: 200 } });
+  const { items } = await api.get("/api/service-accounts", { query: { limit: Infinity } });
   return new Map(items.map((account) => [account.id, account.name]));
 };
 
@@ -34,19 +37,19 @@ const sources: Record<string, () => Promise<Names>> = {
     );
   },
   service: async () => {
-    const { items } = await api.get("/api/services", { query: { limit: 200 } });
+    const { items } = await api.get("/api/services", { query: { limit: Infinity } });
     return new Map(items.map((service) => [service.id, service.name]));
   },
   // By itself: what agents can do, and tasks may ask for.
   capability: async () => {
-    const { items } = await api.get("/api/agents", { query: { limit: 200 } });
+    const { items } = await api.get("/api/agents", { query: { limit: Infinity } });
     const inService = items.filter((agent) => agent.status !== "DEACTIVATED");
     const names = inService.flatMap((agent) => agent.capabilities).sort();
     return new Map(names.map((name) => [name, name]));
   },
   // Each id is one version.
   workflow: async () => {
-    const { items } = await api.get("/api/workflows", { query: { limit: 200 } });
+    const { items } = await api.get("/api/workflows", { query: { limit: Infinity } });
     return new Map(items.map((workflow) => [workflow.id, `${workflow.name} v${workflow.version}`]));
   },
 };
@@ -70,5 +73,5 @@ export function useNames(kind: string): Names {
 /** What a thing is called; the end of its id when nobody knows. */
 export function EntityName({ kind, id }: { kind: string; id: string }) {
   const name = useNames(kind).get(id);
-  return name ?? <span className="font-mono text-xs">{id.slice(-8)}</span>;
+  return name ?? <span className="font-mono text-xs">{/[\da-f]{12}$/.test(id) ? id.slice(-8) : id}</span>;
 }

@@ -15,6 +15,11 @@ export function stringifySearch(search: Record<string, unknown>): string {
   return text === "" ? "" : `?${text.replaceAll("%3A", ":").replaceAll("%2C", ",")}`;
 }
 
+/** It changes while the previous page is still shown, as the search does. */
+export function usePath(): string {
+  return useLocation({ select: (location) => location.pathname });
+}
+
 export function useSearch(): Search {
   return useLocation({ select: (location) => location.search as Search });
 }

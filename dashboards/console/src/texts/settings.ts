@@ -2,7 +2,7 @@ import { devartCommand, formatCount } from "@/lib/format";
 
 export const texts = {
   title: "Settings",
-  settings: "Settings",
+  settings: "Installation",
   accounts: "Service accounts",
 
   rules: {

@@ -26,7 +26,7 @@ interface EmptyStateProps {
 export function EmptyState({ title, command, needs = "supervisor", demo, action, children }: EmptyStateProps) {
   const mayRun = useCan()(needs);
   return (
-    <div className="mx-auto flex max-w-md flex-col items-center gap-3 px-4 py-12 text-center">
+    <div className="mx-auto flex max-w-md flex-col items-center gap-3 self-center px-4 py-12 text-center">
       <h2 className="text-base font-medium">{title}</h2>
       {children && <div className="text-sm text-muted">{children}</div>}
       {mayRun && command && <Command text={command} />}

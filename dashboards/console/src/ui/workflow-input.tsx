@@ -18,7 +18,7 @@ export function startingVersions(versions: readonly Workflow[]): Workflow[] {
 
 /** Workflows by name, for a `Combobox`. */
 export async function loadWorkflows(words: string): Promise<Option[]> {
-  const { items } = await api.get("/api/workflows", { query: { limit: 200 } });
+  const { items } = await api.get("/api/workflows", { query: { limit: Infinity } });
   const wanted = words.trim().toLowerCase();
   return startingVersions(items)
     .filter(({ name }) => name.toLowerCase().includes(wanted))
@@ -27,7 +27,7 @@ export async function loadWorkflows(words: string): Promise<Option[]> {
 
 /** Their versions by id, for a filter. */
 export async function loadVersions(words: string): Promise<Option[]> {
-  const { items } = await api.get("/api/workflows", { query: { limit: 200 } });
+  const { items } = await api.get("/api/workflows", { query: { limit: Infinity } });
   const wanted = words.trim().toLowerCase();
   return items
     .map(({ id, name, version }) => ({ value: id, label: `${name} v${version}` }))

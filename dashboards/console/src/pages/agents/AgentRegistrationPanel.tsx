@@ -7,7 +7,7 @@ import { AgentKeyDialog } from "./AgentKeyDialog";
 /** Registers an agent, then shows its key, once, with what starts it. */
 export function AgentRegistrationPanel({ onClose }: { onClose: () => void }) {
   const [agent, setAgent] = useState<Schemas["RegisteredAgent"] | null>(null);
-  const known = useQuery(apiQuery("/api/agents", { query: { limit: 200 } })).data?.items ?? [];
+  const known = useQuery(apiQuery("/api/agents", { query: { limit: Infinity } })).data?.items ?? [];
   const capabilities = [...new Set(known.flatMap((it) => it.capabilities))].sort();
   const form = useForm({
     initial: { name: "", capabilities: [] as string[], version: "" },

@@ -6,6 +6,7 @@ export const erasure = definePage({
   path: "/erasure",
   ...texts.erasure,
   icon: Eraser,
+  go: "j",
   under: "/settings",
   needs: "admin",
   load: () => import("./ErasurePage"),

@@ -1,6 +1,6 @@
 import { useEffect, useMemo, useRef } from "react";
 import { useQuery } from "@/api";
-import { Page, useCommands, useOpen, useSearch, useSetSearch } from "@/app";
+import { Page, useCommands, useOpen, usePath, useSearch, useSetSearch } from "@/app";
 import { questionCommand } from "@/texts/ui";
 import { texts } from "@/texts/inbox";
 import { Async, Button, EmptyState, idOf, Mark, News, Skeleton, useSteady } from "@/ui";
@@ -19,7 +19,8 @@ const BOTH_WIDTH = 760;
 
 export default function InboxPage() {
   const { part } = useSearch();
-  const inbox = useQuery(inboxQuery(part === "snoozed"));
+  // The list from an earlier visit may lack the request that a link names.
+  const inbox = useQuery({ ...inboxQuery(part === "snoozed"), gcTime: 0 });
   return (
     <Page title={texts.title}>
       <Parts items={inbox.data?.items ?? []} />
@@ -51,12 +52,13 @@ function Inbox({ waiting, part }: { waiting: Waiting; part: string | undefined }
   const outcomes = answers.outcomesOf(items);
   // What is open stays open whatever comes and goes around it: the first one is chosen once.
   const first = ids.find((id) => !outcomes.has(id));
+  const opensFirst = usePath() === "/inbox" && chosen === null && !isNarrow;
   useEffect(() => {
-    if (chosen === null && first !== undefined && !isNarrow) setSearch({ item: first });
-  }, [chosen, first, isNarrow, setSearch]);
+    if (opensFirst && first !== undefined) setSearch({ item: first });
+  }, [opensFirst, first, setSearch]);
 
   const at = chosen === null ? -1 : ids.indexOf(chosen);
-  // A link can name a request's subject instead, or an item that the cached list lacked.
+  // A link can name a request's subject instead, or an item that is only announced as new.
   const linked = chosen !== null && at < 0 ? linkedItem(all, chosen)?.id : undefined;
   useEffect(() => {
     if (linked === undefined) return;

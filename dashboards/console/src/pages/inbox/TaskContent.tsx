@@ -44,7 +44,7 @@ export function TaskContent({ task, title, known, isExact = false }: TaskContent
               ))}
             </span>,
           ],
-          !!task.created_by && [texts.createdBy, <Account id={task.created_by} />],
+          !!task.created_by && task.created_by !== task.workflow_run_id && [texts.createdBy, <Account id={task.created_by} />],
           !!task.repository && [texts.repository, task.repository],
           task.attempt > 0 && [texts.attempts, texts.attemptsOf(task.attempt)],
         ]}
@@ -77,5 +77,5 @@ function Part({ title, children }: { title: string; children: ReactNode }) {
 }
 
 export function useServices() {
-  return useQuery(apiQuery("/api/services/status", { query: { limit: 200 } })).data?.items;
+  return useQuery(apiQuery("/api/services/status", { query: { limit: Infinity } })).data?.items;
 }

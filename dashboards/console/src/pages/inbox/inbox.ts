@@ -2,7 +2,7 @@ import { type Answer, api, apiQuery } from "@/api";
 import type { InboxItem } from "@/ui/waiting";
 
 /** Who may decide, for those who may. */
-export const peopleQuery = apiQuery("/api/users", { query: { limit: 200 } });
+export const peopleQuery = apiQuery("/api/users", { query: { limit: Infinity } });
 
 const PAGE_ITEMS = 200;
 /** So many of the oldest are shown; others come as these are decided. */

@@ -3,10 +3,10 @@ import { EntityLink } from "@/app";
 import { isReliable } from "@/lib/forecast";
 import { texts } from "@/texts/overview";
 import { Badge, ForecastTime, MoneyBar, Time } from "@/ui";
-import { BudgetsCard } from "@/ui/budgets-card";
+import { BudgetsCard, useOverallBudgets } from "@/ui/budgets-card";
 import type { Limit } from "./types";
 
-const MOST_LIMITS = 4;
+const MOST_BARS = 4;
 
 interface BudgetsProps {
   limits: readonly Limit[];
@@ -15,10 +15,11 @@ interface BudgetsProps {
 
 /** The overall budgets, and the services that are closest to theirs. */
 export function Budgets({ limits, forecast }: BudgetsProps) {
+  const overall = useOverallBudgets() ?? [];
   return (
     <BudgetsCard>
       <ul className="flex flex-col gap-4 empty:hidden">
-        {limits.slice(0, MOST_LIMITS).map((limit) => {
+        {limits.slice(0, MOST_BARS - overall.length).map((limit) => {
           const ends = forecast.filter(isReliable).find((it) => it.service_id === limit.service_id)?.exhausted_at;
           return (
             <li key={limit.service_id} className="flex flex-col gap-2">

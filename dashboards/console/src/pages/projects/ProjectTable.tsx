@@ -37,7 +37,7 @@ export function ProjectTable({ projects }: { projects: readonly Project[] }) {
       phone: "detail",
       cell: ({ id, name }) => {
         const it = budgets?.find(({ scope_id }) => scope_id === id);
-        if (it) return <MoneyBar label={name} spent={it.spent_usd} held={it.held_usd} limit={it.budget_usd} />;
+        if (it) return <div className="py-2"><MoneyBar label={name} spent={it.spent_usd} held={it.held_usd} limit={it.budget_usd} /></div>;
         const isKnown = budgets && me && (me.reads_all_costs || id === me.project_id);
         return isKnown && <span className="text-muted">{texts.noBudget}</span>;
       },

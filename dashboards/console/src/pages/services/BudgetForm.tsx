@@ -167,11 +167,11 @@ export async function find(scope: Exclude<Scope, "total" | "project" | "customer
   const has = (name: string) => name.toLowerCase().includes(words.trim().toLowerCase());
   switch (scope) {
     case "agent": {
-      const { items } = await api.get("/api/agents", { query: { limit: 200 } });
+      const { items } = await api.get("/api/agents", { query: { limit: Infinity } });
       return items.filter(({ name }) => has(name)).map(({ id, name }) => ({ value: id, label: name }));
     }
     case "key": {
-      const { items } = await api.get("/api/keys", { query: { limit: 200 } });
+      const { items } = await api.get("/api/keys", { query: { limit: Infinity } });
       return items
         .filter(({ name, status }) => status !== "revoked" && has(name))
         .map(({ id, name, prefix }) => ({ value: id, label: `${name} (${prefix})` }));
@@ -181,7 +181,7 @@ export async function find(scope: Exclude<Scope, "total" | "project" | "customer
     case "run":
       return findRuns(words);
     case "user": {
-      const { items } = await api.get("/api/users", { query: { limit: 200 } });
+      const { items } = await api.get("/api/users", { query: { limit: Infinity } });
       return items
         .filter(({ email }) => has(email))
         .map(({ id, email }) => ({ value: id, label: email }));

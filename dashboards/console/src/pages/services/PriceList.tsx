@@ -33,7 +33,7 @@ export function PriceList({ service }: { service: Service }) {
   const [isSetting, setSetting] = useState(false);
   const [showsPast, setShowsPast] = useState(false);
   const prices = useQuery(
-    apiQuery("/api/services/{id}/prices", { path: { id: service.id }, query: { limit: 200 } }),
+    apiQuery("/api/services/{id}/prices", { path: { id: service.id }, query: { limit: Infinity } }),
   );
   return (
     <Card

@@ -7,7 +7,7 @@ export function useService(id: string) {
 
 /** Enough for menus and graphs. */
 export function useServiceNames() {
-  return useQuery(apiQuery("/api/services", { query: { limit: 200 } })).data?.items ?? [];
+  return useQuery(apiQuery("/api/services", { query: { limit: Infinity } })).data?.items ?? [];
 }
 
 /** The pauses of services that are in force, by service. */

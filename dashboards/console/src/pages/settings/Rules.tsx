@@ -1,6 +1,6 @@
 import { Ellipsis, Pencil, Plus, Trash2 } from "lucide-react";
 import { useState } from "react";
-import { api, apiUrl } from "@/api";
+import { api, apiUrl, useCan } from "@/api";
 import { useCommands } from "@/app";
 import { githubCommand } from "@/lib/format";
 import { useList } from "@/live";
@@ -26,6 +26,7 @@ const { rules: words } = texts;
 
 /** What pull requests, and other events of repositories, become, and how GitHub is connected. */
 export function Rules() {
+  const can = useCan();
   const rules = useList("/api/github/rules");
   const [edited, setEdited] = useState<Rule | "new" | null>(null);
   const add = () => setEdited("new");
@@ -67,10 +68,12 @@ export function Rules() {
           </div>
         )}
       </Card>
-      <Card title={words.connect}>
-        <p className="mb-2 max-w-prose text-sm text-muted">{words.connectBody}</p>
-        <Code text={githubCommand(apiUrl())} />
-      </Card>
+      {can("installation") && (
+        <Card title={words.connect}>
+          <p className="mb-2 max-w-prose text-sm text-muted">{words.connectBody}</p>
+          <Code text={githubCommand(apiUrl())} />
+        </Card>
+      )}
       {edited && (
         <RuleForm rule={edited === "new" ? null : edited} onClose={() => setEdited(null)} />
       )}

@@ -227,7 +227,7 @@ const runColumns: Column<Schemas["Run"]>[] = [
 
 /** Whose pull requests, and other events, start it by themselves. */
 function Events({ workflow }: { workflow: Workflow }) {
-  const rules = useQuery(apiQuery("/api/github/rules", { query: { limit: 200 } }));
+  const rules = useQuery(apiQuery("/api/github/rules", { query: { limit: Infinity } }));
   return (
     <Card
       title={texts.events}
