@@ -59,8 +59,14 @@ async fn the_gateway_uses_its_own_proxy_or_else_the_default_one() -> Result<()> 
     let (default, trust) = ((PROXY, proxy.url.as_str()), (CA, ca.as_str()));
     let own = ("GATEWAY_PROXY_URL", closed.url.as_str());
     let tools = ("GATEWAY_MCP_CONFIG", servers.as_str());
+    let certificates = Folder::new()?;
+    certificates.write("ca.pem", std::fs::read(&ca)?)?;
+    let (missing, directory) = (folder.path("none.pem"), certificates.path(""));
+    let stale = (CA, missing.as_str());
+    let others = ("SSL_CERT_DIR", directory.as_str());
     for (settings, expected) in [
         (vec![default, trust], "choices"),
+        (vec![default, stale, others], "choices"),
         (vec![default, trust, own], "the proxy refused"),
         (vec![default, tools], CA),
     ] {
@@ -112,6 +118,8 @@ async fn the_cli_names_the_setting_that_is_wrong() -> Result<()> {
     let devart = |proxy: &str, ca: &str| {
         let mut command = cli::without_database(&folder, &["tool", "rules"])?;
         command.env("DEVART_API_URL", &url).env("DEVART_TOKEN", "t");
+        // Cargo sets it.
+        command.env_remove("SSL_CERT_DIR");
         cli::run(command.env(PROXY, proxy).env(CA, ca))
     };
     let pem = std::fs::read_to_string(&ca)?;

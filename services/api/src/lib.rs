@@ -53,8 +53,8 @@ pub async fn main() -> anyhow::Result<()> {
     }
     memory::give_big_blocks_back();
     let config = config::Config::parse();
-    devart_kit::http_client::check_settings()?;
     telemetry::init_logs(&config.telemetry)?;
+    devart_kit::http_client::check_settings()?;
     let metrics = telemetry::init_metrics()?;
     server::serve(config, metrics, shutdown::on_signal()?).await
 }

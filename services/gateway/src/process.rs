@@ -18,8 +18,8 @@ pub async fn main() -> anyhow::Result<()> {
         "" => "info,rmcp=off".to_owned(),
         filter => format!("{filter},rmcp=off"),
     };
-    http_client::check_settings()?;
     telemetry::init_logs(&config.telemetry)?;
+    http_client::check_settings()?;
     let metrics = telemetry::init_metrics()?;
     let providers = Providers::from_environment(&config)?;
     crate::serve(config, providers, metrics, shutdown::on_signal()?).await

@@ -249,10 +249,14 @@ pub fn direct(url: &str) -> anyhow::Result<ClientBuilder> {
 /// For a service's startup, so that a mistake is not blamed on the first URL that is used.
 ///
 /// # Errors
-/// When the proxy's settings or SSL_CERT_FILE are invalid.
+/// When the proxy's settings are invalid.
 pub fn check_settings() -> anyhow::Result<()> {
     DefaultProxy::from_environment()?;
-    tls::certificate_file().map(drop)
+    // Other programs read this variable too, and the service may not need the file.
+    if let Err(error) = tls::certificate_file() {
+        tracing::warn!("{error:#}");
+    }
+    Ok(())
 }
 
 fn builder(tls: rustls::ClientConfig) -> ClientBuilder {

@@ -69,8 +69,8 @@ impl Sidecar {
     pub fn start(args: SidecarArgs, application: &str) -> anyhow::Result<Self> {
         memory::give_big_blocks_back();
         install_ring();
-        http_client::check_settings()?;
         telemetry::init_logs(&args.telemetry)?;
+        http_client::check_settings()?;
         let metrics = telemetry::init_metrics()?;
         let shutdown = shutdown::on_signal()?;
         let url = args.database_url.expose_secret();

@@ -10,8 +10,8 @@ async fn main() -> anyhow::Result<()> {
     memory::give_big_blocks_back();
     install_ring();
     let config = Config::parse();
-    http_client::check_settings()?;
     telemetry::init_logs(&config.telemetry)?;
+    http_client::check_settings()?;
     let metrics = telemetry::init_metrics()?;
     devart_realtime::serve(config, metrics, shutdown::on_signal()?).await
 }

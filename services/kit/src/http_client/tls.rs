@@ -20,8 +20,12 @@ pub fn install_ring() {
 /// When there are none.
 pub(super) fn trusting_this_machine() -> anyhow::Result<ClientConfig> {
     let mut roots = RootCertStore::empty();
-    roots.add_parsable_certificates(certificate_file()?);
     roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+    let from_file = match certificate_file() {
+        Err(error) if roots.is_empty() => return Err(error),
+        found => found.unwrap_or_default(),
+    };
+    roots.add_parsable_certificates(from_file);
     ensure!(
         !roots.is_empty(),
         "this machine has no CA certificates (Debian: apt-get install ca-certificates), or \
