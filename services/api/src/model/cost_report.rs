@@ -78,6 +78,8 @@ impl ReportFilter {
 
 /// A page of a cost report.
 #[derive(Debug, Serialize, ToSchema)]
+// Generated clients know it by this name.
+#[schema(as = Page_ReportRow)]
 pub struct CostReport {
     #[schema(value_type = Vec<ReportRow>)]
     pub items: Vec<Box<RawValue>>,
