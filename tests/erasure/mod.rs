@@ -2,6 +2,7 @@
 
 mod batches;
 mod calls;
+mod neighbors;
 mod retention;
 mod subjects;
 
@@ -103,6 +104,9 @@ impl World {
                 .await?
                 .expect(200);
         }
+        let refused = json!({"model": marker, "messages": [{"role": "user", "content": marker}]});
+        let refused = client.post("/v1/chat/completions", refused).await?;
+        refused.expect(404);
         self.settled().await;
         self.sql(&format!("select probe.work('{id}', '{marker}')"))
             .await?;

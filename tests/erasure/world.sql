@@ -181,3 +181,63 @@ begin
     where call_id = call.id;
 end
 $$;
+
+create function probe.finish_erasures() returns void language plpgsql as $$
+begin
+    while devart_private.continue_erasures() > 0 loop
+    end loop;
+end
+$$;
+
+-- Gives the open task a call that is ten days old.
+create function probe.spares_prompts_of_open_tasks(task uuid) returns void language plpgsql as $$
+declare
+    old_id uuid := devart_private.first_id_at(now() - interval '10 days');
+    call devart.model_calls;
+begin
+    select * into call from devart.model_calls where task_id = task and outcome = 'succeeded';
+    insert into devart.model_calls
+    select * from jsonb_populate_record(call, jsonb_build_object('id', old_id));
+    update devart_private.model_bodies set call_id = old_id where call_id = call.id;
+    perform devart.set_project_retention('{"model_body_days": 7}'), probe.finish_erasures();
+    assert exists (select from devart_private.model_bodies where call_id = old_id);
+    perform devart.cancel_task(task);
+    perform devart.set_project_retention('{"model_body_days": 6}'), probe.finish_erasures();
+    assert not exists (select from devart_private.model_bodies where call_id = old_id);
+end
+$$;
+
+-- The task's creator starts one run, and a schedule of theirs starts another.
+create function probe.spares_scheduled_runs(task uuid) returns void language plpgsql as $$
+declare
+    who uuid := (select created_by from devart.tasks where id = task);
+    schedule devart.schedules := devart.create_schedule('yearly', 'w', '0 0 1 1 *');
+begin
+    perform devart_private.begin_run(s.run)
+    from devart.workflows w, (values ('own', null), ('scheduled', schedule.id)) v (name, id),
+        devart_private.start_run(w.id, jsonb_build_object('name', v.name), null, who,
+            jsonb_build_object('schedule_id', v.id)) s;
+    perform devart.erase(user_email => who::text), probe.finish_erasures();
+    assert array(select title::text from devart.tasks where status = 'TODO') = '{scheduled}';
+    assert array(select status::text from devart.workflow_runs) = '{RUNNING}';
+end
+$$;
+
+-- Requests two erasures. A batch of the first one outlasts any statement timeout.
+create function probe.stall_an_erasure() returns void language plpgsql as $$
+declare
+    erasure uuid;
+begin
+    perform devart.create_task('slow', customer => 'slow');
+    erasure := devart.erase('slow');
+    while (select pass from devart_private.erasures where id = erasure) is distinct from 'erase' loop
+        perform devart_private.run_erasure(erasure, '0', false);
+    end loop;
+    update devart_private.erasures set next_at = '-infinity' where id = erasure;
+    perform devart.erase('next');
+    set constraints all immediate;
+    create function probe.stall() returns trigger language plpgsql
+        as 'begin perform pg_sleep(60); return old; end';
+    create trigger stall before delete on devart.tasks for each row execute function probe.stall();
+end
+$$;

@@ -41,16 +41,28 @@ create or replace function devart_private.calls_repeating(
 )
 returns uuid[] language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select array_agg(c.id)
-    from devart.model_calls o
-    join devart_private.model_bodies b on b.call_id = o.id
-    join devart.model_calls c on (c.task_id, c.agent_id, c.key_id, c.customer)
-        is not distinct from (o.task_id, o.agent_id, o.key_id, o.customer)
-    where o.id = p_erasure.subject_id and c.id = any (p_call_ids) and exists (
-        select from devart_private.messages_of_calls(array[c.id]) p
+    with recursive calls as materialized (
+        select c.id, b.members, b.messages
+        from devart.model_calls o
+        join devart.model_calls c on (c.task_id, c.agent_id, c.key_id, c.customer)
+            is not distinct from (o.task_id, o.agent_id, o.key_id, o.customer)
+        join devart_private.model_bodies b on b.call_id = c.id
+        where o.id = p_erasure.subject_id and c.id = any (p_call_ids)
+    ), messages as materialized (
+        -- Each message is read once, although every later turn has it too.
+        select m.digest, m.previous, m.digest = (
+                select b.messages from devart_private.model_bodies b
+                where b.call_id = p_erasure.subject_id)
+            or (select bool_and(strpos(m.content, q) > 0) from unnest(p_erasure.quotes) q) as is_hit
+        from devart_private.messages_of_calls(array(select c.id from calls c)) p
         join devart_private.model_messages m using (day, owner_id, digest)
-        where m.digest = b.messages
-           or (select bool_and(strpos(m.content, q) > 0) from unnest(p_erasure.quotes) q))
+    ), later (digest) as (
+        select m.digest from messages m where m.is_hit
+        union
+        select m.digest from later l join messages m on m.previous = l.digest
+    )
+    select array_agg(c.id) from calls c
+    where c.messages in (table later) or c.members in (table later)
 $$;
 
 create or replace function devart_private.erase_model_calls(
@@ -82,7 +94,8 @@ begin
     update devart.model_calls c
     set erased_at = now(), error = case when c.error is not null then 'Erased.' end, turn = null,
         request_digest = null, prompt_prefix = null,
-        model_asked = case when c.service_id is null then 'erased' else c.model_asked end
+        model_asked = case when c.service_id is null then 'erased' else c.model_asked end,
+        model_used = case when c.service_id is null then 'erased' else c.model_used end
     where c.id = any (p_ids);
 end
 $$;

@@ -68,6 +68,17 @@ begin
 end
 $$;
 
+-- Keeps a parent's next attempt from creating these tasks again (child_of_earlier_attempt).
+create or replace function devart_private.reserve_child_keys(p_ids uuid[])
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    insert into devart_private.task_copies (original_id, id, kind)
+    select p.id, devart_private.event_digest(p.id::text, t.idempotency_key), 'child_keys'
+    from devart.tasks t join devart.tasks p on p.id = t.parent_task_id
+    where t.id = any (p_ids) and t.idempotency_key <> '' and p.status not in ('DONE', 'SKIPPED')
+    on conflict do nothing
+$$;
+
 -- Some of the tasks may have been deleted before.
 create or replace function devart_private.erase_tasks(p_ids uuid[])
 returns void language plpgsql
@@ -157,6 +168,7 @@ begin
               + devart_private.follow_runs(p_erasure.id, v_ids) > 0 then
             return false;
         elsif v_kind = 'tasks' then
+            perform devart_private.reserve_child_keys(v_ids);
             perform devart_private.erase_tasks(v_ids);
         else
             perform devart_private.erase_remarks(v_ids);

@@ -33,11 +33,13 @@ begin
         from {source} r where {batch}$sql$),
     ('find tasks of the user', v_kind = 'user', 'devart.tasks', 'id', 'r.id < ($1).id', $sql$
         select devart_private.note_erased(($1).id, 'tasks', array_agg(r.id)) from {source} r
-        where {batch} and r.created_by = ($1).subject_id and $sql$ || v_project),
+        where {batch} and r.created_by = ($1).subject_id and r.workflow_run_id is null
+          and $sql$ || v_project),
+    -- A schedule's runs are the project's work, although they name the schedule's creator.
     ('find runs', v_kind in ('customer', 'user'), 'devart.workflow_runs', 'id', v_earlier, $sql$
         select devart_private.note_erased(($1).id, 'runs', array_agg(r.id)) from {source} r
-        where {batch}
-          and (r.customer = ($1).tag ->> 'devart:customer' or r.started_by = ($1).subject_id)$sql$),
+        where {batch} and (r.customer = ($1).tag ->> 'devart:customer'
+            or r.started_by = ($1).subject_id and r.schedule_id is null)$sql$),
     ('cancel', true, null, null, null, 'select devart_private.stop_erased_work(($1).id)'),
     ('find deleted tasks', v_kind in ('customer', 'user'), 'devart.audit_log', 'id',
      $sql$r.table_name = 'tasks'$sql$, $sql$
@@ -64,10 +66,15 @@ begin
         where {batch} and $sql$ || v_project),
     ('expire runs', v_kind = 'retention', 'devart.workflow_runs', 'id', v_earlier,
      'select devart_private.expire_runs($1, array_agg(r.id)) from {source} r where {batch}'),
+    -- An open task needs its responses: without replay it would pay and act again.
     ('expire model calls', v_kind = 'retention', 'devart.model_calls', 'id',
      v_project || ' and r.id < (select devart_private.first_kept_call(($1).project_id))', $sql$
         select devart_private.note_erased(($1).id, 'model_calls', array_agg(r.id))
-        from {source} r join devart_private.model_bodies b on b.call_id = r.id where {batch}$sql$),
+        from {source} r join devart_private.model_bodies b on b.call_id = r.id
+        where {batch} and not exists (
+            select from devart.tasks t
+            where t.id = r.task_id and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED'))
+        $sql$),
     ('expire tool calls', v_kind = 'retention', 'devart.tool_calls', 'id',
      v_project || ' and r.id < (select devart_private.first_kept_call(($1).project_id))',
      'delete from {source} r where {batch} and r.task_id is null'),

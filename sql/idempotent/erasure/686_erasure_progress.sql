@@ -9,6 +9,9 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_rows text := p_pass.among
         || coalesce(' and r.' || p_pass.key || ' > ' || quote_literal(p_after), '');
+    -- These passes handle many other rows for each of their own.
+    v_size constant int :=
+        case when p_pass.name in ('find repetitions', 'expire tasks') then 100 else 1000 end;
     v_is_done boolean;
     v_block bigint;
     v_last text;
@@ -25,8 +28,8 @@ begin
         end if;
     else
         execute format(
-            'select to_jsonb((select r.%I from %s r where %s order by 1 offset 999 limit 1))
-                 #>> ''{}''', p_pass.key, p_pass.source, v_rows)
+            'select to_jsonb((select r.%I from %s r where %s order by 1 offset %s limit 1))
+                 #>> ''{}''', p_pass.key, p_pass.source, v_rows, v_size - 1)
         into v_last using p_erasure;
     end if;
     v_statement := replace(p_pass.statement, '{batch}',
@@ -81,8 +84,11 @@ begin
             v_waiting_for := sqlerrm;
         when lock_not_available or deadlock_detected then
             v_waiting_for := 'Another transaction holds a lock.';
-        when others then
-            if p_is_preview or devart_private.is_of_the_moment(sqlstate) then
+        -- Without a pause, a batch that times out would come first in every round.
+        when query_canceled or others then
+            if p_is_preview
+               or devart_private.is_of_the_moment(sqlstate) and not devart_private.is_out_of_time()
+            then
                 raise;
             end if;
             v_waiting_for := format('The pass "%s" failed and is retried every minute: %s',

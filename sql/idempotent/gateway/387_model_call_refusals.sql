@@ -31,12 +31,13 @@ begin
     end if;
     insert into devart.model_calls (
         id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
-        streamed, outcome, cost_usd, status_code, error, project_id, key_id, user_id, customer
+        streamed, outcome, cost_usd, status_code, error, project_id, key_id, user_id, customer, tags
     ) values (
         v_id, p_task_id, v_caller.attempt, v_caller.retry_count, v_caller.agent_id,
         devart_private.model_id_for(p_model, v_caller.project_id), p_model, p_model, p_route,
         p_streamed, 'refused', 0, p_status_code, left(p_error, 1000), v_caller.project_id,
-        v_caller.key_id, v_caller.user_id, v_caller.customer
+        v_caller.key_id, v_caller.user_id, v_caller.customer,
+        devart_private.with_customer(null, v_caller.customer)
     );
     perform devart_private.bound_refused_calls(v_id, coalesce(v_caller.agent_id, v_caller.key_id));
 end

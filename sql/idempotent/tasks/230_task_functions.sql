@@ -163,7 +163,7 @@ end
 $$;
 
 -- The child that an agent made under this key; only for the agent that works on the parent now. Two
--- do not make it at once, since each has the parent in hand.
+-- do not make it at once, since each has the parent in hand. Errors: 55000 it was erased.
 create or replace function devart.child_of_earlier_attempt(p_parent_task_id uuid, p_key text)
 returns setof devart.tasks language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -175,6 +175,14 @@ begin
         where t.parent_task_id = p_parent_task_id
           and exists (select from devart.agents a where a.id = t.created_by)
         order by t.id limit 1;
+        if not found and exists (
+            select from devart_private.task_copies c
+            where c.original_id = p_parent_task_id
+              and c.id = devart_private.event_digest(p_parent_task_id::text, p_key)
+        ) then
+            perform devart_private.refuse_argument('idempotency_key',
+                'The child task with this key was erased, and cannot be created again.', '55000');
+        end if;
     end if;
 end
 $$;
