@@ -639,7 +639,7 @@ export interface paths {
                         [name: string]: unknown;
                     };
                     content: {
-                        "application/json": components["schemas"]["CostReport"];
+                        "application/json": components["schemas"]["Page_ReportRow"];
                     };
                 };
             };
@@ -11570,14 +11570,6 @@ export interface components {
             /** @description Why, for the ledger and the audit log. */
             reason: string;
         };
-        /** @description A page of a cost report. */
-        CostReport: {
-            items: components["schemas"]["ReportRow"][];
-            /** @description Pass it as `cursor` for the next page; null on the last one. */
-            next_cursor: string | null;
-            /** @description The one project that the report covers; null if it covers all. */
-            only_project: string | null;
-        };
         /** @description A new account and its key, shown this once. */
         CreatedServiceAccount: {
             /** @description For the header X-Service-Key, or as a bearer token. Only its hash is kept. */
@@ -14326,6 +14318,14 @@ export interface components {
             next_cursor: string | null;
             search: components["schemas"]["SearchReport"] | null;
         };
+        /** @description A page of a cost report. */
+        Page_ReportRow: {
+            items: components["schemas"]["ReportRow"][];
+            /** @description Pass it as `cursor` for the next page; null on the last one. */
+            next_cursor: string | null;
+            /** @description The one project that the report covers; null if it covers all. */
+            only_project: string | null;
+        };
         /** @description One page of a list. */
         Page_Run: {
             /** @description At most `limit`; fewer where they are large. */
@@ -16170,7 +16170,7 @@ export interface components {
         Stops: {
             /** @description Whether everything in the current project is stopped. */
             stopped: boolean;
-            /** @description All stops and pauses, the latest first; at most 1000. */
+            /** @description All stops and pauses, the latest first. */
             stops: components["schemas"]["Stop"][];
         };
         /**
