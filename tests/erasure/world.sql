@@ -230,7 +230,8 @@ declare
 begin
     perform devart.create_task('slow', customer => 'slow');
     erasure := devart.erase('slow');
-    while (select pass from devart_private.erasures where id = erasure) is distinct from 'erase' loop
+    while (select pass from devart_private.erasures where id = erasure) is distinct from 'erase'
+    loop
         perform devart_private.run_erasure(erasure, '0', false);
     end loop;
     update devart_private.erasures set next_at = '-infinity' where id = erasure;

@@ -158,7 +158,8 @@ begin
         update {source} r
         set before = devart_private.audited_without_content(r.table_name, r.before),
             after = devart_private.audited_without_content(r.table_name, r.after)
-        where {batch} and r.table_name in ('tasks', 'stops', 'budgets', 'charges', 'agent_sandboxes')
+        where {batch}
+          and r.table_name in ('tasks', 'stops', 'budgets', 'charges', 'agent_sandboxes')
           and devart_private.mentions_erased(($1).id, jsonb_build_array(
               r.row_id, r.before, r.after, (
               select jsonb_agg(array[c.task_id, c.hold_id]) from devart.charges c
