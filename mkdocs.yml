@@ -52,6 +52,7 @@ nav:
       - guides/traces.md
       - guides/cli.md
       - guides/console.md
+      - guides/search.md
       - guides/realtime.md
       - guides/supabase-clients.md
   - Reference:

@@ -108,7 +108,7 @@ $$;
 create or replace function devart_private.model_call_parts(p_call_id uuid, p_known uuid[])
 returns table (part_id uuid, content text) language plpgsql stable
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
-set enable_seqscan = off set jit = off as $$
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 declare
     v_day date;
     v_owner_id uuid;

@@ -71,7 +71,9 @@ begin
         end if;
         if v_at > 0 then
             -- From the start of its string or of a word, to the end of its string.
-            return regexp_replace(substr(v_text, v_at - 24, 24), '^.*": ?"|^"|^(?=.{24})\S* ', '')
+            return regexp_replace(
+                    regexp_replace(substr(v_text, v_at - 24, 24), '^.*": ?"|^"', ''),
+                    '^(?=.{24})\S* ', '')
                 || substr(v_text, v_at, v_length)
                 || regexp_replace(substr(v_text, v_at + v_length, 80), '"(, ?"|[]}]|$).*', '');
         end if;

@@ -222,6 +222,12 @@ begin
     if v_template is null then
         perform devart_private.refuse_argument('event', 'must be created, finished or charged');
     end if;
+    -- Ends a scan by id at the start of the range. The hour allows for a clock that was set back.
+    if coalesce(p_event, 'created') = 'created' and p_since between '2000-01-01' and '3000-01-01'
+    then
+        v_template := v_template || format(
+            ' and t.id >= %L', devart_private.first_id_at(p_since - interval '1 hour'));
+    end if;
     return case when num_nonnulls(p_since, p_until) > 0 then format(
         v_template, coalesce(quote_literal(to_json(p_since) #>> '{}'), '''-infinity'''),
         coalesce(quote_literal(to_json(p_until) #>> '{}'), '''infinity''')) end;

@@ -13,7 +13,7 @@ export {
 export { useKeys } from "@/lib/keys";
 export { EntityLink, PageLink } from "@/routing/links";
 export { Account, Actor } from "@/routing/actor";
-export { EntityName, useNames } from "@/routing/names";
+export { EntityName, findNamed, useNames } from "@/routing/names";
 export { useOpen } from "@/routing/open";
 export { useOverview } from "./overview";
 export { Details, Page, Section } from "./page";

@@ -24,10 +24,14 @@ const scripts = async (): Promise<Names> => {
   return new Map(items.map((account) => [account.id, account.name]));
 };
 
+const keys = async () => (await api.get("/api/keys", { query: { revoked: true, limit: Infinity } })).items;
+
 const sources: Record<string, () => Promise<Names>> = {
   agent: agents,
   person: people,
   script: scripts,
+  key: async () => new Map((await keys()).map(({ id, name, owner }) => [id, owner ? `${name} (${owner})` : name])),
+  owner: async () => new Map((await keys()).flatMap(({ user_id, owner }) => (user_id && owner ? [[user_id, owner]] : []))),
   // By who they are in histories: `user:<id>`.
   actor: async () => {
     const all = await Promise.all([people(), scripts(), agents()]);
@@ -68,6 +72,14 @@ export function useNames(kind: string): Names {
     staleTime: 60_000,
   });
   return names.data ?? none;
+}
+
+/** Finds things of a kind by a part of their names, as the options of a filter. */
+export function findNamed(kind: string) {
+  return async (words: string) =>
+    [...((await sources[kind]?.()) ?? none)]
+      .filter(([, name]) => name.toLowerCase().includes(words.trim().toLowerCase()))
+      .map(([value, label]) => ({ value, label }));
 }
 
 /** What a thing is called; the end of its id when nobody knows. */

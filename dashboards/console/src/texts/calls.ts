@@ -7,6 +7,7 @@ export const texts = {
     "Every call that an agent makes through the gateway is listed here with its tokens and cost.",
   toModels: "Connect a client",
 
+  search: "Search prompts and replies",
   period: "Period",
   time: "Time",
   model: "Model",
@@ -49,6 +50,11 @@ export const texts = {
   keyNamed: (name: string | null) => (name === null ? "A member's key" : `Key ${name}`),
   customer: "Customer",
   tags: "Tags",
+  tag: "Tag (name=value)",
+  user: "User",
+  key: "Key",
+  inConversation: "Show in conversation",
+  erase: "Erase…",
   modelTest: "Model test",
   statusCode: "HTTP status",
   streamed: "Streamed",
@@ -92,5 +98,6 @@ export const texts = {
   raw: "Raw request and response",
   noBodies:
     "The request and response are not stored, or your role may not read them. They expire, and are not stored for refused calls, for keys that do not store prompts, or while record_model_bodies is off.",
+  erased: "The request and response were erased.",
   stillRunning: "The request and response appear when the call ends.",
 };

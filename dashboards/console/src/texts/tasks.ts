@@ -4,7 +4,8 @@ const modelCalls = (count: number) => (count === 1 ? "1 model call" : `${formatC
 
 export const texts = {
   title: "Tasks",
-  search: "Search by title or ID",
+  search: "Search by text or ID",
+  titleOrId: "Title or ID",
   board: "Board",
   table: "Table",
   view: "View",
@@ -26,7 +27,9 @@ export const texts = {
   trusts: { internal: "Trusted", external: "Untrusted" },
   attempts: "Attempts",
   // An attempt that ends in a wait uses no retry.
-  attemptsOf: (attempts: number, retries: number, most: number) => `${attempts} (retries used: ${Math.min(retries, most)} of ${most})`,
+  attemptsOf: (attempts: number, resumed: number) => `${attempts}${resumed > 0 ? ` (${resumed} resumed after a wait)` : ""}`,
+  retriesUsed: "Retries used",
+  retriesOf: (retries: number, most: number) => `${Math.min(retries, most)} of ${most}`,
   created: "Created",
   finished: "Finished",
 
@@ -232,7 +235,20 @@ export const texts = {
   },
   files: { title: "Files", input: "Input", output: "Output", download: (name: string) => `Download ${name}` },
   question: { title: "Question", asked: "Asked", answer: "Answer", by: "Answered by", expired: "None, the question expired" },
-  turns: { earlier: "Show earlier turns", newer: "Show new turns", current: "This task" },
+  turns: { earlier: "Show earlier turns", newer: "Show new turns", current: "This task", calls: "Model and tool calls" },
+  thread: {
+    label: "Messages and tool calls",
+    none: "This task has made no model or tool calls through devart.",
+    summary: (calls: number, replays: number) =>
+      modelCalls(calls) + (replays > 0 ? `, ${formatCount(replays)} ${replays === 1 ? "replay" : "replays"} hidden` : ""),
+    earlier: (calls: number) => `Show earlier calls (${formatCount(calls)})`,
+    later: (calls: number) => `Show later calls (${formatCount(calls)})`,
+    end: "Skip to the end",
+    tokens: (input: number, output: number | null) => `${formatCount(input)} tokens in, ${formatCount(output)} out`,
+    repeat: "Same messages as before",
+    details: "Details",
+    noBodies: "The messages are not stored, or your role may not read them.",
+  },
   logs: {
     none: "Nothing has been logged for this task.",
     earlier: "Show earlier lines",
@@ -243,9 +259,10 @@ export const texts = {
   earlier: "Only the latest 500 entries are shown. See History for the rest.",
   attempt: (attempt: number) => `Attempt ${attempt}`,
   by: "by",
-  moreCalls: "Only the latest 200 model calls are shown.",
-  moreToolCalls: "Only the latest 200 tool calls are shown.",
-  allCalls: "View all calls",
+  earlierCalls: "Load earlier calls",
+  replayWith: (changes: string | null) => (changes ? `replay with changes to ${changes}` : "replay"),
+  folded: (calls: number, counts: [string, number][]) =>
+    `${formatCount(calls)} more calls: ${counts.map(([name, count]) => (count === calls ? name : `${name} × ${count}`)).join(", ")}`,
   moreChildren: "Only the first 200 child tasks are shown.",
   tries: "Started",
   setAside: "Reserved",

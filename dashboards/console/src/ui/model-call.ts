@@ -14,9 +14,16 @@ export function callWord({ outcome }: Pick<ModelCall, "outcome">): string {
   return texts.outcomes[outcome] ?? outcome;
 }
 
-export function callTitle({ model_used, replayed, number }: Pick<ModelCall, "model_used" | "replayed" | "number">): string {
-  if (number) return replayed ? texts.numberedReplay(number) : texts.numberedCall(number, model_used);
-  return replayed ? texts.replayOf(model_used) : texts.callTo(model_used || texts.noModel);
+/** The model that served a call. For a pattern such as `claude-*`, the name that matched it. */
+export function modelName({ model_used, model_asked }: Pick<ModelCall, "model_used" | "model_asked">): string {
+  return model_used !== model_asked && model_used.includes("*") ? model_asked : model_used;
+}
+
+export function callTitle(call: Pick<ModelCall, "model_used" | "model_asked" | "replayed" | "number">): string {
+  const { replayed, number } = call;
+  const model = modelName(call);
+  if (number) return replayed ? texts.numberedReplay(number) : texts.numberedCall(number, model);
+  return replayed ? texts.replayOf(model) : texts.callTo(model || texts.noModel);
 }
 
 /** Quantities by unit, inputs first. */

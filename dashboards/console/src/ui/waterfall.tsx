@@ -27,6 +27,8 @@ export interface Span {
   note?: ReactNode;
   /** Unfolded by a click. */
   detail?: ReactNode;
+  /** Of a row that stands for others: whether they follow it. A click calls `onOpen`. */
+  isExpanded?: boolean;
 }
 
 interface WaterfallProps {
@@ -81,20 +83,21 @@ export function Waterfall({ spans, label, onOpen }: WaterfallProps) {
           const length = endOf(span) - start;
           const canOpen = onOpen !== undefined || span.detail !== undefined;
           const isOpen = unfolded.has(span.id);
+          const isExpanded = span.detail === undefined ? span.isExpanded : isOpen;
           const row = (
             <>
               <span
                 className="relative flex w-[38%] min-w-0 shrink-0 items-center gap-2 pr-3"
                 style={{ paddingLeft: (span.depth ?? 0) * 16 }}
               >
-                {span.detail !== undefined && (
+                {isExpanded !== undefined && (
                   <ChevronRight
                     aria-hidden
                     className={cx(
                       "size-3 shrink-0 text-muted transition-transform",
                       // It sits in the indentation, so that the marks of one depth line up.
                       !!span.depth && "-mr-1 -ml-4",
-                      isOpen && "rotate-90",
+                      isExpanded && "rotate-90",
                     )}
                   />
                 )}
@@ -128,7 +131,7 @@ export function Waterfall({ spans, label, onOpen }: WaterfallProps) {
               {canOpen ? (
                 <button
                   type="button"
-                  aria-expanded={span.detail !== undefined ? isOpen : undefined}
+                  aria-expanded={isExpanded}
                   onClick={() => toggle(span)}
                   className={cx(look, "hover:bg-hover focus-visible:-outline-offset-2")}
                 >

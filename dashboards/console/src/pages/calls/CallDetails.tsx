@@ -1,6 +1,6 @@
 import { useState } from "react";
 import { type Answer, apiQuery, useQuery } from "@/api";
-import { Details, type DetailsProps, EntityLink, Section } from "@/app";
+import { Details, type DetailsProps, EntityLink, PageLink, Section, useSetSearch } from "@/app";
 import { texts } from "@/texts/calls";
 import {
   Badge,
@@ -16,10 +16,11 @@ import {
   Time,
 } from "@/ui";
 import { CustomerLink } from "@/ui/customer-link";
+import { EraseLink } from "@/ui/erase-link";
 import { ForkButton } from "@/ui/fork-task";
-import { callMark, callTitle, callWord, usageOf } from "@/ui/model-call";
-import { requestMessages, responseMessages } from "./conversation";
-import { MessageList } from "./MessageList";
+import { MessageList } from "@/ui/message-list";
+import { requestMessages, responseMessages } from "@/ui/messages";
+import { callMark, callTitle, callWord, modelName, usageOf } from "@/ui/model-call";
 
 type Call = Answer<"/api/model-calls/{id}", "get">;
 
@@ -43,20 +44,40 @@ export default function CallDetails({ id }: DetailsProps) {
           <Time at={found.created_at} />
         </>
       )}
-      actions={(found) => <ForkButton call={found} />}
+      actions={(found) => (
+        <>
+          <ThreadButton call={found} />
+          <ForkButton call={found} />
+          {!found.erased_at && <EraseLink kind="call" id={found.id} />}
+        </>
+      )}
     >
       {(found) => (
         <>
           <Notes call={found} />
           <Facts call={found} />
           {found.request == null ? (
-            <p className="text-sm text-muted">{found.outcome === "running" ? texts.stillRunning : texts.noBodies}</p>
+            <p className="text-sm text-muted">
+              {found.erased_at ? texts.erased : found.outcome === "running" ? texts.stillRunning : texts.noBodies}
+            </p>
           ) : (
             <Conversation call={found} />
           )}
         </>
       )}
     </Details>
+  );
+}
+
+function ThreadButton({ call: { id, replay_of, task_id, task_title } }: { call: Call }) {
+  const setSearch = useSetSearch();
+  // A deleted task has no title.
+  if (task_id === null || task_title === null) return null;
+  const place = { open: `task:${task_id}`, task: "conversation", call: replay_of ?? id };
+  return (
+    <Button size="sm" onClick={() => setSearch(place, { push: true })}>
+      {texts.inConversation}
+    </Button>
   );
 }
 
@@ -97,9 +118,9 @@ function Facts({ call }: { call: Call }) {
           texts.model,
           <>
             <EntityLink kind="service" id={call.service_id}>
-              {call.model_used}
+              {modelName(call)}
             </EntityLink>
-            {call.model_asked !== call.model_used && (
+            {call.model_asked !== modelName(call) && (
               <span className="text-muted"> {texts.fallbackFor(call.model_asked)}</span>
             )}
           </>,
@@ -113,15 +134,31 @@ function Facts({ call }: { call: Call }) {
         ],
         call.attempt != null && [texts.attempt, call.attempt],
         call.key_id
-          ? [texts.caller, texts.keyNamed(call.key)]
+          ? [texts.caller, <SameCalls key="" search={{ key_id: call.key_id }} label={texts.keyNamed(call.key)} />]
           : [texts.agent, call.agent_id ? <EntityLink key="" kind="agent" id={call.agent_id} /> : texts.modelTest],
+        call.user_id && call.owner && [texts.user, <SameCalls key="" search={{ owner: call.user_id }} label={call.owner} />],
         call.customer && [texts.customer, <CustomerLink key="" to="/calls" customer={call.customer} />],
-        call.tags && [texts.tags, Object.entries(call.tags).map((tag) => tag.join("=")).join(", ")],
+        call.tags && [
+          texts.tags,
+          <span key="" className="flex flex-wrap gap-x-3">
+            {Object.entries(call.tags).map((tag) => (
+              <SameCalls key={tag[0]} search={{ tag: tag.join("=") }} label={tag.join("=")} />
+            ))}
+          </span>,
+        ],
         (call.status_code ?? 0) >= 400 && [texts.statusCode, call.status_code],
         call.duration_ms != null && [texts.duration, formatDuration(call.duration_ms)],
         call.first_byte_ms != null && [texts.firstByte, formatDuration(call.first_byte_ms)],
       ]}
     />
+  );
+}
+
+function SameCalls({ search, label }: { search: Record<string, string>; label: string }) {
+  return (
+    <PageLink to="/calls" search={search}>
+      {label}
+    </PageLink>
   );
 }
 

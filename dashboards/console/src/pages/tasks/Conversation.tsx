@@ -1,9 +1,12 @@
-import { EntityLink } from "@/app";
+import { useState } from "react";
+import { apiQuery, useQuery } from "@/api";
+import { EntityLink, useSearch } from "@/app";
 import { useList } from "@/live";
 import { texts } from "@/texts/tasks";
-import { Button, cx, ErrorState, Json, Mark, Skeleton, Time } from "@/ui";
+import { Button, cx, ErrorState, Json, Mark, Money, Skeleton, Time } from "@/ui";
 import { waitWord } from "@/ui/waits";
 import { type Task, taskMark, taskWord } from "./task";
+import { Thread } from "./Thread";
 
 const PAGE_TURNS = 20;
 /** The turn's own page has the rest. */
@@ -39,13 +42,20 @@ export function Conversation({ conversation, taskId }: { conversation: string; t
 
 function Turn({ turn, isCurrent }: { turn: Task; isCurrent: boolean }) {
   const { title, description, result } = turn;
+  const { call } = useSearch();
+  const [showsCalls, setShowsCalls] = useState(isCurrent && call !== undefined);
+  const costs = useQuery(apiQuery("/api/tasks/{id}/costs", { path: { id: turn.id } })).data;
   // Clients cut a long message for the title, and put all of it in the description.
   const message = description?.startsWith(title.slice(0, -3)) ? description : [title, description].join("\n").trim();
   return (
     <li aria-current={isCurrent} className={cx("flex flex-col gap-2 rounded border p-3", isCurrent && "border-accent")}>
-      <div className="flex items-center gap-3 text-xs text-muted">
+      <div className="flex flex-wrap items-center gap-x-3 text-xs text-muted">
         <Mark state={taskMark(turn.status)} label={waitWord(turn) ?? taskWord(turn.status)} />
         <Time at={turn.created_at} className="mr-auto" />
+        {!!costs?.total_usd && <Money usd={costs.total_usd} />}
+        <Button kind="quiet" size="sm" pressed={showsCalls} onClick={() => setShowsCalls(!showsCalls)}>
+          {words.calls}
+        </Button>
         {isCurrent ? (
           words.current
         ) : (
@@ -56,6 +66,11 @@ function Turn({ turn, isCurrent }: { turn: Task; isCurrent: boolean }) {
       </div>
       <Text text={message} className="self-end rounded bg-sunken px-3 py-2" />
       {result != null && (typeof result === "string" ? <Text text={result} /> : <Json value={result} open={1} />)}
+      {showsCalls && (
+        <div className="border-t pt-3">
+          <Thread taskId={turn.id} />
+        </div>
+      )}
     </li>
   );
 }

@@ -3,6 +3,7 @@ import { useState } from "react";
 import { useCommands, useStops } from "@/app";
 import { texts } from "@/texts/tasks";
 import { Button, IconButton, Menu } from "@/ui";
+import { EraseLink } from "@/ui/erase-link";
 import { EditTaskForm } from "./EditTaskForm";
 import { RunAgainForm } from "./RunAgainForm";
 import { obstacles, type Task } from "./task";
@@ -61,6 +62,7 @@ export function TaskActions({ task }: { task: Task }) {
       >
         {texts.runAgain}
       </Button>
+      <EraseLink kind="task" id={task.id} />
       <Menu
         trigger={<IconButton size="sm" icon={Ellipsis} label={texts.fields.more} />}
         items={[

@@ -82,6 +82,11 @@ export function TaskBoard({ query, empty }: TaskBoardProps) {
   );
 }
 
+/** Long titles get more room, so that all columns fit in a window of 1360 pixels. */
+function widthOf({ title }: BoardColumn): string {
+  return title.length > 16 ? "min-w-48" : title.length > 12 ? "min-w-40" : "min-w-32";
+}
+
 interface ColumnProps {
   column: BoardColumn;
   tasks: readonly Task[];
@@ -105,7 +110,7 @@ function Column({ column, tasks, isLoading, openId, total, isMore, hasMore }: Co
     <section
       ref={watch}
       aria-label={column.title}
-      className="flex min-w-40 grow basis-0 snap-start flex-col max-sm:min-w-[82vw]"
+      className={cx("flex grow basis-0 snap-start flex-col max-sm:min-w-[82vw]", widthOf(column))}
     >
       <header className="flex h-9 shrink-0 items-center gap-2 text-sm font-medium">
         <Mark state={column.state} label={column.title} />
@@ -173,7 +178,7 @@ function Card({ task, isGone, isOpen, hasMark }: CardProps) {
       >
         <span className="line-clamp-2 leading-snug break-words">{task.title}</span>
         <Wait task={task} />
-        <span className="flex min-w-0 items-center gap-2 text-xs text-muted">
+        <span className="flex min-w-0 flex-wrap items-center gap-x-2 text-xs text-muted">
           <span className="flex min-w-0 items-center gap-2 overflow-hidden">
             {hasMark && <Mark state={taskMark(task.status)} title={taskWord(task.status)} />}
             <PriorityBadge task={task} />

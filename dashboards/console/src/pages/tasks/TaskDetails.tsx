@@ -14,9 +14,10 @@ import { Messages } from "./Messages";
 import { Output } from "./Output";
 import { PullRequest } from "./PullRequest";
 import { Sandboxes } from "./Sandboxes";
-import { type Task, taskMark, taskWord } from "./task";
+import { resumptions, type Task, taskMark, taskWord } from "./task";
 import { TaskActions } from "./TaskActions";
 import { PriorityBadge, TaskMarks } from "./TaskMarks";
+import { Thread } from "./Thread";
 import { Timeline } from "./Timeline";
 import { WhyNotDone } from "./WhyNotDone";
 
@@ -57,10 +58,14 @@ export default function TaskDetails({ id }: DetailsProps) {
             param="task"
             tabs={[
               { id: "timeline", label: texts.tabs.timeline, content: <Progress key={found.id} task={found} /> },
-              !!found.conversation && {
+              {
                 id: "conversation",
                 label: texts.conversation,
-                content: <Conversation conversation={found.conversation} taskId={id} />,
+                content: found.conversation ? (
+                  <Conversation key={id} conversation={found.conversation} taskId={id} />
+                ) : (
+                  <Thread key={id} taskId={id} />
+                ),
               },
               { id: "output", label: texts.tabs.output, content: <Output key={found.id} task={found} /> },
               { id: "logs", label: texts.tabs.logs, content: <Logs key={found.id} task={found} /> },
@@ -102,6 +107,7 @@ function TaskName({ id }: { id: string }) {
 
 function Facts({ task }: { task: Task }) {
   const costs = useQuery(apiQuery("/api/tasks/{id}/costs", { path: { id: task.id } })).data;
+  const timeline = useQuery(apiQuery("/api/tasks/{id}/timeline", { path: { id: task.id } })).data;
   // devart sets the key of a conversation's turn.
   const ownKey = !task.conversation && task.concurrency_key;
   return (
@@ -130,7 +136,8 @@ function Facts({ task }: { task: Task }) {
           </EntityLink>,
         ],
         !!costs?.total_usd && [texts.cost, <Money key="" usd={costs.total_usd} />],
-        task.attempt > 0 && [texts.attempts, texts.attemptsOf(task.attempt, task.retry_count, task.max_retries)],
+        task.attempt > 0 && [texts.attempts, texts.attemptsOf(task.attempt, resumptions(timeline?.phases ?? []))],
+        task.attempt > 0 && [texts.retriesUsed, texts.retriesOf(task.retry_count, task.max_retries)],
         task.estimated_cost_usd !== null && [
           texts.estimate,
           <Money key="" usd={task.estimated_cost_usd} />,

@@ -1,32 +1,45 @@
+import { useState } from "react";
 import { apiQuery, type Schemas, useQuery } from "@/api";
-import { PageLink, useOpen } from "@/app";
+import { useOpen } from "@/app";
 import { texts } from "@/texts/tasks";
-import { Async, Callout, ErrorState, ErrorText, KeyValues, Money, type Span, Waterfall } from "@/ui";
+import { Async, Button, Callout, ErrorState, ErrorText, KeyValues, Money, type Span, Waterfall } from "@/ui";
+import { modelName } from "@/ui/model-call";
+import { folded } from "./folds";
 import { ModelCallNote } from "./ModelCallNote";
-import { spansOf } from "./spans";
+import { spansOf, toolName } from "./spans";
 import { ToolCallDetail, ToolCallSummary } from "./ToolCall";
-import { useCalls } from "./use-calls";
+import { useCalls, useReplayMisses } from "./use-calls";
 import { useQuestions } from "./use-questions";
 
 /** Attempts, steps, model and tool calls, waits and children on one time axis, with what each cost. */
 export function Timeline({ taskId, hasOriginal }: { taskId: string; hasOriginal: boolean }) {
   const timeline = useQuery(apiQuery("/api/tasks/{id}/timeline", { path: { id: taskId } }));
-  const { calls, tools, misses, failed } = useCalls(taskId, timeline.data?.phases.at(-1), hasOriginal);
+  const { calls = [], tools = [], failed, ...paging } = useCalls(taskId, timeline.data?.phases.at(-1));
+  const misses = useReplayMisses(taskId, calls, hasOriginal);
+  const [unfolded, setUnfolded] = useState<ReadonlySet<string>>(new Set());
+  const toggle = (id: string) => {
+    const next = new Set(unfolded);
+    setUnfolded(next.delete(id) ? next : next.add(id));
+  };
   const questions = useQuestions(taskId, timeline.data?.steps);
   const { open } = useOpen();
   return (
     <Async query={timeline}>
       {(found) => {
-        const spans = spansOf(found, calls?.items, tools?.items);
+        const spans = spansOf(found, calls, tools);
         if (spans.length === 0) return <p className="text-sm text-muted">{texts.noTimeline}</p>;
         const extras = new Map<string, Partial<Span>>();
         for (const step of found.steps) extras.set(`step:${step.key}`, { detail: <StepDetail step={step} /> });
         for (const { key, ...shown } of questions) extras.set(`step:${key}`, shown);
-        for (const call of tools?.items ?? []) {
+        // Calls with an approval or a missed replay are never folded.
+        const foldable = new Map<string, string>();
+        for (const call of tools) {
+          if (call.replayed || !call.approval_id) foldable.set(`tool:${call.id}`, call.replayed ? texts.replayWith(null) : toolName(call));
           extras.set(`tool:${call.id}`, { note: <ToolCallSummary call={call} />, detail: <ToolCallDetail call={call} /> });
         }
-        for (const call of calls?.items ?? []) {
+        for (const call of calls) {
           const miss = misses.find(({ call_id }) => call_id === call.id)?.explanation;
+          if (!miss) foldable.set(`call:${call.id}`, call.replayed ? texts.replayWith(call.request_changes) : modelName(call));
           extras.set(`call:${call.id}`, { note: <ModelCallNote call={call} miss={miss} /> });
         }
         for (const { attempt, call_id, explanation } of misses) {
@@ -37,23 +50,20 @@ export function Timeline({ taskId, hasOriginal }: { taskId: string; hasOriginal:
         }
         return (
           <div className="flex flex-col gap-2">
+            {paging.hasEarlier && (
+              <Button size="sm" isBusy={paging.isReloading} onClick={paging.loadEarlier}>
+                {texts.earlierCalls}
+              </Button>
+            )}
             <Waterfall
               label={texts.timeline}
-              spans={spans.map((span) => ({ ...span, ...extras.get(span.id) }))}
+              spans={folded(spans, foldable, unfolded).map((span) => ({ ...span, ...extras.get(span.id) }))}
               onOpen={(spanId) => {
                 const [kind = "", id = ""] = spanId.split(":");
                 if (kind === "task" || kind === "call") open(kind, id);
+                if (kind === "fold") toggle(spanId);
               }}
             />
-            {calls?.next_cursor && (
-              <p className="text-xs text-muted">
-                {texts.moreCalls}{" "}
-                <PageLink to="/calls" search={{ task_id: taskId }} className="rounded text-accent-ink underline">
-                  {texts.allCalls}
-                </PageLink>
-              </p>
-            )}
-            {tools?.next_cursor && <p className="text-xs text-muted">{texts.moreToolCalls}</p>}
             {failed && <ErrorState error={failed.error} retry={() => void failed.refetch()} />}
             {found.has_earlier && <p className="text-xs text-muted">{texts.earlier}</p>}
             {found.has_more_children && <p className="text-xs text-muted">{texts.moreChildren}</p>}

@@ -39,7 +39,7 @@ export function ToolCallSummary({ call }: { call: Call }) {
   );
 }
 
-function statusOf({ outcome, approval_id, replayed, approver, decided_by }: Call): string {
+export function statusOf({ outcome, approval_id, replayed, approver, decided_by }: Call): string {
   if (replayed && approval_id !== null) return texts.reused;
   const wasApproved = approval_id !== null && !["waiting", "rejected", "refused"].includes(outcome);
   const isCustomers = approver === "customer";

@@ -41,8 +41,8 @@ export function spansOf(timeline: Timeline, calls: readonly ModelCall[] = [], to
   const parts = new Set(
     [
       ...steps.map((step) => ({ attempt: step.attempt, span: spanOfStep(step) })),
-      ...calls.map((call) => ({ attempt: call.attempt, span: spanOfCall(call) })),
       // Listed newest first, and several can start in one millisecond.
+      ...calls.map((call) => ({ attempt: call.attempt, span: spanOfCall(call) })).reverse(),
       ...tools.map((call) => ({ attempt: call.attempt, span: spanOfTool(call) })).reverse(),
     ].sort((one, other) => new Date(one.span.start).getTime() - new Date(other.span.start).getTime()),
   );

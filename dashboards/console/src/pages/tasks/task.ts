@@ -8,6 +8,7 @@ export type Priority = Schemas["TaskPriority"];
 
 /** The filters of the task list. */
 export interface TaskQuery {
+  text?: string;
   q?: string;
   status?: Status;
   priority?: Priority;
@@ -60,6 +61,13 @@ export const boardColumns: readonly BoardColumn[] = [
 
 export const isFinished = (status: Status) =>
   ["DONE", "SKIPPED", "FAILED", "CANCELLED"].includes(status);
+
+/** How many attempts continued one that had stopped to wait. They use no retry. */
+export function resumptions(phases: readonly { status: Status }[]): number {
+  const last = phases.findLastIndex(({ status }) => status === "IN_PROGRESS");
+  const isWait = (status: Status) => status === "WAITING" || status === "AWAITING_APPROVAL";
+  return phases.filter(({ status }, at) => at < last && isWait(status) && phases[at - 1]?.status === "IN_PROGRESS").length;
+}
 
 /** Why each action cannot be done now; null: it can. The database decides the same way. */
 export function obstacles({ status }: Pick<Task, "status">) {

@@ -1,39 +1,79 @@
-import { apiQuery, type Schemas, useQuery } from "@/api";
+import { useState } from "react";
+import { api, apiQuery, type Schemas, useQuery } from "@/api";
 
 const POLL_MS = 2_000;
+/** Of each kind, until the user asks for earlier ones. */
+const MOST_CALLS = 5_000;
+
+type Phase = Schemas["Phase"];
+
+interface Page<T> {
+  items: T[];
+  next_cursor?: string | null;
+}
+
+interface Request {
+  query: { task_id: string; limit: number; cursor?: string };
+  signal: AbortSignal;
+}
 
 /**
- * A task's model calls, tool calls and missed replays. Calls are not published as live changes: they are polled
+ * A task's model calls and tool calls, newest first. Calls are not published as live changes: they are polled
  * while any can change, and fetched with each new phase.
  */
-export function useCalls(taskId: string, phase: Schemas["Phase"] | undefined, hasOriginal: boolean) {
-  const query = { task_id: taskId, limit: 200 };
-  const polled = (queryKey: readonly unknown[]) => ({
-    queryKey: [...queryKey, phase?.id],
-    enabled: phase !== undefined,
-    refetchInterval: ({ state }: { state: { data?: { items: { outcome: string }[] } } }) =>
-      (phase?.status === "IN_PROGRESS" || !!state.data?.items.some((it) => it.outcome === "running")) && POLL_MS,
-  });
-  const ofModels = apiQuery("/api/model-calls", { query });
-  const calls = useQuery({ ...ofModels, ...polled(ofModels.queryKey), placeholderData: (before) => before });
-  const ofTools = apiQuery("/api/tool-calls", { query });
-  const tools = useQuery({ ...ofTools, ...polled(ofTools.queryKey), placeholderData: (before) => before });
+export function useCalls(taskId: string, phase: Phase | undefined) {
+  const [most, setMost] = useState(MOST_CALLS);
+  const calls = usePages("model-calls", taskId, phase, most, (request) => api.get("/api/model-calls", request));
+  const tools = usePages("tool-calls", taskId, phase, most, (request) => api.get("/api/tool-calls", request));
+  return {
+    calls: calls.data?.items,
+    tools: tools.data?.items,
+    hasEarlier: !!(calls.data?.next_cursor ?? tools.data?.next_cursor),
+    loadEarlier: () => setMost(2 * most),
+    isReloading: calls.isPlaceholderData || tools.isPlaceholderData,
+    failed: [calls, tools].find((it) => it.isLoadingError),
+  };
+}
 
-  // Only a paid call of a later attempt, or of a fork, can be a miss.
-  const paid = calls.data?.items.find(
-    (it) => (hasOriginal || (it.attempt ?? 0) > 1) && it.outcome === "succeeded" && !it.replayed,
-  );
-  const ofWhy = apiQuery("/api/tasks/{id}/why", { path: { id: taskId } });
+function usePages<T extends { id: string; outcome: string }>(
+  resource: string,
+  taskId: string,
+  phase: Phase | undefined,
+  most: number,
+  load: (request: Request) => Promise<Page<T>>,
+) {
+  const isRunning = (call: T) => call.outcome === "running";
+  return useQuery<Page<T>>({
+    queryKey: [resource, "of-task", taskId, phase?.id, most],
+    enabled: phase !== undefined,
+    placeholderData: (before) => before,
+    refetchInterval: ({ state }) => (phase?.status === "IN_PROGRESS" || !!state.data?.items.some(isRunning)) && POLL_MS,
+    queryFn: async ({ client, queryKey, signal }) => {
+      // A poll reads only as far back as calls can have changed.
+      const known = phase?.status === "IN_PROGRESS" ? client.getQueryData<Page<T>>(queryKey) : undefined;
+      const changing = known?.items.findLast(isRunning) ?? known?.items[0];
+      const items: T[] = [];
+      for (let cursor: string | undefined; ; ) {
+        const { items: more, next_cursor } = await load({ query: { task_id: taskId, limit: 200, cursor }, signal });
+        items.push(...more);
+        if (!next_cursor || items.length >= most) return { items, next_cursor };
+        if (known && changing && next_cursor <= changing.id) {
+          return { ...known, items: [...items, ...known.items.filter(({ id }) => id < next_cursor)] };
+        }
+        cursor = next_cursor;
+      }
+    },
+  });
+}
+
+/** Why calls were paid for again. Only a paid call of a later attempt, or of a fork, can be a miss. */
+export function useReplayMisses(taskId: string, calls: readonly Schemas["ModelCall"][], hasOriginal: boolean) {
+  const paid = calls.find((it) => (hasOriginal || (it.attempt ?? 0) > 1) && it.outcome === "succeeded" && !it.replayed);
   const why = useQuery({
-    ...ofWhy,
+    ...apiQuery("/api/tasks/{id}/why", { path: { id: taskId } }),
     queryKey: ["replay-misses", taskId, paid?.id],
     enabled: paid !== undefined,
     placeholderData: (before) => before,
   });
-  return {
-    calls: calls.data,
-    tools: tools.data,
-    misses: why.data?.replay_misses ?? [],
-    failed: [calls, tools].find((it) => it.isLoadingError),
-  };
+  return why.data?.replay_misses ?? [];
 }

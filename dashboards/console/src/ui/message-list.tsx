@@ -1,7 +1,10 @@
 import { useState } from "react";
+import { cx } from "@/lib/cx";
 import { texts } from "@/texts/calls";
-import { Badge, Button, Code } from "@/ui";
-import type { Message, Part } from "./conversation";
+import { Badge } from "./badge";
+import { Button } from "./button";
+import { Code } from "./copy";
+import type { Message, Part } from "./messages";
 
 const SHOWN_CHARACTERS = 2_000;
 
@@ -21,10 +24,8 @@ export function MessageList({ messages, label }: { messages: readonly Message[];
   );
 }
 
-function PartView({ part: { kind, name, text } }: { part: Part }) {
-  const [showsAll, setShowsAll] = useState(false);
+export function PartView({ part: { kind, name, text } }: { part: Part }) {
   const isCode = kind === "tool_call" || kind === "tool_result";
-  const isCut = !isCode && !showsAll && text.length > SHOWN_CHARACTERS;
   return (
     <>
       {kind !== "text" && (
@@ -34,9 +35,20 @@ function PartView({ part: { kind, name, text } }: { part: Part }) {
         </span>
       )}
       {isCode && <Code text={text} />}
-      {!isCode && text && (
-        <p className="wrap-anywhere whitespace-pre-wrap">{isCut ? `${text.slice(0, SHOWN_CHARACTERS)}…` : text}</p>
-      )}
+      {!isCode && text && <LongText text={text} />}
+    </>
+  );
+}
+
+/** A text that is cut until the reader asks for the rest. */
+export function LongText({ text, most = SHOWN_CHARACTERS, className }: { text: string; most?: number; className?: string }) {
+  const [showsAll, setShowsAll] = useState(false);
+  const isCut = !showsAll && text.length > most;
+  return (
+    <>
+      <p dir="auto" className={cx("wrap-anywhere whitespace-pre-wrap", className)}>
+        {isCut ? `${text.slice(0, most)}…` : text}
+      </p>
       {isCut && (
         <Button kind="quiet" size="sm" className="self-start" onClick={() => setShowsAll(true)}>
           {texts.showAll}

@@ -6,6 +6,8 @@ export interface Part {
   kind: string;
   /** Of a tool. */
   name?: string;
+  /** Pairs a tool call with its result. */
+  id?: string;
   text: string;
 }
 
@@ -18,7 +20,8 @@ type Members = Record<string, unknown>;
 
 const membersOf = (value: unknown): Members => (isObject(value) ? value : {});
 const listOf = (value: unknown): unknown[] => (Array.isArray(value) ? value : value == null ? [] : [value]);
-const textOf = (value: unknown): string => (typeof value === "string" ? value : writeJson(value, 2));
+const idOf = (value: unknown) => (typeof value === "string" ? value : undefined);
+const textOf = (value: unknown): string => (typeof value === "string" ? value : writeJson(value ?? null, 2));
 
 /**
  * A request's messages, in any route's format: those that an earlier call already sent, and the new ones. A
@@ -49,30 +52,39 @@ function messageOf(value: unknown): Message {
     const part = partOf(value);
     return { role: part.kind === "tool_result" ? "tool" : "assistant", parts: [part] };
   }
-  const parts = [...listOf(content ?? refusal), ...listOf(tool_calls)].map(partOf);
-  return { role, parts: role === "tool" ? parts.map((it) => ({ ...it, kind: "tool_result" })) : parts };
+  if (role === "tool" || role === "function") {
+    const id = idOf(value.tool_call_id ?? value.name);
+    return { role: "tool", parts: [{ kind: "tool_result", id, text: joined(content) }] };
+  }
+  const thoughts = listOf(value.reasoning_content ?? value.reasoning).map((thinking) => ({ type: "thinking", thinking }));
+  const legacy = listOf(value.function_call).map((it) => ({ function: it, id: membersOf(it).name }));
+  return { role, parts: [...thoughts, ...listOf(content ?? refusal), ...listOf(tool_calls), ...legacy].map(partOf) };
+}
+
+/** The text of a tool's result or of reasoning. */
+function joined(parts: unknown): string {
+  return listOf(parts)
+    .map(partOf)
+    .map(({ kind, text }) => text || (kind === "text" ? "" : `[${kind}]`))
+    .join("\n");
 }
 
 function partOf(value: unknown): Part {
   if (!isObject(value)) return { kind: "text", text: textOf(value) };
-  const joined = (parts: unknown) => listOf(parts).map((it) => partOf(it).text).join("\n");
-  const call = (name: unknown, given: unknown) => ({ kind: "tool_call", name: String(name), text: textOf(given) });
-  switch (value.type) {
-    case "function":
-      return call(membersOf(value.function).name, membersOf(value.function).arguments);
-    case "function_call":
-    case "tool_use":
-      return call(value.name, value.arguments ?? value.input);
-    case "function_call_output":
-    case "tool_result":
-      return { kind: "tool_result", text: joined(value.output ?? value.content) };
-    case "thinking":
-    case "reasoning":
-      return { kind: "thinking", text: joined(value.thinking ?? value.summary) };
-    default: {
-      // Images and files are only named; the raw request has them.
-      const text = value.text ?? value.refusal;
-      return typeof text === "string" ? { kind: "text", text } : { kind: String(value.type), text: "" };
-    }
+  const type = idOf(value.type) ?? "";
+  const id = idOf(value.call_id ?? value.tool_use_id ?? value.id);
+  // Also the provider's own tools, such as server_tool_use and web_search_call.
+  const called = value.function ?? value.custom ?? (/(_call|tool_use)$/.test(type) ? value : null);
+  if (isObject(called)) {
+    const given = called.arguments ?? called.input ?? called.action ?? called.operation ?? called.code ?? called.queries;
+    return { kind: "tool_call", id, name: idOf(called.name) ?? type, text: textOf(given ?? {}) };
   }
+  if (/(_call_output|tool_result)$/.test(type)) return { kind: "tool_result", id, text: joined(value.output ?? value.content) };
+  if (type === "thinking" || type === "reasoning") {
+    return { kind: "thinking", text: joined(value.thinking ?? value.summary) || joined(value.content) };
+  }
+  const text = value.text ?? value.refusal ?? value.stdout ?? value.url;
+  if (typeof text === "string") return { kind: "text", text };
+  // Images and files are only named; the raw request has them.
+  return type ? { kind: type, text: "" } : { kind: "text", text: textOf(value) };
 }

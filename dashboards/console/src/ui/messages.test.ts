@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { type Message, requestMessages, responseMessages } from "./conversation";
+import { type Message, requestMessages, responseMessages } from "./messages";
 
 const lines = (messages: Message[]) =>
   messages.flatMap(({ role, parts }) =>
