@@ -39,7 +39,8 @@ const places = {
 /** These need more than an API, and have tests of their own. */
 const ELSEWHERE = /devart (demo|sandbox)/;
 
-const page = await signedIn("admin");
+// Tables draw only the rows in sight, and one command imports all of docs/.
+const page = await signedIn("admin", "/", { viewport: { width: 1440, height: 4000 } });
 sql("truncate devart.audit_log");
 
 const main = page.getByRole("main");

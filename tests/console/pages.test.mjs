@@ -61,7 +61,8 @@ page.on("websocket", note);
 const awaited = new Set();
 let lastAt = 0;
 const heard = (change) => (request) => {
-  if (!request.url().startsWith(API_URL)) return;
+  // The output stream of an unfinished task stays open.
+  if (!request.url().startsWith(API_URL) || request.url().endsWith("/stream")) return;
   lastAt = Date.now();
   change(request);
 };
