@@ -117,7 +117,11 @@ async fn a_file_applies_once_exports_as_itself_and_removes_only_with_prune() -> 
         it.config("apply", &edited.replace(old, new))?
             .refused("would reset the $3 ");
     }
-    it.config("apply --prune", &empty)?.ok();
+    it.config("apply", &edited.replace("format: slack", "format: json"))?
+        .refused("would reveal");
+    let warnings = it.config("apply --prune", &empty)?.ok().stderr;
+    assert!(warnings.contains("yaml: budget: removing"), "{warnings}");
+    assert!(!warnings.contains("search"), "{warnings}");
     assert_eq!(it.ok("config export")?, empty);
     Ok(())
 }
@@ -139,6 +143,7 @@ async fn a_mistake_names_its_line_and_nothing_is_applied() -> Result<()> {
         ("WEBHOOK_OLD_CHAT_URL", "UNSET", "UNSET is not set"),
         ("/hook", "/${UNSET}", "UNSET is not set"),
         ("${WEBHOOK_SUPPORT_CRM_SECRET}", "hidden", "whsec_"),
+        ("\"${WEBHOOK_SUPPORT_CRM_SECRET}\"", "1234", "secret: must"),
         ("approval_quorum: 2", "approval_quorum: 99", "maximum"),
         ("approval_quorum: 2", "outbox_topics: []", "not a setting"),
         ("approval_quorum: 2", "sign_up_open: true", "only a user"),

@@ -162,6 +162,7 @@ begin
                     then 'the value is missing. Remove the key, or give it a value'
                         || case when v_problem like '%"object"' then ' such as {}' else '' end
                 -- Without the value, which can contain secrets.
+                when v_misfit ->> 'path' like '%.webhooks.%.secret' then 'must be a string'
                 when v_problem like '[%' then 'must not be a list. Write entries as NAME: VALUE'
                 when v_problem like '{%' then 'must not be a mapping'
                 when v_problem like '% is not of type "object"' then 'must be a mapping'

@@ -126,16 +126,15 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
     ) e
 $$;
 
--- Entries with variables in place of their secrets. A URL counts as a secret unless it has only a
--- host and a path of short lowercase words.
+-- Entries with variables in place of their secrets.
 create or replace function devart_private.config_masked(p_entries jsonb)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select p_entries || coalesce(jsonb_object_agg(w.key, jsonb_strip_nulls(
         w.value || jsonb_build_object(
             'secret', case w.value ->> 'format' when 'json' then w.prefix || '_SECRET}' end,
-            'url', case when w.value ->> 'format' = 'json'
-                    and w.value ->> 'url' ~ '^https?://[^/?@]+(/([a-z_-]{0,15}|v[0-9]))*$'
+            'url', case
+                when devart_private.is_plain_webhook_url(w.value ->> 'url', w.value ->> 'format')
                 then w.value ->> 'url' else w.prefix || '_URL}' end))), '{}')
     from (
         select e.key, e.value, upper(concat('${WEBHOOK_', n.name,

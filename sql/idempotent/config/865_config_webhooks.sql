@@ -80,6 +80,10 @@ begin
     perform devart_private.refuse_argument(u.field, format(
         'The environment variable %s is not set, and this webhook is new.', u.variable))
     from devart_private.config_unset_variables(p_new) u;
+    if v_changed ->> 'format' = 'json' and not v_changed ? 'url' then
+        perform devart_private.refuse_argument('format', 'The format json would reveal this '
+            'webhook''s Slack URL. Set `format: slack`, or remove the webhook first.');
+    end if;
     if v_changed ->> 'secret'
        !~ '^whsec_([A-Za-z0-9+/]{4}){8,21}([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$' then
         perform devart_private.refuse_argument('secret', 'must be whsec_ and 24 to 64 bytes in '

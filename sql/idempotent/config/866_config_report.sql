@@ -54,6 +54,17 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
         where p_after -> e.key ->> 'format' = 'json' and not p_before ? e.key
           and not e.value ? 'secret'
         union
+        select k.path, 'removing a budget discards its count of spending. If you add it '
+            'again, it starts at $0'
+        from jsonb_each(p_before) b, cast(b.key as text[]) k (path)
+        where case devart_private.config_kind(k.path)
+            -- A service keeps counting without a budget.
+            when 'budget' then not p_after ? b.key and k.path[1] in ('budget', 'projects')
+                and k.path[3] is distinct from 'services'
+            when 'budget_defaults' then exists (
+                select from unnest('{member_budget_usd,customer_budget_usd}'::text[]) f (name)
+                where b.value ? f.name and not p_after -> b.key ? f.name) end
+        union
         select array['projects', p.name, 'webhooks', n.name], format(
             'the webhook %s has the same URL, so events that match both arrive twice', o.name)
         from devart_private.webhook_endpoints n join devart.projects p on p.id = n.project_id

@@ -24,17 +24,39 @@ set search_path = pg_catalog, pg_temp as $$
         'rotated_at', p_endpoint.rotated_at, 'created_at', p_endpoint.created_at)
 $$;
 
+-- Whether a URL may go into exports and the audit log. Many services put a token in theirs, so it
+-- may have only a host and a path of short lowercase words.
+create or replace function devart_private.is_plain_webhook_url(p_url text, p_format text)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select p_format = 'json' and p_url ~ '^https?://[^/?@]+(/([a-z_-]{0,15}|v[0-9]))*$'
+$$;
+
+create or replace function devart_private.audited_webhook(
+    p_endpoint devart_private.webhook_endpoints, p_has_new_url boolean
+)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.webhook_json(p_endpoint) || jsonb_build_object('url', case
+        when devart_private.is_plain_webhook_url(p_endpoint.url, p_endpoint.format)
+            then p_endpoint.url
+        else concat(devart_private.webhook_origin(p_endpoint.url), '/…',
+            case when p_has_new_url then ' (new)' end) end)
+$$;
+
 create or replace function devart_private.audit_webhook()
 returns trigger language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if new is not distinct from old then
+    -- A rotation also sets rotated_at. The first secret from a configuration file does not.
+    if to_jsonb(new) - 'secret' = to_jsonb(old) - 'secret' then
         return null;
     end if;
     insert into devart.audit_log (actor, action, table_name, row_id, before, after, project_id)
     values (devart_private.actor(), lower(tg_op), tg_table_name, coalesce(new.id, old.id),
-            case when tg_op <> 'INSERT' then devart_private.webhook_json(old) end,
-            case when tg_op <> 'DELETE' then devart_private.webhook_json(new) end,
+            case when tg_op <> 'INSERT' then devart_private.audited_webhook(old, false) end,
+            case when tg_op <> 'DELETE'
+                then devart_private.audited_webhook(new, new.url <> old.url) end,
             coalesce(new.project_id, old.project_id));
     return null;
 end
