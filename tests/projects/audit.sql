@@ -57,3 +57,24 @@ select devart.erase(user_email => 'ada@example.org'), devart.erase(customer => '
 --> support | Deleted task 5f3a9c1e | status CANCELLED
 --> support | Erased the data of ada@example.org
 --> support | Erased the data of a customer
+
+-- Removing a suspended user does not reinstate them.
+insert into auth.users (id, email) values ('01900000-0000-7000-8000-00000000b0b0', 'bo@example.org');
+select devart.set_user_suspended(devart_private.user_of('bo@example.org'), true);
+select devart_private.remove_user('bo@example.org');
+--> default | Suspended deleted user 0000b0b0
+
+select devart.create_project('trial'), devart.set_group_role('leads', 'trial', 'admin');
+select devart.delete_project('trial');
+--> default | Added project trial
+--> default | Added group mapping leads in the deleted project trial | role admin
+--> default | Deleted group mapping leads in the deleted project trial | role admin
+--> default | Deleted project trial
+
+-- Tokens stay out of the log, and a first secret is no change.
+select devart.apply_config(format('{"version": 1, "projects": {"support": {"webhooks": {
+    "crm": {"url": "http://127.0.0.1/%s", "secret": "whsec_%s"}}}}}', path, repeat('a', 32))::jsonb)
+from unnest('{hook?token=1,hook/T0ken}'::text[]) path;
+--> support | Added webhook endpoint http://127.0.0.1/… | events *
+--> default | Changed setting outbox_topics | value empty → notify.webhook
+--> support | Changed webhook endpoint http://127.0.0.1/… (new) | url http://127.0.0.1/… → http://127.0.0.1/… (new)

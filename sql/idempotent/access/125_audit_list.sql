@@ -87,7 +87,9 @@ begin
     v_actors := case when v_is_name then devart_private.actors_named(only_actor) end;
     return query
     select l.id, l.at, p.name::text, devart_private.audit_actor_name(l),
-           devart_private.audit_action(l.table_name, l.action) || ' ' || s.name,
+           devart_private.audit_action(l.table_name, l.action) || ' ' || s.name || coalesce(
+               case when l.table_name <> 'projects' then ' in the deleted project '
+                   || (coalesce(l.after, l.before) ->> 'deleted_project') end, ''),
            devart_private.audit_changes(l, n.names), s.name, n.names,
            l.actor, l.action, l.table_name, l.row_id, l.before, l.after
     from devart.audit_log l
@@ -105,7 +107,8 @@ begin
           and (only_actor is null or e.actor = only_actor or v_is_name and (
               e.actor = any (v_actors) or e.actor ^@ 'role:' and lower(
                   devart_private.audit_actor_name(e)) in (
-                      lower(only_actor), 'the ' || lower(only_actor))))
+                      lower(only_actor), 'the ' || lower(only_actor),
+                      'database user ' || lower(only_actor))))
           -- Earlier releases logged updates that changed nothing. A webhook's entry can look like
           -- one, because its URL is masked.
           and (e.action <> 'update' or e.table_name = 'webhook_endpoints'

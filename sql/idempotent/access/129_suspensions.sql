@@ -30,9 +30,10 @@ begin
 end
 $$;
 
+-- Removing the account cascades to this row, and reinstates nobody.
 create or replace trigger suspended_users_audit after insert or delete
     on devart_private.suspended_users
-    for each row execute function devart_private.audit();
+    for each row when (pg_trigger_depth() = 0) execute function devart_private.audit();
 
 -- Empty except for operators and admins of the installation.
 create or replace function devart.suspended_users()

@@ -77,7 +77,12 @@ begin
     where v_id = any (s.shared_with);
     perform devart_private.sync_webhook_topic();
     delete from devart.projects p where p.id = v_id;
-    -- The admins of the installation can still read its history.
-    update devart.audit_log l set project_id = devart.default_project() where l.project_id = v_id;
+    -- The admins of the installation can still read its history. Without the mark, its admins would
+    -- read as admins of the installation.
+    update devart.audit_log l
+    set project_id = devart.default_project(), before = l.before || m.mark,
+        after = l.after || m.mark
+    from jsonb_build_object('deleted_project', delete_project.name) m (mark)
+    where l.project_id = v_id;
 end
 $$;
