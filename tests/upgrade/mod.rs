@@ -74,6 +74,30 @@ async fn a_database_with_model_calls_keeps_each_value() -> Result<()> {
 }
 
 #[tokio::test]
+async fn calls_that_failed_before_an_upgrade_are_found_by_their_outcome() -> Result<()> {
+    let db = Database::empty().await?;
+    install(&mut db.session().await?, "0.5.0").await?;
+    let failed = "
+        set devart.project = 'support';
+        insert into devart.model_calls (model_asked, model_used, route, streamed, outcome)
+        values ('a', 'a', 'chat', false, 'provider_error'), ('b', 'b', 'chat', false, 'lost')";
+    let mut session = db.session().await?;
+    run_sql(&mut session, failed.to_owned()).await?;
+    migrate(&db.url()).await?;
+
+    let found: Vec<String> = sqlx::query_scalar(
+        "select c.model_used || ' ' || o
+         from unnest('{provider_error,lost}'::devart.model_call_outcome[]) o
+         cross join devart.find_model_calls(outcome => o) f
+         join devart.model_calls c on c.id = f order by 1",
+    )
+    .fetch_all(&mut session)
+    .await?;
+    assert_eq!(found, ["a provider_error", "b lost"]);
+    Ok(())
+}
+
+#[tokio::test]
 async fn work_in_flight_moves_into_the_default_project_without_a_rewrite() -> Result<()> {
     const FILE: &str = "select pg_relation_filenode('devart.tasks')::text";
     let db = Database::empty().await?;
