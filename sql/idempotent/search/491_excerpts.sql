@@ -24,18 +24,55 @@ begin
 end
 $$;
 
+-- A text with the spaces, quotes and hyphens of a keyboard, and one space between words.
+create or replace function devart_private.as_typed(p_text text)
+returns text language plpgsql immutable strict
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_pair text;
+begin
+    if octet_length(p_text) > char_length(p_text) then
+        foreach v_pair in array array[
+            e'\u00a0 ', e'\u202f ', e'\u2011-', e'\u2018''', e'\u2019''', e'\u201c"', e'\u201d"']
+        loop
+            p_text := replace(p_text, left(v_pair, 1), right(v_pair, 1));
+        end loop;
+    end if;
+    while strpos(p_text, '  ') > 0 loop
+        p_text := replace(p_text, '  ', ' ');
+    end loop;
+    return p_text;
+end
+$$;
+
+-- Lowercase, with one form of sigma and of the Turkish i. Unlike upper(), it keeps the length.
+-- p_is_ascii: only ASCII letters will be compared, which is faster.
+create or replace function devart_private.caseless(p_text text, p_is_ascii boolean)
+returns text language plpgsql immutable strict
+set search_path = pg_catalog, pg_temp as $$
+begin
+    p_text := replace(p_text, e'\u0130', 'i');
+    if p_is_ascii then
+        p_text := lower(p_text collate "C");
+    else
+        p_text := replace(lower(p_text), e'\u03c2', e'\u03c3');
+    end if;
+    return replace(p_text, e'\u0131', 'i');
+end
+$$;
+
 -- A phrase as excerpt() takes it. Errors: 22023.
 create or replace function devart_private.search_phrase(p_text text)
 returns text language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_phrase text := btrim(regexp_replace(p_text, '[[:cntrl:]]+', ' ', 'g'));
+    v_phrase text :=
+        btrim(devart_private.as_typed(regexp_replace(p_text, '[[:cntrl:]]', ' ', 'g')));
 begin
     if v_phrase is null or char_length(v_phrase) not between 1 and 200 then
         perform devart_private.refuse_argument('text', 'must have 1 to 200 characters');
     end if;
-    -- upper() first, for letters with two lowercase forms, such as sigma.
-    return lower(upper(normalize(v_phrase)));
+    return devart_private.caseless(normalize(v_phrase), false);
 end
 $$;
 
@@ -46,6 +83,7 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 declare
     v_base64 constant text := '[A-Za-z0-9+/_-]{201,}';
     v_length constant int := char_length(p_phrase);
+    v_is_ascii constant boolean := octet_length(p_phrase) = v_length;
     v_text text := p_json;
     v_at int;
 begin
@@ -56,18 +94,17 @@ begin
         elsif v_level > 1 then
             return null;
         end if;
-        if octet_length(p_phrase) > v_length then
-            if v_text is not normalized then
-                v_text := normalize(v_text);
-            end if;
-            v_at := strpos(lower(upper(v_text)), p_phrase);
-        else
-            v_at := strpos(lower(v_text collate "C"), p_phrase);
-            -- An image contains every short word.
-            if v_at > 0 and substr(v_text, v_at - 201, 402) ~ v_base64 then
-                v_text := regexp_replace(v_text, v_base64, ' ', 'g');
-                v_at := strpos(lower(v_text collate "C"), p_phrase);
-            end if;
+        if p_phrase ~ '[ ''"-]' then
+            v_text := devart_private.as_typed(v_text);
+        end if;
+        if not v_is_ascii and v_text is not normalized then
+            v_text := normalize(v_text);
+        end if;
+        v_at := strpos(devart_private.caseless(v_text, v_is_ascii), p_phrase);
+        -- An image contains every short word.
+        if v_is_ascii and v_at > 0 and substr(v_text, v_at - 201, 402) ~ v_base64 then
+            v_text := regexp_replace(v_text, v_base64, ' ', 'g');
+            v_at := strpos(devart_private.caseless(v_text, true), p_phrase);
         end if;
         if v_at > 0 then
             -- From the start of its string or of a word, to the end of its string.
