@@ -21,7 +21,7 @@ export function useItem(name: string, version: string | null) {
 
 async function loadItem(name: string, asked: string | null): Promise<ShownItem> {
   const path = pathOf(name);
-  const { items } = await api.get("/api/marketplace/{owner}/{name}", { path, query: { limit: 200 } });
+  const { items } = await api.get("/api/marketplace/{owner}/{name}", { path, query: { limit: Infinity } });
   const version = asked ?? preferred(items)?.version;
   if (version === undefined) throw new ApiError(404, { code: "not_found", detail: texts.gone });
   const item = await api.get("/api/marketplace/{owner}/{name}/{version}", { path: { ...path, version } });
