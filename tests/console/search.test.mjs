@@ -106,6 +106,15 @@ test("a word leads to its tasks, its calls and their conversation", async () => 
   await inspect(page, "search-drawer");
 });
 
+test("a role that may not read prompts finds none, and is told what the thread lacks", async () => {
+  sql("update devart.projects set prompt_role = 'supervisor'");
+  await page.reload();
+  await thread.getByText("Call 2").waitFor();
+  await page.getByText("Your role may not read prompts").waitFor();
+  await page.getByText(/^No .*match|^Nothing match/).waitFor();
+  assert.doesNotMatch(await page.content(), /dishwasher|Wash by hand|Answer briefly/);
+});
+
 test("calls are filtered by user, key and tag, and admins can go on to erase one", async () => {
   sql(`select devart.set_project_member('shop', '${email}', 'admin')`);
   const key = await ask(page, "POST", "/api/keys", { name: "laptop", store_prompts: true });
@@ -121,6 +130,18 @@ test("calls are filtered by user, key and tag, and admins can go on to erase one
   await page.getByRole("row").getByText(email).click();
   assert.match(await page.getByRole("link", { name: "Erase…" }).getAttribute("href"), /^\/p\/shop\/erasure\?call=[\da-f-]{36}/);
   await inspect(page, "search-call");
+});
+
+test("a call leads to its turn, however long the conversation went on", async () => {
+  inShop("select devart.create_task('First turn', customer => 'ada', conversation => 'chat')");
+  const { lease, token } = claim();
+  await call(token, "responses", { input: "My saucer is cracked" });
+  inShop(`select devart.complete_task(${lease});
+    select devart.cancel_task((devart.create_task('Turn ' || n, customer => 'ada', conversation => 'chat')).id) from generate_series(1, 41) n`);
+  await page.goto("/p/shop/calls?text=saucer");
+  await page.getByRole("row").getByText("is cracked").click();
+  await page.getByRole("button", { name: "Show in conversation" }).click();
+  await thread.getByText("My saucer is cracked", { exact: true }).waitFor();
 });
 
 test("a timeline reaches all calls, and folds repeated ones around a failure", async () => {

@@ -239,6 +239,7 @@ export const texts = {
   thread: {
     label: "Messages and tool calls",
     none: "This task has made no model or tool calls through devart.",
+    restricted: "Your role may not read prompts, so messages, tool calls and the cost of tools are left out.",
     summary: (calls: number, replays: number) =>
       modelCalls(calls) + (replays > 0 ? `, ${formatCount(replays)} ${replays === 1 ? "replay" : "replays"} hidden` : ""),
     earlier: (calls: number) => `Show earlier calls (${formatCount(calls)})`,

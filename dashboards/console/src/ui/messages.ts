@@ -9,6 +9,8 @@ export interface Part {
   /** Pairs a tool call with its result. */
   id?: string;
   text: string;
+  /** The data or address of an image or file. */
+  source?: unknown;
 }
 
 export interface Message {
@@ -86,5 +88,6 @@ function partOf(value: unknown): Part {
   const text = value.text ?? value.refusal ?? value.stdout ?? value.url;
   if (typeof text === "string") return { kind: "text", text };
   // Images and files are only named; the raw request has them.
-  return type ? { kind: type, text: "" } : { kind: "text", text: textOf(value) };
+  const source = value.source ?? value[type] ?? value.image_url ?? value.file_id ?? value.file_url ?? value.file_data;
+  return type ? { kind: type, text: "", source } : { kind: "text", text: textOf(value) };
 }

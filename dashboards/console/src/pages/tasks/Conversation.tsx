@@ -1,4 +1,4 @@
-import { useState } from "react";
+import { useEffect, useState } from "react";
 import { apiQuery, useQuery } from "@/api";
 import { EntityLink, useSearch } from "@/app";
 import { useList } from "@/live";
@@ -14,11 +14,15 @@ const SHOWN_CHARACTERS = 4_000;
 
 const { turns: words } = texts;
 
-/** The turns of a conversation, oldest first. */
+/** The turns of a conversation, oldest first, at least as far back as this task. */
 export function Conversation({ conversation, taskId }: { conversation: string; taskId: string }) {
   const turns = useList("/api/tasks", { query: { conversation, limit: PAGE_TURNS } });
+  const lacksTask = turns.hasMore && !turns.isStuck && turns.rows.every(({ id }) => id > taskId);
+  useEffect(() => {
+    if (lacksTask && !turns.isLoadingMore) turns.loadMore();
+  });
   if (turns.error) return <ErrorState error={turns.error} retry={turns.retry} />;
-  if (turns.isLoading) return <Skeleton height={120} />;
+  if (turns.isLoading || lacksTask) return <Skeleton height={120} />;
   return (
     <div className="flex max-w-3xl flex-col gap-3">
       {turns.hasMore && (

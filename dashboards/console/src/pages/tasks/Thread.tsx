@@ -1,6 +1,6 @@
 import { useQueries } from "@tanstack/react-query";
 import { useMemo, useState } from "react";
-import { apiQuery, type Schemas, useQuery } from "@/api";
+import { apiQuery, type Schemas, useMe, useQuery } from "@/api";
 import { useSearch } from "@/app";
 import { texts } from "@/texts/tasks";
 import { Button, ErrorState, Money, Skeleton } from "@/ui";
@@ -21,10 +21,11 @@ export function Thread({ taskId }: { taskId: string }) {
   const calls = useMemo(() => withoutReplays(all.calls ?? []), [all.calls]);
   const tools = useMemo(() => distinctTools(all.tools ?? []), [all.tools]);
   const { call: linked } = useSearch();
+  const isRestricted = useMe()?.reads_prompts === false;
   const failed = timeline.isLoadingError ? timeline : all.failed;
   if (failed) return <ErrorState error={failed.error} retry={() => void failed.refetch()} />;
   if (!all.calls || !all.tools) return <Skeleton height={120} />;
-  if (calls.length + tools.length === 0) return <p className="text-sm text-muted">{words.none}</p>;
+  if (calls.length + tools.length === 0) return <p className="text-sm text-muted">{isRestricted ? words.restricted : words.none}</p>;
   const focus = calls.findIndex(({ id, replay_of }) => (replay_of ?? id) === linked);
   return (
     <div className="flex max-w-3xl flex-col gap-3">
@@ -32,6 +33,7 @@ export function Thread({ taskId }: { taskId: string }) {
         {words.summary(calls.length, all.calls.length - calls.length)}
         <Money usd={[...calls, ...tools].reduce((sum, { cost_usd }) => sum + (cost_usd ?? 0), 0)} />
       </p>
+      {isRestricted && <p className="text-sm text-muted">{words.restricted}</p>}
       {all.hasEarlier && (
         <Button size="sm" isBusy={all.isReloading} onClick={all.loadEarlier}>
           {texts.earlierCalls}

@@ -28,6 +28,15 @@ it("every message is new when the provider keeps the history", () => {
   expect(thread(["s u a1", "s u a2"], { previous_response_id: "r" })).toEqual(["s u a1", "u a2"]);
 });
 
+it.each([
+  (url: string) => ({ type: "image_url", image_url: { url } }),
+  (url: string) => ({ type: "input_image", image_url: url }),
+  (url: string) => ({ type: "document", source: { type: "url", url } }),
+])("a request with another image or file is no repeat (%#)", (part) => {
+  const calls = ["a", "b", "b"].map((url) => ({ request: { messages: [{ role: "user", content: [part(url)] }] } }));
+  expect(turnsOf(calls).map(({ sent, isRepeat }) => [sent.length, isRepeat])).toEqual([[1, false], [1, false], [0, true]]);
+});
+
 it("a fork shows the first replay of an inherited call", () => {
   const calls = ["2", "other", null, "other"].map((replay_of, at) => ({ id: String(4 - at), replay_of }));
   expect(withoutReplays(calls).map(({ id }) => id)).toEqual(["1", "2"]);

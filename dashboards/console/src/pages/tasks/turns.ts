@@ -98,8 +98,9 @@ function linesOf(messages: readonly Message[]): Line[] {
   return lines.filter(({ kind, text }) => text.trim() !== "" || (kind !== "text" && kind !== "thinking"));
 }
 
-function keyOf({ role, kind, id, name, text }: Line): string {
-  return [role, kind, id, name, kind === "tool_call" ? writeJson(fieldsOf(text)) : text.trim()].join("\n");
+function keyOf({ role, kind, id, name, text, source }: Line): string {
+  const content = kind === "tool_call" ? fieldsOf(text) : sorted(source ?? text.trim());
+  return [role, kind, id, name, writeJson(content)].join("\n");
 }
 
 /** A tool call's arguments in one spelling, for comparisons. */
