@@ -17,7 +17,9 @@ function shoot(name) {
 
 await page.goto("/", SETTLED);
 await page.getByRole("main").locator("canvas").first().waitFor();
+await page.setViewportSize({ width: 1200, height: 980 });
 await shoot("overview");
+await page.setViewportSize({ width: 1200, height: 750 });
 await page.goto("/inbox", SETTLED);
 await shoot("inbox");
 await page.goto("/runs?status=RUNNING", SETTLED);

@@ -63,7 +63,8 @@ export async function signIn(page, email, password = PASSWORD) {
 
 /** Waits until somebody is signed in. */
 export function isIn(page) {
-  return page.getByRole("button", { name: "Account" }).waitFor();
+  // A dialog that opens with the page hides the frame from assistive technology.
+  return page.getByRole("button", { name: "Account", exact: true, includeHidden: true }).waitFor();
 }
 
 /** Somebody with this role, who was signed in when they came to a place of the console. */
