@@ -7002,6 +7002,179 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0741_customer_budgets.sql', '2fc7529efed530115a10fd94a0012397002a1b66c44e718db23ac947b9e3ebcd');
 commit;
 
+-- ---- sql/incremental/0750_erasures.sql ----
+
+begin;
+-- Erasures with their progress, and the retention of a project.
+
+set local role devart_owner;
+
+create table devart_private.erasures (
+    id uuid primary key default devart.uuid_v7(),
+    project_id uuid not null,
+    -- customer, task, call, user, tag, or retention for a project's daily round.
+    kind text not null,
+    subject_id uuid,
+    -- The subject's text, which is cleared at the end: a tag, or the strings of a call's message.
+    tag jsonb,
+    quotes text[],
+    keep_tags boolean not null default false,
+    requested_by text not null,
+    created_at timestamptz not null default clock_timestamp(),
+    finished_at timestamptz,
+    -- The name of the current pass, and the last key that it has handled.
+    pass text,
+    place text,
+    counts jsonb not null default '{}',
+    waiting_for text,
+    next_at timestamptz not null default now()
+);
+create index erasures_project_idx on devart_private.erasures (project_id, id);
+create index erasures_due_idx on devart_private.erasures (next_at) where finished_at is null;
+
+-- These three hold the work of unfinished erasures.
+create table devart_private.erased_ids (
+    erasure_id uuid not null,
+    id uuid not null,
+    kind text not null,
+    -- found, followed, cancelled or erased.
+    stage text not null default 'found',
+    primary key (erasure_id, id)
+);
+create index erased_ids_stage_idx on devart_private.erased_ids (stage, kind, erasure_id, id)
+    where stage <> 'erased';
+
+create table devart_private.erased_tags (
+    erasure_id uuid not null,
+    key text not null,
+    value text not null,
+    alias text not null default 'erased-' || left(gen_random_uuid()::text, 8),
+    primary key (erasure_id, key, value)
+);
+
+create table devart_private.erased_messages (
+    digest uuid not null,
+    day date not null,
+    owner_id uuid not null,
+    erasure_id uuid not null,
+    primary key (digest, day, owner_id, erasure_id)
+);
+create index erased_messages_erasure_idx
+    on devart_private.erased_messages (erasure_id, day, owner_id);
+
+-- The forks and repetitions of a task, instead of an index that every claim would pay for. For a
+-- deleted task, also its children and the events that it waited for.
+create table devart_private.task_copies (
+    original_id uuid not null,
+    id uuid not null,
+    kind text not null default 'tasks',
+    primary key (original_id, id)
+);
+insert into devart_private.task_copies
+select t.replay_of, t.id from devart.tasks t where t.replay_of is not null;
+
+create table devart_private.project_retention (
+    project_id uuid primary key constraint project_retention_project_id_fkey
+        references devart.projects (id) on delete cascade,
+    periods jsonb not null,
+    -- Tasks that ended before these times may be gone, even if the periods are longer now.
+    expired_before timestamptz,
+    failed_expired_before timestamptz,
+    next_at timestamptz not null default now()
+);
+
+alter table devart.model_calls add column erased_at timestamptz;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0750_erasures.sql', '30160e0dda6cf7c586f344718ddbebe7e4114bfdafaa05896721d9019d49a350');
+commit;
+
+-- ---- sql/incremental/0755_config.sql ----
+
+begin;
+-- The configuration as a file: its scope, and names for webhook endpoints.
+
+set local role devart_owner;
+
+alter type devart.area add value 'config';
+
+-- Has a row only within apply_config.
+create table devart_private.config_applies (actor text primary key);
+
+-- The URL cannot identify an endpoint in a file, because it can be a secret.
+alter table devart_private.webhook_endpoints add column name text;
+update devart_private.webhook_endpoints e set name = concat(n.host, '#' || nullif(n.place, 1))
+from (
+    select o.id, h.host,
+        row_number() over (partition by o.project_id, h.host order by o.id) as place
+    from devart_private.webhook_endpoints o,
+        left(substring(o.url from '//(?:[^/?]*@)?([^/?]+)'), 100) as h (host)
+) n
+where n.id = e.id;
+alter table devart_private.webhook_endpoints alter name set not null,
+    add constraint webhook_endpoints_name_key unique (project_id, name);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0755_config.sql', 'fcee525dd69998e7dfe27fb75c65c3e9d380b5e36f9d45fa6198fd08a3e61cb7');
+commit;
+
+-- ---- sql/incremental/0760_audit_by_time.sql ----
+
+begin;
+-- The audit log is filtered by date.
+
+set local role devart_owner;
+
+create index audit_log_at_idx on devart.audit_log (at);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0760_audit_by_time.sql', 'd19649422e4358d53c60f88e3b06ea5ee181188c74a28b9d89c9f647eea50615');
+commit;
+
+-- ---- sql/incremental/0765_gateway_details.sql ----
+
+begin;
+-- What a running gateway reports about itself. Gateways before 0.6.0 leave the values null.
+
+set local role devart_owner;
+
+alter table devart.gateways
+    add column name text,
+    add column version text,
+    add column tool_server_ids uuid[],
+    add column online_since timestamptz not null default now();
+
+comment on column devart.gateways.name is 'The gateway''s host name and port.';
+comment on column devart.gateways.tool_server_ids is 'The tool servers in its configuration.';
+
+drop function if exists devart_private.report_gateway(uuid, jsonb);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0765_gateway_details.sql', 'ba525231073bfb37e603571b63eebe2476851267d76398207d6af27f98dd505f');
+commit;
+
+-- ---- sql/incremental/0775_call_filters.sql ----
+
+begin;
+-- Indexes for listing model calls by user, tag and outcome.
+
+set local role devart_owner;
+
+create index model_calls_user_idx on devart.model_calls (user_id, id) where user_id is not null;
+-- Without a pending list, so that no call has to flush one.
+create index model_calls_tags_idx on devart.model_calls using gin (tags jsonb_path_ops)
+    with (fastupdate = off) where tags - 'devart:customer' <> '{}';
+
+-- An index that names model_calls.outcome, even in its predicate, would prevent the HOT update
+-- that ends every call. Filled by 490_call_lists.sql.
+create table devart_private.unsuccessful_calls (
+    call_id uuid primary key constraint unsuccessful_calls_call_id_fkey
+        references devart.model_calls (id) on delete cascade,
+    project_id uuid not null,
+    outcome devart.model_call_outcome not null
+);
+create index unsuccessful_calls_outcome_idx
+    on devart_private.unsuccessful_calls (project_id, outcome, call_id);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0775_call_filters.sql', '2ce3e0509e91d00b9f540519e822dad55e28ed1e93bf07d181c742e8eb9eed08');
+commit;
+
 -- ---- sql/idempotent/090_current_project.sql ----
 
 begin;
@@ -7295,11 +7468,21 @@ drop function if exists devart_private.require_admin();
 create or replace function devart_private.refuse_writing(p_who text, p_area devart.area)
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_role devart.app_role := (
+        select a.role from devart.service_accounts a where a.id = devart.my_account_id());
 begin
-    if devart.my_account_id() is null or p_area = 'people' then
+    if v_role is null then
         raise exception 'only % may do this', p_who using errcode = '42501';
+    elsif p_area = 'people' then
+        raise exception 'only users who are % may do this. A service account can change the '
+            'configuration with `devart config apply` and the scope config', p_who
+            using errcode = '42501';
     end if;
-    raise exception 'only % may do this, and their service accounts with the scope %', p_who, p_area
+    raise exception 'only % may do this, and their service accounts with the scope %', p_who,
+        concat(p_area, case when devart.get_my_role() is distinct from v_role then
+            '. The user who issued this key no longer has the role ' || v_role
+            || ': ask an admin to run `devart service-account adopt`' end)
         using errcode = '42501';
 end
 $$;
@@ -9124,7 +9307,7 @@ begin
     perform devart_private.require_supervisor('people');
     -- The enum begins with who may do the most.
     if devart_private.is_api_caller() and devart.get_my_role() > p_role then
-        raise exception 'you cannot manage a service account whose role is higher than yours'
+        raise exception 'only %s may manage a service account with that role', p_role
             using errcode = '42501';
     end if;
 end
@@ -9210,6 +9393,22 @@ begin
 end
 $$;
 
+-- Why an account or one of its keys does not work, or null.
+create or replace function devart.service_account_problem(account_id uuid)
+returns text language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select case
+        when count(k.key_id) = 0 then 'broken: no active key; run `devart service-account rotate`'
+        when bool_or(k.issued_by is not null
+            and (devart_private.role_in(a.project_id, k.issued_by) <= a.role) is not true)
+            then 'broken: a key''s issuer lost the role; run `devart service-account adopt`' end
+    from devart.service_accounts a
+    left join devart_private.service_account_keys k
+        on k.account_id = a.id and k.revoked_at is null and coalesce(k.expires_at > now(), true)
+    where a.id = service_account_problem.account_id and devart_private.sees_project(a.project_id)
+    group by a.id
+$$;
+
 -- Makes an account for a script, with a role that is not above the caller's. scopes: what it may
 -- change as far as its role may; a viewer changes nothing. Returns its row and its first key, which
 -- is shown this once. For people who supervise.
@@ -9238,6 +9437,10 @@ begin
     elsif create_service_account.role = 'viewer' and v_scopes <> '{}' then
         perform devart_private.refuse_argument(
             'scopes', 'must be empty for a viewer, which is a read-only role');
+    elsif 'config' = any (v_scopes) and (create_service_account.role <> 'admin'
+          or devart.current_project() <> devart.default_project()) then
+        perform devart_private.refuse_argument(
+            'scopes', 'The scope config needs the role admin in the project "default".');
     end if;
     perform devart_private.check_length('name', create_service_account.name, 200);
     insert into devart.service_accounts as a (name, role, scopes, created_by)
@@ -9260,6 +9463,24 @@ begin
     perform devart_private.account_to_manage(rotate_service_key.account_id);
     return devart_private.issue_service_key(
         rotate_service_key.account_id, rotate_service_key.expires_at);
+end
+$$;
+
+-- Makes the caller the issuer of the account's active keys. Errors: P0002, 42501.
+create or replace function devart.adopt_service_account(account_id uuid)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.lock_own_account();
+    perform devart_private.require_admin();
+    perform devart_private.account_to_manage(adopt_service_account.account_id);
+    update devart_private.service_account_keys k set issued_by = devart.my_user_id()
+    where k.account_id = adopt_service_account.account_id and k.revoked_at is null
+      and coalesce(k.expires_at > now(), true);
+    insert into devart_private.people_behind_scripts (account_id, user_id)
+    select adopt_service_account.account_id, u.id from devart.my_user_id() u (id)
+    where u.id is not null
+    on conflict do nothing;
 end
 $$;
 
@@ -9309,9 +9530,13 @@ begin
         select 'service:' || b.account_id
         from devart_private.people_behind_scripts b where b.user_id = v_person);
     return query
-    select false, a.name, k.key_id
+    -- A key that another admin has adopted keeps working, as an agent's does.
+    select k.issued_by is distinct from v_person, a.name, k.key_id
     from devart_private.service_account_keys k join devart.service_accounts a on a.id = k.account_id
-    where k.issued_by = v_person
+    where (k.issued_by = v_person or exists (
+            select from devart.audit_log l
+            where l.table_name = 'service_account_keys' and l.row_id = k.key_id
+              and l.before ->> 'issued_by' = v_person::text))
       and k.revoked_at is null and coalesce(k.expires_at > now(), true)
     union all
     select true, a.name, k.key_id
@@ -9423,6 +9648,24 @@ begin
 end
 $$;
 
+-- Empty where anyone may have an account: with open sign-up, or with Supabase Auth.
+create or replace function devart.admins_to_ask()
+returns text[] language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if devart.my_user_id() is null or devart.get_my_role() is not null
+       or devart_private.sign_up_is_open() or not devart_private.keeps_accounts() then
+        return '{}';
+    end if;
+    return array(
+        select u.email::text
+        from devart_private.members_of(devart.default_project()) m
+        join auth.users u on u.id = m.user_id
+        where m.role = 'admin' and u.email <> ''
+        order by u.last_sign_in_at desc nulls last, u.email limit 3);
+end
+$$;
+
 -- Lets somebody come with this role, for seven days. Whoever serves people mails the link: an admin
 -- who had it could come in somebody else's name, and approve what is their own.
 -- Errors: 22023, 23505 there is an account with this address, 42501.
@@ -9513,6 +9756,100 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/117_project_deletion.sql ----
+
+begin;
+-- Deleting an empty project.
+
+-- Keeps credentials and definitions from being added to a project while it is deleted.
+create or replace function devart_private.hold_project()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform from devart.projects p where p.id = new.project_id for key share;
+    if not found then
+        perform devart_private.refuse_argument('project_id', 'The project was deleted.', '23503');
+    end if;
+    return null;
+end
+$$;
+
+do $$
+declare
+    v_table text;
+begin
+    foreach v_table in array array[
+        'agents', 'gateway_keys', 'service_accounts', 'service_registry', 'workflows',
+        'github_rules']
+    loop
+        execute format(
+            'create or replace trigger hold_project after insert on devart.%I for each row
+                when (new.project_id <> %L) execute function devart_private.hold_project()',
+            v_table, devart.default_project());
+    end loop;
+end
+$$;
+
+-- A row in any table but these makes a project non-empty, so a new table is safe by default.
+-- Errors: 42501, 55000 it is "default" or not empty.
+create or replace function devart.delete_project(name text)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_deleted constant name[] := '{
+        alerts, budget_windows, budgets, erasures, group_roles, lanes, past_stops, pending_members,
+        project_members, project_retention, rate_limits, slack_channels, stops, tool_rules,
+        webhook_endpoints}';
+    v_id uuid;
+    v_table record;
+    v_has_rows boolean;
+begin
+    perform devart_private.require_installation_admin();
+    v_id := devart_private.project_to_manage(delete_project.name, 'admin');
+    if v_id = devart.default_project() then
+        perform devart_private.refuse_argument(
+            'name', 'The project "default" cannot be deleted.', '55000');
+    end if;
+    perform from devart.projects p where p.id = v_id for update;
+    for v_table in
+        select c.oid::regclass as id, c.relname, a.attname
+        from pg_class c join pg_attribute a on a.attrelid = c.oid
+        where c.relnamespace in ('devart'::regnamespace, 'devart_private'::regnamespace)
+          and c.relkind in ('r', 'p') and not c.relispartition and c.relname <> 'audit_log'
+          and a.attname in ('project_id', 'publisher_project_id')
+        order by c.relname = any (v_deleted), c.relname not in ('agents', 'tasks'),
+            c.relnamespace <> 'devart'::regnamespace, c.relname
+    loop
+        if v_table.relname = any (v_deleted) then
+            execute format('delete from %s where project_id = $1', v_table.id) using v_id;
+            continue;
+        end if;
+        execute format('select exists (select from %s where %I = $1)', v_table.id, v_table.attname)
+        into v_has_rows using v_id;
+        if v_has_rows then
+            perform devart_private.refuse_argument('name', format(
+                'The project "%s" cannot be deleted, because it has %s. Archive it instead.',
+                delete_project.name,
+                replace(replace(v_table.relname, 'service_registry', 'services'), '_', ' ')),
+                '55000');
+        end if;
+    end loop;
+    update devart.service_registry s set shared_with = array_remove(s.shared_with, v_id)
+    where v_id = any (s.shared_with);
+    perform devart_private.sync_webhook_topic();
+    delete from devart.projects p where p.id = v_id;
+    -- The admins of the installation can still read its history. Without the mark, its admins would
+    -- read as admins of the installation.
+    update devart.audit_log l
+    set project_id = devart.default_project(), before = l.before || m.mark,
+        after = l.after || m.mark
+    from jsonb_build_object('deleted_project', delete_project.name) m (mark)
+    where l.project_id = v_id;
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/117_saved_views.sql ----
 
 begin;
@@ -9595,7 +9932,9 @@ declare
     v_project_id uuid := (select p.id from devart.projects p where p.name = p_name);
     v_role devart.app_role := 'admin';
 begin
-    if devart_private.is_api_caller() then
+    if devart.my_account_id() is not null then
+        perform devart_private.refuse_writing(p_role || 's of the project', 'people');
+    elsif devart_private.is_api_caller() then
         perform devart_private.require_same_by_now(
             'select devart_private.role_in($1, $2)::text', v_project_id, v_user_id);
         v_role := devart_private.role_in(v_project_id, v_user_id);
@@ -9643,6 +9982,41 @@ begin
 end
 $$;
 
+-- Errors: 22023.
+create or replace function devart_private.check_project_name(p_name text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not coalesce(p_name ~ '^[a-z][a-z0-9_-]{0,39}$', false) then
+        perform devart_private.refuse_argument(
+            'name', 'must be 1 to 40 lowercase letters, digits, - or _, starting with a letter');
+    end if;
+end
+$$;
+
+-- Errors: 22023, 23505 the name is taken, 42501, 55000 it is "default".
+create or replace function devart_private.rename_project(p_id uuid, p_name text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_installation_admin();
+    perform devart_private.check_project_name(p_name);
+    if p_id = devart.default_project() then
+        perform devart_private.refuse_argument(
+            'name', 'The project "default" cannot be renamed.', '55000');
+    end if;
+    -- RabbitMQ's queues have the name in theirs, and must not pass to a later project.
+    insert into devart_private.retired_lanes (routing_key)
+    select devart_private.lane_key(p_id, l.required_capabilities) from devart_private.lanes l
+    where l.project_id = p_id and devart_private.task_messages_wanted()
+    on conflict do nothing;
+    update devart.projects p set name = p_name where p.id = p_id;
+exception when unique_violation then
+    perform devart_private.refuse_argument(
+        'name', format('A project named "%s" already exists.', p_name), '23505');
+end
+$$;
+
 -- Errors: 22023, 23505 the name is taken, 42501, 55000 a table stayed in use.
 create or replace function devart.create_project(name text)
 returns devart.projects language plpgsql security definer
@@ -9651,10 +10025,7 @@ declare
     v_project devart.projects;
 begin
     perform devart_private.require_installation_admin();
-    if not coalesce(create_project.name ~ '^[a-z][a-z0-9_-]{0,39}$', false) then
-        perform devart_private.refuse_argument(
-            'name', 'must be 1 to 40 lowercase letters, digits, - or _, starting with a letter');
-    end if;
+    perform devart_private.check_project_name(create_project.name);
     insert into devart.projects as p (name) values (create_project.name)
     on conflict do nothing
     returning p.* into v_project;
@@ -9667,7 +10038,8 @@ begin
 end
 $$;
 
--- changes: prompt_role, archived. Errors: 22023, 42501, 55000 "default" cannot be archived.
+-- changes: name, prompt_role, archived.
+-- Errors: 22023, 23505 the name is taken, 42501, 55000 "default" cannot be archived or renamed.
 create or replace function devart.update_project(name text, changes jsonb)
 returns devart.projects language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -9675,7 +10047,7 @@ declare
     v_project_id uuid := devart_private.project_to_manage(update_project.name, 'admin');
     v_project devart.projects;
 begin
-    perform devart_private.check_changes(changes, '{prompt_role,archived}');
+    perform devart_private.check_changes(changes, '{name,prompt_role,archived}');
     if changes -> 'prompt_role' not in ('"viewer"', '"supervisor"', '"admin"') then
         perform devart_private.refuse_argument(
             'prompt_role', 'must be viewer, supervisor or admin');
@@ -9688,6 +10060,9 @@ begin
             perform devart_private.refuse_argument(
                 'name', 'The project "default" cannot be archived.', '55000');
         end if;
+    end if;
+    if changes -> 'name' <> to_jsonb(update_project.name) then
+        perform devart_private.rename_project(v_project_id, changes ->> 'name');
     end if;
     update devart.projects p
     set prompt_role = coalesce((changes ->> 'prompt_role')::devart.app_role, p.prompt_role),
@@ -9905,9 +10280,12 @@ begin
         when 'marketplace_items' then (p_row ->> 'publisher_project_id')::uuid
         when 'agent_api_keys' then (
             select a.project_id from devart.agents a where a.id = (p_row ->> 'agent_id')::uuid)
-        when 'service_account_keys' then (
-            select a.project_id from devart.service_accounts a
-            where a.id = (p_row ->> 'account_id')::uuid)
+        -- Keys are deleted after their account, so only the log still knows its project.
+        when 'service_account_keys' then coalesce(
+            (select a.project_id from devart.service_accounts a
+             where a.id = (p_row ->> 'account_id')::uuid),
+            (select p.id from devart.audit_log l join devart.projects p on p.id = l.project_id
+             where l.row_id = p_row ->> 'account_id' limit 1))
         when 'acknowledged_failures' then (
             select t.project_id from devart.tasks t where t.id = (p_row ->> 'id')::uuid)
         when 'service_prices' then (
@@ -9915,6 +10293,14 @@ begin
             where s.id = (p_row ->> 'service_id')::uuid)
     end, devart.default_project());
 end
+$$;
+
+-- Whether an update changed more than the record of when and by whom the row was written.
+create or replace function devart_private.is_change(p_before jsonb, p_after jsonb)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select p_before - k is distinct from p_after - k
+    from (values ('{created_at,updated_at,updated_by}'::text[])) stamps (k)
 $$;
 
 create or replace function devart_private.audit()
@@ -9925,6 +10311,9 @@ declare
     v_before jsonb := case when tg_op <> 'INSERT' then to_jsonb(old) - 'key_sha256' end;
     v_after jsonb := case when tg_op <> 'DELETE' then to_jsonb(new) - 'key_sha256' end;
 begin
+    if tg_op = 'UPDATE' and not devart_private.is_change(to_jsonb(old), v_row) then
+        return null;
+    end if;
     insert into devart.audit_log (actor, action, table_name, row_id, before, after, project_id)
     values (devart_private.actor(), lower(tg_op), tg_table_name,
             coalesce(v_row ->> 'id', v_row ->> 'key', v_row ->> 'user_id', v_row ->> 'key_id',
@@ -10001,24 +10390,6 @@ create or replace trigger service_registry_update_audit
     )
     execute function devart_private.audit();
 
--- Of tasks, whom people delete. What goes by retention (680_retention.sql) goes with its content.
-create or replace function devart_private.audit_deleted_tasks()
-returns trigger language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
-begin
-    insert into devart.audit_log (actor, action, table_name, row_id, before, project_id)
-    select devart_private.actor(), 'delete', 'tasks', o.id::text, to_jsonb(o), o.project_id
-    from old_tasks o
-    where not exists (
-        select from devart_private.retention_rounds r
-        where r.table_name = 'tasks' and r.deletes_in = pg_current_xact_id());
-    return null;
-end
-$$;
-create or replace trigger tasks_audit after delete on devart.tasks
-    referencing old table as old_tasks
-    for each statement execute function devart_private.audit_deleted_tasks();
-
 create or replace trigger service_prices_audit after insert or update or delete
     on devart.service_prices
     for each row execute function devart_private.audit();
@@ -10037,6 +10408,232 @@ create or replace trigger budgets_update_audit
         when 'customer' then not new.from_default or old.hard_limit <> new.hard_limit
         else true end)
     execute function devart_private.audit();
+reset role;
+commit;
+
+-- ---- sql/idempotent/123_audit_names.sql ----
+
+begin;
+-- Names for the ids in the audit log. They are looked up when it is read, so that the permanent
+-- log does not collect personal data.
+
+-- The name of whatever has this id, or null. A deleted resource keeps the name in its last entry.
+-- It ignores projects: pass only ids that devart has checked.
+create or replace function devart_private.audit_name_of(p_id text)
+returns text language plpgsql stable strict
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+declare
+    v_id uuid;
+begin
+    if p_id !~ '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' then
+        return null;
+    end if;
+    v_id := p_id;
+    return coalesce(
+        (select coalesce(nullif(u.email::text, ''), 'user ' || right(p_id, 8))
+         from auth.users u where u.id = v_id),
+        (select p.name::text from devart.projects p where p.id = v_id),
+        (select a.name::text from devart.agents a where a.id = v_id),
+        (select a.name::text from devart.service_accounts a where a.id = v_id),
+        (select s.name::text from devart.service_registry s where s.id = v_id),
+        (select k.name::text from devart.gateway_keys k where k.id = v_id),
+        (select d.provider || '/' || d.upstream from devart.model_deployments d where d.id = v_id),
+        (select t.title::text from devart.tasks t where t.id = v_id),
+        (select w.name || ' ' || right(p_id, 8)
+         from devart.workflow_runs r join devart.workflows w on w.id = r.workflow_id
+         where r.id = v_id),
+        (select coalesce(l.after, l.before) ->> 'name' from devart.audit_log l
+         where l.row_id = p_id and coalesce(l.after, l.before) ? 'name'
+         order by l.id desc limit 1));
+end
+$$;
+
+-- Such as "agent triage", or "deleted agent 5f3a9c1e". A user is just an email address.
+create or replace function devart_private.audit_label(p_kind text, p_id text)
+returns text language plpgsql stable strict
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce(
+        case p_kind when 'user' then '' else p_kind || ' ' end
+            || devart_private.audit_name_of(p_id),
+        format('deleted %s %s', p_kind, right(p_id, 8)));
+end
+$$;
+
+-- The name of an actor as devart_private.actor() writes it.
+create or replace function devart_private.actor_name(p_actor text)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_kind constant text := split_part(p_actor, ':', 1);
+    v_id constant text := substr(p_actor, length(v_kind) + 2);
+begin
+    return case
+        when v_kind = 'service' then devart_private.audit_label('service account', v_id)
+        when v_kind <> 'role' then devart_private.audit_label(v_kind, v_id)
+        when v_id = 'authenticator' then 'the scheduler'
+        when v_id = 'supabase_auth_admin' then 'Supabase Auth'
+        when v_id = 'devart_owner' then 'devart'
+        when v_id = 'devart_gateway' then 'the gateway'
+        when v_id ^@ 'devart_bridge_' then format('the %s service', substr(v_id, 15))
+        else 'database user ' || v_id end;
+end
+$$;
+
+-- Who made a change. Sign-in and the scheduler share a database role, and users link their chat
+-- accounts through a bridge's role, so the entry's subject tells them apart.
+create or replace function devart_private.audit_actor_name(p_entry devart.audit_log)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_row constant jsonb := coalesce(p_entry.after, p_entry.before);
+begin
+    if p_entry.actor ~ '^role:(authenticator$|devart_bridge_)' then
+        if p_entry.table_name in ('slack_links', 'telegram_links') then
+            return devart_private.actor_name('user:' || coalesce(v_row ->> 'user_id', ''));
+        elsif p_entry.table_name in ('user_roles', 'project_members', 'pending_members')
+           or p_entry.table_name = 'invitations'
+              and (v_row ->> 'expires_at')::timestamptz > p_entry.at then
+            return case when v_row -> 'from_group' = 'true' then 'single sign-on'
+                else 'sign-in' end;
+        end if;
+    end if;
+    return devart_private.actor_name(p_entry.actor);
+end
+$$;
+
+-- The names of the ids that the rows of an entry refer to, by id.
+create or replace function devart_private.audit_names(p_entry devart.audit_log)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_strip_nulls(coalesce(jsonb_object_agg(i.id, case
+        when i.id ~ '^(user|agent|service|role):' then devart_private.actor_name(i.id)
+        else devart_private.audit_name_of(i.id) end), '{}'))
+    from (
+        select distinct f.value
+        from (values (p_entry.before), (p_entry.after)) r (fields), jsonb_each_text(r.fields) f
+        where f.key ~ '_(id|by)$' and f.key <> 'window_id' and f.value is not null
+        union
+        select s.id #>> '{}'
+        from (values (p_entry.before), (p_entry.after)) r (fields),
+            jsonb_path_query(r.fields, '$.shared_with[*] ? (@ != null)') s (id)
+    ) i (id)
+$$;
+
+-- The name of the resource that an entry is about.
+create or replace function devart_private.audit_subject(p_entry devart.audit_log)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_table constant text := p_entry.table_name;
+    v_row constant jsonb := coalesce(p_entry.after, p_entry.before);
+begin
+    return coalesce(case
+        when v_table in ('budgets', 'rate_limits', 'stops') then 'for ' || case v_row ->> 'scope'
+            when 'total' then 'all spending'
+            when 'all' then 'all work'
+            when 'customer' then concat_ws(' ', 'customer', v_row ->> 'customer')
+            else devart_private.audit_label(
+                replace(v_row ->> 'scope', '_', ' '),
+                coalesce(v_row ->> 'scope_id', p_entry.row_id))
+            end
+        when v_table in ('agent_api_keys', 'agent_sandboxes')
+            then 'of ' || devart_private.audit_label('agent', coalesce(v_row ->> 'agent_id', (
+                select s.agent_id::text from devart.agent_sandboxes s
+                where s.id = case v_table when 'agent_sandboxes' then p_entry.row_id end::uuid)))
+        when v_table = 'service_account_keys'
+            then 'of ' || devart_private.audit_label('service account', v_row ->> 'account_id')
+        when v_table = 'service_prices' then format(
+            'of %s per %s', devart_private.audit_name_of(v_row ->> 'service_id'),
+            replace(v_row ->> 'unit', '_', ' '))
+        when v_table = 'model_deployments' then format(
+            '%s/%s of %s', v_row ->> 'provider', v_row ->> 'upstream',
+            devart_private.audit_label('model', v_row ->> 'model_id'))
+        when v_table = 'erasures' then coalesce(case v_row ->> 'kind'
+            when 'user' then devart_private.audit_label('user', v_row ->> 'subject_id')
+            else (v_row ->> 'kind') || ' ' || right(v_row ->> 'subject_id', 8)
+            end, 'a ' || (v_row ->> 'kind'))
+        when v_table = 'github_rules' then v_row ->> 'repository'
+        when v_table = 'knowledge_base' then v_row ->> 'title'
+        else coalesce(
+            v_row ->> 'name', v_row ->> 'email', v_row ->> 'key', v_row ->> 'pattern',
+            v_row ->> 'group_name', v_row ->> 'channel', v_row ->> 'url',
+            devart_private.audit_name_of(p_entry.row_id),
+            devart_private.audit_label('user', v_row ->> 'user_id'))
+    end, right(p_entry.row_id, 8));
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/124_audit_wording.sql ----
+
+begin;
+-- Audit log entries in words, for the console, the CLI and CSV.
+
+-- The words before the resource's name, such as "Added member".
+create or replace function devart_private.audit_action(p_table text, p_action text)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce('{
+        "acknowledged_failures insert": "Acknowledged failed task",
+        "acknowledged_failures update": "Acknowledged failed task",
+        "project_members delete": "Removed member", "user_roles delete": "Removed member",
+        "suspended_users insert": "Suspended", "suspended_users delete": "Reinstated",
+        "stops delete": "Ended stop or pause", "erasures insert": "Erased the data of",
+        "project_retention update": "Changed the retention of project"
+    }'::jsonb ->> (p_table || ' ' || p_action), coalesce('{
+        "insert": "Added", "update": "Changed", "delete": "Deleted", "request": "Requested",
+        "correct": "Corrected", "trust": "Trusted", "extend": "Extended", "terminate": "Stopped",
+        "exec": "Ran a command in", "logs": "Read the logs of", "read": "Read a file in",
+        "write": "Wrote a file in"
+    }'::jsonb ->> p_action, initcap(p_action)) || ' ' || coalesce('{
+        "agent_api_keys": "key", "agent_sandboxes": "sandbox", "github_rules": "GitHub rule",
+        "group_roles": "group mapping", "knowledge_base": "document",
+        "model_deployments": "deployment", "project_members": "member",
+        "service_account_keys": "key", "service_prices": "price", "service_registry": "service",
+        "slack_channels": "Slack channel", "slack_links": "Slack link of",
+        "stops": "stop or pause", "system_settings": "setting",
+        "telegram_links": "Telegram link of", "user_roles": "member"
+    }'::jsonb ->> p_table, replace(regexp_replace(p_table, 's$', ''), '_', ' ')))
+$$;
+
+-- A field's value in one line, with names for ids. Null if it is too long.
+create or replace function devart_private.audit_value(p_value jsonb, p_names jsonb)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select v.words
+    from (
+        select coalesce(nullif(string_agg(case jsonb_typeof(e.item)
+            when 'number' then trim_scale(e.item::numeric)::text
+            else coalesce(p_names ->> (e.item #>> '{}'), e.item #>> '{}') end, ' '), ''), 'empty')
+        from jsonb_path_query(p_value, '$[*]') e (item)
+    ) v (words)
+    where length(v.words) <= 60
+$$;
+
+-- The changed fields, such as "role viewer → admin", or the main ones of a new or deleted row.
+create or replace function devart_private.audit_changes(p_entry devart.audit_log, p_names jsonb)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select string_agg(concat_ws(' ', replace(f.key, '_', ' '), case
+        when p_entry.before is null or p_entry.after is null
+            then devart_private.audit_value(f.value, p_names)
+        else devart_private.audit_value(p_entry.before -> f.key, p_names) || ' → '
+            || devart_private.audit_value(p_entry.after -> f.key, p_names)
+        end), ', ' order by f.key)
+    from jsonb_each(coalesce(p_entry.before, '{}') || coalesce(p_entry.after, '{}')) f
+    where case
+        when p_entry.before is null or p_entry.after is null
+            then f.value not in ('null', '[]', '"none"') and (f.key in (
+                'role', 'scopes', 'budget_usd', 'period', 'action', 'reason', 'cron', 'events',
+                'requests_per_minute', 'tokens_per_minute', 'calls_in_flight', 'version',
+                'usd_per_unit')
+                or p_entry.table_name = 'tasks' and f.key in ('status', 'created_by'))
+        else p_entry.before ->> f.key is distinct from p_entry.after ->> f.key and f.key not in (
+            'created_at', 'updated_at', 'updated_by', 'alerted_percent', 'next_alert_usd',
+            'window_id') end
+$$;
 reset role;
 commit;
 
@@ -10080,6 +10677,86 @@ begin
       and (audit_entries.actor is null or l.actor = audit_entries.actor)
       and (audit_entries.before is null or l.id < audit_entries.before)
     order by l.id desc limit audit_entries.max_rows;
+end
+$$;
+
+-- The users, agents and service accounts in the log that have this name.
+create or replace function devart_private.actors_named(p_name text)
+returns text[] language sql stable strict
+set search_path = pg_catalog, pg_temp as $$
+    -- One index probe for each distinct actor.
+    with recursive actors (actor) as (
+        select min(l.actor) from devart.audit_log l
+        union all
+        select (select min(l.actor) from devart.audit_log l where l.actor > a.actor)
+        from actors a where a.actor is not null
+    )
+    select array(
+        select a.actor from actors a
+        where not a.actor ^@ 'role:' and lower(p_name) in (
+            lower(devart_private.actor_name(a.actor)),
+            lower(devart_private.audit_name_of(split_part(a.actor, ':', 2)))))
+$$;
+
+-- Entries with names, newest first. Days are UTC and inclusive. Errors: 22023, 42501.
+create or replace function devart.audit_report(
+    since date default null, until date default null, only_actor text default null,
+    all_projects boolean default false, only_table text default null, only_row text default null,
+    before_id bigint default null, max_rows int default 50
+)
+returns table (
+    id bigint, at timestamptz, project text, actor_name text, summary text, changes text,
+    name text, names jsonb, actor text, action text, table_name text, row_id text, before jsonb,
+    after jsonb
+)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_custom_plan set jit = off
+set timezone = 'UTC' as $$
+declare
+    v_project_id constant uuid := devart.current_project();
+    v_is_name constant boolean := only_actor !~ '^(user|agent|service|role):';
+    v_actors text[];
+begin
+    perform devart_private.check_max_rows(max_rows);
+    perform devart_private.require_admin_to_look();
+    if all_projects and devart_private.is_api_caller()
+       and devart.installation_role() is distinct from 'admin' then
+        perform devart_private.refuse_argument(
+            'all_projects', 'Only admins of the installation can read all projects.', '42501');
+    elsif since > until then
+        perform devart_private.refuse_argument('since', 'must not be after until');
+    end if;
+    v_actors := case when v_is_name then devart_private.actors_named(only_actor) end;
+    return query
+    select l.id, l.at, p.name::text, devart_private.audit_actor_name(l),
+           devart_private.audit_action(l.table_name, l.action) || ' ' || s.name || coalesce(
+               case when l.table_name <> 'projects' then ' in the deleted project '
+                   || (coalesce(l.after, l.before) ->> 'deleted_project') end, ''),
+           devart_private.audit_changes(l, n.names), s.name, n.names,
+           l.actor, l.action, l.table_name, l.row_id, l.before, l.after
+    from devart.audit_log l
+    left join devart.projects p on p.id = l.project_id
+    cross join devart_private.audit_subject(l) s (name)
+    cross join devart_private.audit_names(l) n (names)
+    where l.id = any (array(
+        select e.id from devart.audit_log e
+        where (all_projects or e.project_id = v_project_id)
+          and (since is null or e.at >= since)
+          and (until is null or e.at < least(until, '9999-01-01') + 1)
+          and (only_table is null or e.table_name = only_table)
+          and (only_row is null or e.row_id = only_row)
+          and (before_id is null or e.id < before_id)
+          and (only_actor is null or e.actor = only_actor or v_is_name and (
+              e.actor = any (v_actors) or e.actor ^@ 'role:' and lower(
+                  devart_private.audit_actor_name(e)) in (
+                      lower(only_actor), 'the ' || lower(only_actor),
+                      'database user ' || lower(only_actor))))
+          -- Earlier releases logged updates that changed nothing. A webhook's entry can look like
+          -- one, because its URL is masked.
+          and (e.action <> 'update' or e.table_name = 'webhook_endpoints'
+               or devart_private.is_change(e.before, e.after))
+        order by e.id desc limit max_rows))
+    order by l.id desc;
 end
 $$;
 reset role;
@@ -10344,9 +11021,10 @@ begin
 end
 $$;
 
+-- Removing the account cascades to this row, and reinstates nobody.
 create or replace trigger suspended_users_audit after insert or delete
     on devart_private.suspended_users
-    for each row execute function devart_private.audit();
+    for each row when (pg_trigger_depth() = 0) execute function devart_private.audit();
 
 -- Empty except for operators and admins of the installation.
 create or replace function devart.suspended_users()
@@ -10414,6 +11092,15 @@ set search_path = pg_catalog, pg_temp as $$
     from devart.tasks t where t.id = p_task_id and t.status = 'IN_PROGRESS'
 $$;
 
+-- What an erasure puts in the place of a key whose response it has removed.
+create or replace function devart_private.erased_key(p_key text)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return 'erased:' || encode(sha256(convert_to(p_key, 'UTF8')), 'hex');
+end
+$$;
+
 drop function if exists devart_private.begin_idempotent(text, text, bytea);
 
 -- Reserves the key and returns null; or returns the answer kept for it, status and body.
@@ -10438,6 +11125,14 @@ begin
             devart_private.role_of_principal(begin_idempotent.principal))
     on conflict do nothing;
     if found then
+        if exists (
+            select from devart_private.idempotency i
+            where i.principal = begin_idempotent.principal
+              and i.key = (select devart_private.erased_key(begin_idempotent.key))
+        ) then
+            perform devart_private.refuse_argument('Idempotency-Key',
+                'This request was already carried out, and its response has been erased.', '55000');
+        end if;
         return null;
     end if;
     select i.* into v_kept from devart_private.idempotency i
@@ -13023,7 +13718,7 @@ end
 $$;
 
 -- The child that an agent made under this key; only for the agent that works on the parent now. Two
--- do not make it at once, since each has the parent in hand.
+-- do not make it at once, since each has the parent in hand. Errors: 55000 it was erased.
 create or replace function devart.child_of_earlier_attempt(p_parent_task_id uuid, p_key text)
 returns setof devart.tasks language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -13035,6 +13730,14 @@ begin
         where t.parent_task_id = p_parent_task_id
           and exists (select from devart.agents a where a.id = t.created_by)
         order by t.id limit 1;
+        if not found and exists (
+            select from devart_private.task_copies c
+            where c.original_id = p_parent_task_id
+              and c.id = devart_private.event_digest(p_parent_task_id::text, p_key)
+        ) then
+            perform devart_private.refuse_argument('idempotency_key',
+                'The child task with this key was erased, and cannot be created again.', '55000');
+        end if;
     end if;
 end
 $$;
@@ -13395,6 +14098,7 @@ begin
             p_task_id, p_key, v_digest);
     end if;
     perform devart_private.copy_task_content(p_task_id, v_task.id);
+    insert into devart_private.task_copies (original_id, id) values (p_task_id, v_task.id);
     v_old.subject_id := p_task_id;
     insert into devart_private.task_editors (task_id, editor, edited_at)
     select v_task.id, i.id, max(i.acted_at)
@@ -13878,6 +14582,12 @@ declare
 begin
     if v_template is null then
         perform devart_private.refuse_argument('event', 'must be created, finished or charged');
+    end if;
+    -- Ends a scan by id at the start of the range. The hour allows for a clock that was set back.
+    if coalesce(p_event, 'created') = 'created' and p_since between '2000-01-01' and '3000-01-01'
+    then
+        v_template := v_template || format(
+            ' and t.id >= %L', devart_private.first_id_at(p_since - interval '1 hour'));
     end if;
     return case when num_nonnulls(p_since, p_until) > 0 then format(
         v_template, coalesce(quote_literal(to_json(p_since) #>> '{}'), '''-infinity'''),
@@ -23980,12 +24690,18 @@ begin;
 
 -- Records that a gateway is running, and gives it the tests that admins have requested, as an array
 -- of id, name, provider and upstream. A pattern is tested with its cheapest current match. Null
--- p_providers: the gateway is stopping.
-create or replace function devart_private.report_gateway(p_id uuid, p_providers jsonb)
+-- p_providers: the gateway is stopping. p_details has its name, version and tool_servers (names).
+create or replace function devart_private.report_gateway(
+    p_id uuid, p_providers jsonb, p_details jsonb default null
+)
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp set jit = off as $$
 declare
     v_tests jsonb;
+    -- Ids, because every project reads this row, and a server's name may be hidden from some.
+    v_servers uuid[] := case when p_details is not null then array(
+        select s.id from devart.tool_servers s
+        where p_details -> 'tool_servers' ? s.name order by s.id) end;
 begin
     if p_providers is null then
         delete from devart.gateways g where g.id = p_id;
@@ -23993,9 +24709,13 @@ begin
     elsif not exists (
         select from devart.gateways g
         where g.id = p_id and g.online_until > now() + interval '20 seconds'
+          and g.tool_server_ids is not distinct from v_servers
     ) then
-        insert into devart.gateways values (p_id, p_providers, now() + interval '30 seconds')
-        on conflict (id) do update set online_until = excluded.online_until;
+        insert into devart.gateways (id, providers, online_until, name, version, tool_server_ids)
+        values (p_id, p_providers, now() + interval '30 seconds', p_details ->> 'name',
+                p_details ->> 'version', v_servers)
+        on conflict (id) do update
+            set online_until = excluded.online_until, tool_server_ids = excluded.tool_server_ids;
         delete from devart.gateways g where g.id in (
             select o.id from devart.gateways o where o.online_until < now() for update skip locked);
     end if;
@@ -24187,7 +24907,21 @@ create or replace function devart_private.store_model_bodies(
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_is_being_erased boolean;
 begin
+    -- Takes back the parts that an erasure is about to delete. It may have deleted earlier parts of
+    -- their chains already, so all parts are then inserted.
+    delete from devart_private.erased_messages e where e.ctid = any (array(
+        select o.ctid from devart_private.erased_messages o
+        where o.digest = any (p_digests) and (o.day, o.owner_id) in (
+            select (c.created_at at time zone 'UTC')::date,
+                coalesce(c.task_id, c.agent_id, c.key_id, c.service_id)
+            from unnest(p_calls) with ordinality c
+            where o.digest = any (
+                p_digests[coalesce(p_ends[2 * c.ordinality - 2], 0) + 1:p_ends[2 * c.ordinality]]))
+        order by o.digest, o.day, o.owner_id, o.erasure_id for update));
+    v_is_being_erased := found;
     with chains as (
         select c.id, c.ordinality as place, k.is_messages, o.*, coalesce((
             select n.n from generate_series(o.last, o.before + 1, -1) as n (n)
@@ -24210,7 +24944,8 @@ begin
             case when p.n > p.before + 1 then p_digests[p.n - 1] end, p_parts[p.n]
         from (
             select c.day, c.owner_id, c.before, n.n
-            from chains c, generate_series(c.known + 1, c.last) as n (n)
+            from chains c, generate_series(
+                case when v_is_being_erased then c.before else c.known end + 1, c.last) as n (n)
             order by c.day, c.owner_id, c.is_messages, n.n - c.before, p_digests[n.n]) p
         on conflict do nothing
     )
@@ -24238,6 +24973,38 @@ set search_path = pg_catalog, pg_temp as $$
             where m.day = p_day and m.owner_id = p_owner_id and m.digest = c.previous limit 1) p
     )
     select string_agg(c.content, ',' order by c.depth desc) from chain c
+$$;
+
+-- The stored texts of a call for a search: its response, its messages from last to first, and the
+-- rest of its request. p_known has ids from calls that were read whole; those parts are left out.
+create or replace function devart_private.model_call_parts(p_call_id uuid, p_known uuid[])
+returns table (part_id uuid, content text) language plpgsql stable
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_day date;
+    v_owner_id uuid;
+    v_chains uuid[];
+    v_next uuid;
+begin
+    select b.day, coalesce(c.task_id, c.agent_id, c.key_id, c.service_id),
+        array[b.messages, b.members], b.response
+    into v_day, v_owner_id, v_chains, content
+    from devart_private.model_bodies b join devart.model_calls c on c.id = b.call_id
+    where b.call_id = p_call_id;
+    if not found then
+        return;
+    end if;
+    return next;
+    foreach v_next in array v_chains loop
+        while v_next is not null and v_next <> all (p_known) loop
+            select m.digest, m.content, m.previous into part_id, content, v_next
+            from devart_private.model_messages m
+            where m.day = v_day and m.owner_id = v_owner_id and m.digest = v_next;
+            return next;
+        end loop;
+    end loop;
+end
 $$;
 
 -- The request and response of a model call, for a caller who may read prompts; of a replayed call,
@@ -24959,12 +25726,13 @@ begin
     end if;
     insert into devart.model_calls (
         id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
-        streamed, outcome, cost_usd, status_code, error, project_id, key_id, user_id, customer
+        streamed, outcome, cost_usd, status_code, error, project_id, key_id, user_id, customer, tags
     ) values (
         v_id, p_task_id, v_caller.attempt, v_caller.retry_count, v_caller.agent_id,
         devart_private.model_id_for(p_model, v_caller.project_id), p_model, p_model, p_route,
         p_streamed, 'refused', 0, p_status_code, left(p_error, 1000), v_caller.project_id,
-        v_caller.key_id, v_caller.user_id, v_caller.customer
+        v_caller.key_id, v_caller.user_id, v_caller.customer,
+        devart_private.with_customer(null, v_caller.customer)
     );
     perform devart_private.bound_refused_calls(v_id, coalesce(v_caller.agent_id, v_caller.key_id));
 end
@@ -25173,7 +25941,8 @@ begin
         v_costs[v_at] := 0;
         v_ending[v_at] := v_call.id;
         v_result := p_results[v_at];
-        if v_is_recording and devart_private.key_stores_prompts(v_call.key_id) then
+        if v_is_recording and v_call.erased_at is null
+           and devart_private.key_stores_prompts(v_call.key_id) then
             v_stored[v_at] := v_call;
         end if;
         if v_row.has_several then
@@ -31980,6 +32749,10 @@ begin
     perform devart_private.require_supervisor('people');
     perform devart_private.check_amount('amount_usd', approve_budget.amount_usd, 1e9);
     v_approval := devart_private.open_approval(approve_budget.approval_id);
+    if v_approval.subject = 'allowance' then
+        perform devart_private.change_allowance(v_approval, approve_budget.amount_usd);
+        return devart.decide_approval(v_approval.id, 'approve', approve_budget.comment);
+    end if;
     select w.needed_usd into v_least_usd from devart_private.budget_waits w
     where w.task_id = v_approval.subject_id and v_approval.subject = 'budget'
       and not v_approval.detail ? 'call_limit';
@@ -34808,8 +35581,9 @@ declare
     v_task devart.tasks := devart_private.visible_task(p_task_id);
 begin
     if not devart.reads_prompts() then
-        perform devart_private.refuse_argument(
-            'prompt_role', 'Your role may not read prompts in this project.', '42501');
+        perform devart_private.refuse_argument('prompt_role', format(
+            'Your role may not read prompts in this project. That needs the role %s.',
+            (select p.prompt_role from devart.projects p where p.id = v_task.project_id)), '42501');
     end if;
     return v_task;
 end
@@ -36244,13 +37018,23 @@ set search_path = pg_catalog, pg_temp as $$
     select devart_private.record_answer(p_task_id, p_question_id, p_answer, 'customer');
 $$;
 
--- Errors: also 55000 the task has ended.
+-- Errors: also 55000 the task has ended, or a cancellation could leave an effect half done.
 create or replace function devart_private.cancel_by_token(p_task_id uuid, p_token text)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.check_access_token(p_task_id, p_token);
     perform devart_private.lock_with_dependents(array[p_task_id], false);
+    if exists (
+        select from devart.tasks t
+        join devart.task_steps s on s.task_id = t.id and s.attempt = t.attempt
+        where t.id = p_task_id and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+          and s.status = 'RUNNING' and s.effect = 'once'
+    ) then
+        perform devart_private.refuse_argument('task_id',
+            'The task is in the middle of an action that cannot be interrupted. Try again later.',
+            '55000');
+    end if;
     update devart.tasks t
     set status = 'CANCELLED', finished_at = now(), lease_token = null, lease_expires_at = null,
         last_error = 'Cancelled by the customer.'
@@ -36325,6 +37109,385 @@ begin
     delete from devart_private.conversation_turns c where c.task_id = p_task_id;
     delete from devart_private.files f where f.task_id = p_task_id;
     perform devart_private.delete_stream(p_task_id);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/490_call_lists.sql ----
+
+begin;
+-- Lists of model calls, with an index for each filter. See 240_task_lists.sql for why a definer
+-- finds the ids.
+
+create or replace function devart_private.note_unsuccessful_call()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into devart_private.unsuccessful_calls values (new.id, new.project_id, new.outcome)
+    on conflict (call_id) do update set outcome = excluded.outcome;
+    return null;
+end
+$$;
+
+-- Earlier calls are copied in the transaction that creates the trigger, so that none is missed.
+do $$
+begin
+    if not exists (select from pg_trigger t where t.tgname = 'model_calls_note_unsuccessful') then
+        lock table devart.model_calls in share row exclusive mode;
+        insert into devart_private.unsuccessful_calls
+        select c.id, c.project_id, c.outcome from devart.model_calls c
+        where c.outcome not in ('running', 'succeeded')
+        on conflict do nothing;
+    end if;
+end
+$$;
+
+create or replace trigger model_calls_note_unsuccessful
+    after insert or update of outcome on devart.model_calls
+    for each row when (new.outcome <> 'running' and new.outcome <> 'succeeded')
+    execute function devart_private.note_unsuccessful_call();
+
+create or replace function devart.gateway_key_owner(key_id uuid)
+returns text language plpgsql stable strict security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select u.email::text from devart.gateway_keys k join auth.users u on u.id = k.user_id
+        where k.id = gateway_key_owner.key_id and devart_private.sees_project(k.project_id)
+          and (k.user_id = devart.my_user_id() or devart.get_my_role() = 'admin'
+               or not devart_private.is_api_caller()));
+end
+$$;
+
+-- The id of a user who is given by id or email address. Errors: 22023.
+create or replace function devart_private.key_owner_id(p_user text)
+returns uuid language plpgsql stable strict
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid;
+begin
+    if p_user ~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' then
+        return p_user::uuid;
+    end if;
+    select k.user_id into v_id from devart.gateway_keys k join auth.users u on u.id = k.user_id
+    where k.project_id = (select devart.current_project()) and case
+        when lower(u.email) = lower(p_user) then devart.gateway_key_owner(k.id) is not null end;
+    if v_id is null then
+        perform devart_private.refuse_argument('owner',
+            'No key that you can see belongs to this user. Give the email address of a key''s '
+            'owner; only admins see the keys of other users.');
+    end if;
+    return v_id;
+end
+$$;
+
+-- Errors: 22023 max_rows is not 1 to 1000, an unknown owner, a tag that is not NAME=VALUE.
+create or replace function devart.find_model_calls(
+    task_id uuid default null,
+    agent_id uuid default null,
+    key_id uuid default null,
+    owner text default null,
+    service_id uuid default null,
+    customer text default null,
+    tag text default null,
+    outcome devart.model_call_outcome default null,
+    since timestamptz default null,
+    until timestamptz default null,
+    before uuid default null,
+    max_rows int default 50
+)
+returns setof uuid language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set jit = off set max_parallel_workers_per_gather = 0 as $$
+declare
+    -- A call's id holds a time shortly before its created_at.
+    v_slack constant interval := '10 minutes';
+    v_project_id uuid := devart.current_project();
+    v_is_agent boolean := coalesce(devart.my_agent_id(), devart.my_task_id()) is not null;
+    v_is_rare boolean := outcome not in ('running', 'succeeded');
+    v_id text := case when v_is_rare then 'u.call_id' else 'c.id' end;
+    v_tag text[] := regexp_match(tag, '^ *([A-Za-z0-9_.-]+) *= *(.*[^ ]) *$');
+begin
+    perform devart_private.check_max_rows(max_rows);
+    if tag is not null and v_tag is null then
+        perform devart_private.refuse_argument('tag', 'must be NAME=VALUE, such as feature=chat');
+    end if;
+    if not v_is_agent and not devart_private.sees_project(v_project_id) then
+        return;
+    end if;
+    return query execute format(
+        'select c.id from devart.model_calls c %s where %s order by c.id desc limit %s',
+        case when v_is_rare then 'join devart_private.unsuccessful_calls u
+            on u.call_id = c.id and u.project_id = $1 and u.outcome = $2' end,
+        concat_ws(' and ',
+            'c.project_id = $1',
+            -- A fork's inherited calls appear when it replays them.
+            'c.attempt is distinct from 0',
+            case when v_is_agent then
+                '(c.agent_id = (select devart.my_agent_id()) or devart.is_my_task(c.task_id))' end,
+            'c.task_id = ' || quote_literal(task_id),
+            'c.agent_id = ' || quote_literal(agent_id),
+            'c.key_id = ' || quote_literal(key_id),
+            'c.user_id = ' || quote_literal(devart_private.key_owner_id(owner)),
+            'c.service_id = ' || quote_literal(service_id),
+            'c.customer = ' || quote_literal(customer),
+            case when tag is not null then format(
+                'c.tags @> %L and c.tags - ''devart:customer'' <> ''{}''', jsonb_object(v_tag)) end,
+            -- A lost call can still succeed. Worded so that the planner counts the outcome once.
+            case when v_is_rare then 'c.outcome::text <> ''succeeded'''
+                when outcome is not null then 'c.outcome = $2' end,
+            case when outcome = 'running' then
+                'c.id = any (array(select h.id from devart.holds h where h.status = ''HELD''))' end,
+            case when since is not null then 'c.created_at >= $3' end,
+            case when until is not null then 'c.created_at < $4' end,
+            case when since between '2000-01-01' and '3000-01-01' then
+                format('%s >= %L', v_id, devart_private.first_id_at(since - v_slack)) end,
+            case when until between 'epoch' and '3000-01-01' then
+                format('%s < %L', v_id, devart_private.first_id_at(until + v_slack)) end,
+            v_id || ' < ' || quote_literal(before)),
+        max_rows)
+    using v_project_id, outcome, since, until;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/491_excerpts.sql ----
+
+begin;
+-- Finding a phrase in a text or in JSON. JSON is never parsed: jsonb refuses some that clients and
+-- providers send, and a provider's error need not be JSON at all.
+
+-- Decodes one level of JSON's escapes. Line breaks and tabs become spaces.
+create or replace function devart_private.unescaped(p_json text)
+returns text language plpgsql immutable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+declare
+    v_text text := replace(replace(replace(replace(replace(replace(replace(
+        p_json, '\\', chr(1)), '\"', '"'), '\/', '/'), '\r\n', ' '), '\n', ' '), '\r', ' '),
+        '\t', ' ');
+begin
+    if strpos(v_text, '\u') > 0 then
+        begin
+            v_text := unistr(v_text);
+        exception when syntax_error or data_exception then
+            -- Keeps surrogate pairs and other valid characters, and drops each other backslash.
+            v_text := unistr(regexp_replace(v_text,
+                '(\\u[dD][89abAB][[:xdigit:]]{2}\\u[dD][c-fC-F][[:xdigit:]]{2}'
+                '|\\u(?!0000|[dD][89a-fA-F])[[:xdigit:]]{4})|\\', '\1', 'g'));
+        end;
+    end if;
+    return replace(v_text, chr(1), '\');
+end
+$$;
+
+-- A text with the spaces, quotes and hyphens of a keyboard, and one space between words.
+create or replace function devart_private.as_typed(p_text text)
+returns text language plpgsql immutable strict
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_pair text;
+begin
+    if octet_length(p_text) > char_length(p_text) then
+        foreach v_pair in array array[
+            e'\u00a0 ', e'\u202f ', e'\u2011-', e'\u2018''', e'\u2019''', e'\u201c"', e'\u201d"']
+        loop
+            p_text := replace(p_text, left(v_pair, 1), right(v_pair, 1));
+        end loop;
+    end if;
+    while strpos(p_text, '  ') > 0 loop
+        p_text := replace(p_text, '  ', ' ');
+    end loop;
+    return p_text;
+end
+$$;
+
+-- Lowercase, with one form of sigma and of the Turkish i. Unlike upper(), it keeps the length.
+-- p_is_ascii: only ASCII letters will be compared, which is faster.
+create or replace function devart_private.caseless(p_text text, p_is_ascii boolean)
+returns text language plpgsql immutable strict
+set search_path = pg_catalog, pg_temp as $$
+begin
+    p_text := replace(p_text, e'\u0130', 'i');
+    if p_is_ascii then
+        p_text := lower(p_text collate "C");
+    else
+        p_text := replace(lower(p_text), e'\u03c2', e'\u03c3');
+    end if;
+    return replace(p_text, e'\u0131', 'i');
+end
+$$;
+
+-- A phrase as excerpt() takes it. Errors: 22023.
+create or replace function devart_private.search_phrase(p_text text)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_phrase text :=
+        btrim(devart_private.as_typed(regexp_replace(p_text, '[[:cntrl:]]', ' ', 'g')));
+begin
+    if v_phrase is null or char_length(v_phrase) not between 1 and 200 then
+        perform devart_private.refuse_argument('text', 'must have 1 to 200 characters');
+    end if;
+    return devart_private.caseless(normalize(v_phrase), false);
+end
+$$;
+
+-- The first occurrence of a phrase with its surroundings, or null.
+create or replace function devart_private.excerpt(p_json text, p_phrase text)
+returns text language plpgsql immutable strict
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+declare
+    v_base64 constant text := '[A-Za-z0-9+/_-]{201,}';
+    v_length constant int := char_length(p_phrase);
+    v_is_ascii constant boolean := octet_length(p_phrase) = v_length;
+    v_text text := p_json;
+    v_at int;
+begin
+    -- The arguments and results of tools are JSON within JSON.
+    for v_level in 1..3 loop
+        if strpos(v_text, '\') > 0 then
+            v_text := devart_private.unescaped(v_text);
+        elsif v_level > 1 then
+            return null;
+        end if;
+        if p_phrase ~ '[ ''"-]' then
+            v_text := devart_private.as_typed(v_text);
+        end if;
+        if not v_is_ascii and v_text is not normalized then
+            v_text := normalize(v_text);
+        end if;
+        v_at := strpos(devart_private.caseless(v_text, v_is_ascii), p_phrase);
+        -- An image contains every short word.
+        if v_is_ascii and v_at > 0 and substr(v_text, v_at - 201, 402) ~ v_base64 then
+            v_text := regexp_replace(v_text, v_base64, ' ', 'g');
+            v_at := strpos(devart_private.caseless(v_text, true), p_phrase);
+        end if;
+        if v_at > 0 then
+            -- From the start of its string or of a word, to the end of its string.
+            return regexp_replace(
+                    regexp_replace(substr(v_text, v_at - 24, 24), '^.*": ?"|^"', ''),
+                    '^(?=.{24})\S* ', '')
+                || substr(v_text, v_at, v_length)
+                || regexp_replace(substr(v_text, v_at + v_length, 80), '"(, ?"|[]}]|$).*', '');
+        end if;
+    end loop;
+    return null;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/492_text_search.sql ----
+
+begin;
+-- Text search in tasks and model calls. It scans the rows that find_tasks or find_model_calls
+-- chose, so writers maintain no index for it.
+
+-- Whether a search that began at p_start has used up p_max_ms.
+create or replace function devart_private.is_out_of_time(p_start timestamptz, p_max_ms int)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce(clock_timestamp() >= p_start + p_max_ms * interval '1 ms', false);
+end
+$$;
+
+-- Errors: 22023 text or max_rows out of range.
+create or replace function devart.search_tasks(
+    text text, ids uuid[], max_rows int default 1000, max_ms int default null
+)
+returns table (id uuid, excerpt text) language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_start constant timestamptz := clock_timestamp();
+    v_phrase constant text := devart_private.search_phrase(search_tasks.text);
+    v_project_id constant uuid := devart.current_project();
+    v_sees_all constant boolean := devart_private.sees_project(v_project_id);
+    v_task record;
+begin
+    perform devart_private.check_max_rows(max_rows);
+    for v_task in
+        select t.id, t.title, t.description, t.payload, t.result, t.last_error
+        from unnest(ids) as i (id)
+        cross join lateral (select o.* from devart.tasks o where o.id = i.id offset 0) t
+        where t.project_id = v_project_id and (v_sees_all or devart.is_my_task(t.id))
+        order by t.id desc
+    loop
+        id := v_task.id;
+        excerpt := coalesce(
+            devart_private.excerpt(to_json(v_task.description)::text, v_phrase),
+            devart_private.excerpt(devart.readable_json(v_task.payload)::text, v_phrase),
+            devart_private.excerpt(devart.readable_json(v_task.result)::text, v_phrase),
+            devart_private.excerpt(to_json(v_task.last_error)::text, v_phrase),
+            devart_private.excerpt(to_json(v_task.title)::text, v_phrase),
+            case when v_phrase in (id::text, right(id::text, 8)) then v_phrase end);
+        if excerpt is not null then
+            return next;
+            max_rows := max_rows - 1;
+            exit when max_rows = 0;
+        end if;
+        if devart_private.is_out_of_time(v_start, max_ms) then
+            return query select v_task.id, null::text;
+            exit;
+        end if;
+    end loop;
+end
+$$;
+
+-- Errors: 22023 text or max_rows out of range.
+create or replace function devart.search_model_calls(
+    text text, ids uuid[], max_rows int default 1000, max_ms int default null
+)
+returns table (id uuid, excerpt text) language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_start constant timestamptz := clock_timestamp();
+    v_phrase constant text := devart_private.search_phrase(search_model_calls.text);
+    v_project_id constant uuid := devart.current_project();
+    v_sees_all constant boolean := devart_private.sees_project(v_project_id);
+    v_reads_prompts constant boolean := devart.reads_prompts();
+    v_user_id constant uuid := devart.my_user_id();
+    -- The parts of the latest calls without a match. A conversation's calls share most of theirs.
+    v_searched uuid[] := '{}';
+    v_parts uuid[];
+    v_call record;
+    v_part record;
+begin
+    perform devart_private.check_max_rows(max_rows);
+    for v_call in
+        select c.id, c.user_id, c.error, coalesce(c.replay_of, c.id) as original_id
+        from unnest(ids) as i (id)
+        cross join lateral (select o.* from devart.model_calls o where o.id = i.id offset 0) c
+        where c.project_id = v_project_id
+          and (v_sees_all or c.agent_id = devart.my_agent_id() or devart.is_my_task(c.task_id))
+        order by c.id desc
+    loop
+        id := v_call.id;
+        excerpt := devart_private.excerpt(to_json(v_call.error)::text, v_phrase);
+        v_parts := '{}';
+        -- The rule of model_call_bodies.
+        if excerpt is null and (v_reads_prompts or v_call.user_id = v_user_id) then
+            for v_part in
+                select * from devart_private.model_call_parts(v_call.original_id, v_searched)
+            loop
+                excerpt := devart_private.excerpt(v_part.content, v_phrase);
+                exit when excerpt is not null;
+                v_parts := v_parts || v_part.part_id;
+            end loop;
+        end if;
+        if excerpt is null then
+            v_searched := (array_remove(v_parts, null) || v_searched)[:1000];
+        else
+            return next;
+            max_rows := max_rows - 1;
+            exit when max_rows = 0;
+        end if;
+        if devart_private.is_out_of_time(v_start, max_ms) then
+            return query select v_call.id, null::text;
+            exit;
+        end if;
+    end loop;
 end
 $$;
 reset role;
@@ -39155,6 +40318,19 @@ commit;
 begin;
 -- Cost reports by project, user, key, model, month and tag.
 
+-- The one project that cost_report covers with these arguments, or null if it covers all.
+create or replace function devart.cost_report_project(
+    groups text[], all_projects boolean default null
+)
+returns text language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select p.name::text from devart.projects p
+    where p.id = (select devart.current_project())
+      -- A billing user without a role has no project of their own to report on.
+      and (devart.reads_all_costs() and coalesce(all_projects, 'project' = any (groups)
+          or devart.my_user_id() is not null and devart.get_my_role() is null)) is not true
+$$;
+
 -- groups: any of project, user, key, model, month and day, and either customer or one tag:NAME,
 -- whose value is in the column tag. Columns that are not asked for are null. Grouping by project
 -- covers all projects for those who read all costs, unless all_projects is false.
@@ -39178,7 +40354,8 @@ declare
     v_reads_all constant boolean := devart.reads_all_costs();
     v_role constant devart.app_role := devart.get_my_role();
     v_me constant uuid := devart.my_user_id();
-    v_project_id uuid := devart.current_project();
+    v_only constant text := devart.cost_report_project(groups, all_projects);
+    v_project_id constant uuid := case when v_only is not null then devart.current_project() end;
 begin
     if not coalesce(groups <@ ('{project,user,key,model,month,day}' || v_tags[1:1]), false)
        or groups = '{}' then
@@ -39192,10 +40369,9 @@ begin
     elsif v_role is null and not v_reads_all then
         return;
     end if;
-    -- A billing user without a role has no project of their own to report on.
-    if v_reads_all and coalesce(
-        all_projects, 'project' = any (groups) or v_me is not null and v_role is null) then
-        v_project_id := null;
+    -- The API says so in its response.
+    if v_only is not null and all_projects is null and session_user <> 'authenticator' then
+        raise notice 'This report covers only the project "%".', v_only;
     end if;
     return query
     select p.name, g.user_id, u.email::text, g.key_id, k.name, s.name::text, g.month, g.day, g.tag,
@@ -39890,9 +41066,9 @@ begin
 end
 $$;
 
--- What the keys of a project have spent in this month (UTC).
-create or replace function devart_private.key_spending(p_project_id uuid)
-returns table (key_id uuid, user_id uuid, usd numeric) language sql stable
+-- What a project has spent in this month (UTC). The nil UUID stands for no key or no user.
+create or replace function devart_private.month_spending(p_project_id uuid)
+returns table (key_id uuid, user_id uuid, spent_usd numeric) language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select d.key_id, d.user_id, sum(d.spent_usd)
     from (
@@ -39903,8 +41079,14 @@ set search_path = pg_catalog, pg_temp as $$
             p_project_id) r
     ) d
     where d.day >= date_trunc('month', now() at time zone 'UTC')::date
-      and d.key_id <> '00000000-0000-0000-0000-000000000000'
     group by d.key_id, d.user_id
+$$;
+
+create or replace function devart_private.key_spending(p_project_id uuid)
+returns table (key_id uuid, user_id uuid, usd numeric) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select m.* from devart_private.month_spending(p_project_id) m
+    where m.key_id <> '00000000-0000-0000-0000-000000000000'
 $$;
 
 -- Errors: 22023 max_rows is not 1 to 1000.
@@ -40040,10 +41222,11 @@ begin
     end if;
     insert into devart.approvals as a (
         project_id, subject, subject_id, digest, action, summary, cost_usd, quorum, requested_by,
-        expires_at)
+        detail, expires_at)
     select v_project_id, 'allowance', v_budget.id, sha256(t.terms), t.terms,
         format('%s asks for $%s more', v_member, amount_usd), amount_usd,
         devart_private.setting_number('approval_quorum')::int, v_user_id,
+        jsonb_build_object('member', v_member),
         least(v_budget.window_end, now() + make_interval(
             secs => devart_private.setting_number('approval_expiry_seconds')::float8))
     from devart_private.allowance_terms(v_budget, v_member, amount_usd, reason) as t (terms)
@@ -40054,6 +41237,25 @@ begin
             'amount_usd', 'Your earlier request is still waiting for a decision.', '55000');
     end if;
     return v_id;
+end
+$$;
+
+-- Other approvers read the member's terms, also in chats, so they must never grant more than those
+-- say. Errors: 22023.
+create or replace function devart_private.change_allowance(
+    p_approval devart.approvals, p_usd numeric
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if (p_usd >= 0.01) is not true then
+        perform devart_private.refuse_argument('amount_usd', 'must be at least 0.01');
+    elsif p_usd > p_approval.cost_usd and p_approval.quorum > 1 then
+        perform devart_private.refuse_argument('amount_usd', format(
+            'must be at most %s, because the request needs several approvers',
+            trim_scale(p_approval.cost_usd)));
+    end if;
+    update devart.approvals a set cost_usd = round(p_usd, 6) where a.id = p_approval.id;
 end
 $$;
 
@@ -40093,6 +41295,51 @@ create or replace function devart_private.approval_rejected_allowance(
 returns void language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/659_user_projects.sql ----
+
+begin;
+-- Each user's role, personal keys and spending, by project.
+
+-- Admins of the installation get all projects, a project's admins the current one, and others
+-- nothing. A former member is listed without a role while they have keys or spending.
+create or replace function devart.user_projects()
+returns table (user_id uuid, project text, role devart.app_role, keys bigint, spent_usd numeric)
+language sql stable security definer
+set search_path = pg_catalog, pg_temp set jit = off as $$
+    with shown as materialized (
+        select p.id, p.name from devart.projects p
+        where (select not devart_private.is_api_caller() or devart.may_administer())
+           or p.id = (select devart.current_project())
+              and (select devart.may_write('people', 'admin'))
+    ),
+    facts (project_id, user_id, role, keys, usd) as (
+        select devart.default_project(), r.user_id, r.role, 0, 0.0 from devart.user_roles r
+        union all
+        select m.project_id, m.user_id, m.role, 0, 0 from devart.project_members m
+        union all
+        select devart.default_project(), i.id, i.role, 0, 0 from devart_private.invitations i
+        where i.role is not null and i.expires_at > now()
+        union all
+        select m.project_id, i.id, m.role, 0, 0
+        from devart_private.pending_members m join devart_private.invitations i using (email)
+        where i.expires_at > now()
+        union all
+        select k.project_id, k.user_id, null, 1, 0 from devart.gateway_keys k
+        where k.revoked_at is null and coalesce(k.expires_at > now(), true)
+        union all
+        select p.id, d.user_id, null, 0, d.spent_usd
+        from shown p, devart_private.month_spending(p.id) d
+    )
+    select f.user_id, p.name, min(least(f.role, a.role)), sum(f.keys), sum(f.usd)
+    from facts f
+    join shown p on p.id = f.project_id
+    left join devart.user_roles a on a.user_id = f.user_id and a.role = 'admin'
+    where f.user_id <> '00000000-0000-0000-0000-000000000000'
+    group by f.user_id, p.name
 $$;
 reset role;
 commit;
@@ -40669,22 +41916,33 @@ set search_path = pg_catalog, pg_temp as $$
     select p_status in ('DONE', 'SKIPPED', 'CANCELLED')
 $$;
 
--- Whether the tasks of a run may go: it ended well or was cancelled, before this time, and so did
--- all forks that read its results. Others may be forked or retried, and read them again.
-create or replace function devart_private.run_may_go(p_run_id uuid, p_ended_before timestamptz)
+-- Whether the tasks of a run may go: it has expired, and so have all forks that read its results.
+-- Failed runs expire only if p_failed_before is given.
+drop function if exists devart_private.run_may_go(uuid, timestamptz);
+create or replace function devart_private.run_may_go(
+    p_run_id uuid, p_ended_before timestamptz, p_failed_before timestamptz default null
+)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     return not exists (
         select from devart.workflow_runs r
-        where r.id = p_run_id
-          and not coalesce(
-              r.status in ('COMPLETED', 'CANCELLED') and r.finished_at < p_ended_before, false)
-    ) and not exists (
-        select from devart.run_nodes n join devart.workflow_runs f on f.id = n.run_id
-        where n.tasks_of = p_run_id
-          and not coalesce(
-              f.status in ('COMPLETED', 'CANCELLED') and f.finished_at < p_ended_before, false));
+        where r.id = any (p_run_id || array(
+                select n.run_id from devart.run_nodes n where n.tasks_of = p_run_id))
+          and not coalesce(r.finished_at < case
+              when r.status in ('COMPLETED', 'CANCELLED') then p_ended_before
+              when r.status = 'FAILED' then p_failed_before end, false));
+end
+$$;
+
+-- Without such a run, the failures of its schedule before and after it would count as consecutive.
+create or replace function devart_private.separates_failures(p_run devart.workflow_runs)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_run.status <> 'FAILED' and 'FAILED' is not distinct from (
+        select p.status from devart.workflow_runs p
+        where p.schedule_id = p_run.schedule_id and p.id < p_run.id order by p.id desc limit 1);
 end
 $$;
 
@@ -40704,15 +41962,26 @@ begin
             'run_id',
             'The run ended more than retention_days_tasks days ago, so its results may have been '
             'deleted.', '55000');
+    elsif exists (
+        select from devart.workflow_runs r
+        join devart_private.project_retention p on p.project_id = r.project_id
+        join devart.run_nodes n on n.run_id = r.id and n.tasks_of is not null
+        where r.id = p_run_id
+          and devart_private.run_may_go(n.tasks_of, p.expired_before, p.failed_expired_before)
+    ) then
+        perform devart_private.refuse_argument('run_id',
+            'The run is older than the retention period of its project, so its results may have '
+            'been deleted.', '55000');
     end if;
 end
 $$;
 
 -- Of these tasks those that may go: they ended before this time and did not fail; no money is set
 -- aside for them; their parent, their run and what depends on them read them no more; and no child
--- of theirs stays.
+-- of theirs stays. Tasks that failed before p_failed_before count as ended too.
+drop function if exists devart_private.tasks_that_may_go(uuid[], timestamptz);
 create or replace function devart_private.tasks_that_may_go(
-    p_ids uuid[], p_ended_before timestamptz
+    p_ids uuid[], p_ended_before timestamptz, p_failed_before timestamptz default null
 )
 returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -40722,19 +41991,22 @@ begin
     return array(
         with recursive ended as materialized (
             select t.id, t.parent_task_id from devart.tasks t
-            where t.id = any (p_ids) and devart_private.is_settled(t.status)
-              and coalesce(t.finished_at, t.created_at) < p_ended_before
+            where t.id = any (p_ids) and coalesce(t.finished_at, t.created_at) < case
+                  when devart_private.is_settled(t.status) then p_ended_before
+                  when t.status = 'FAILED' then p_failed_before end
               and not exists (
                   select from devart.holds h where h.task_id = t.id and h.status = 'HELD')
               and not exists (
                   select from devart.tasks p
-                  where p.id = t.parent_task_id and not devart_private.is_settled(p.status))
+                  where p.id = t.parent_task_id and not devart_private.is_settled(p.status)
+                    and (p.status = 'FAILED' and p.finished_at < p_failed_before) is not true)
               and not exists (
                   select from devart_private.dependents(t.id) d (id)
                   join devart.tasks n on n.id = d.id
-                  where not devart_private.is_settled(n.status))
+                  where not devart_private.is_settled(n.status)
+                    and (n.status = 'FAILED' and n.finished_at < p_failed_before) is not true)
               and (t.workflow_run_id is null
-                   or devart_private.run_may_go(t.workflow_run_id, p_ended_before))
+                   or devart_private.run_may_go(t.workflow_run_id, p_ended_before, p_failed_before))
         ), above (id) as (
             -- A child stays.
             select e.id from ended e
@@ -40769,6 +42041,9 @@ begin
     select m.thinned_to, m.place_uuid is not null into v_thinned_to, v_is_being_thinned
     from devart_private.monthly_tables m where m.table_name = 'task_events';
     delete from devart.task_events e where e.task_id = any (p_ids) and e.at < v_thinned_to;
+    -- The rest of the history goes with its month, but its errors and reasons go now.
+    update devart.task_events e set detail = null
+    where e.task_id = any (p_ids) and e.detail is not null;
     if v_is_being_thinned then
         execute 'delete from devart_private.task_events_kept k where k.task_id = any ($1)'
         using p_ids;
@@ -40843,10 +42118,7 @@ begin
           and r.id <> all ((select devart_private.put_off('forget_runs'))::uuid[])
           and devart_private.run_may_go(r.id, v_next.ended_before)
           and not exists (select from devart.tasks t where t.workflow_run_id = r.id)
-          -- Without it the failures of its schedule before and after it would be in a row.
-          and 'FAILED' is distinct from (
-              select p.status from devart.workflow_runs p
-              where p.schedule_id = r.schedule_id and p.id < r.id order by p.id desc limit 1)
+          and not devart_private.separates_failures(r)
         order by r.id for update skip locked));
 end
 $$;
@@ -40867,6 +42139,1391 @@ begin
     where h.id = any (v_next.ids) and h.status <> 'HELD' and h.closed_at < v_next.ended_before;
     get diagnostics v_count = row_count;
     return v_count;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/681_erasure_scope.sql ----
+
+begin;
+-- Finds the tasks, runs and calls that an erasure covers (docs/design/erasure.md).
+
+-- Returns how many of the ids are new.
+create or replace function devart_private.note_erased(
+    p_erasure_id uuid, p_kind text, p_ids uuid[], p_stage text default 'found'
+)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_count int;
+begin
+    insert into devart_private.erased_ids (erasure_id, id, kind, stage)
+    select p_erasure_id, n.id, p_kind, p_stage from unnest(p_ids) n (id) where n.id is not null
+    on conflict do nothing;
+    get diagnostics v_count = row_count;
+    if v_count > 0 then
+        update devart_private.erasures e
+        set counts = e.counts
+            || jsonb_build_object(p_kind, coalesce((e.counts -> p_kind)::bigint, 0) + v_count)
+        where e.id = p_erasure_id;
+    end if;
+    return v_count;
+end
+$$;
+
+create or replace function devart_private.is_erased(p_erasure_id uuid, p_id uuid)
+returns boolean language plpgsql stable strict
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart_private.erased_ids i where i.erasure_id = p_erasure_id and i.id = p_id);
+end
+$$;
+
+create or replace function devart_private.mentions_erased(p_erasure_id uuid, p_json jsonb)
+returns boolean language plpgsql stable strict
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from jsonb_path_query(
+            p_json, 'strict $.** ? (@ like_regex "^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$")') m
+        where devart_private.is_erased(p_erasure_id, (m #>> '{}')::uuid));
+end
+$$;
+
+create or replace function devart_private.next_erased(
+    p_erasure_id uuid, p_kind text, p_stage text, p_limit int
+)
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select array_agg(n.id) from (
+            select i.id from devart_private.erased_ids i
+            where i.stage = p_stage and i.stage <> 'erased' and i.kind = p_kind
+              and i.erasure_id = p_erasure_id
+            order by i.id desc limit p_limit) n);
+end
+$$;
+
+create or replace function devart_private.advance_erased(
+    p_erasure_id uuid, p_ids uuid[], p_stage text
+)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    update devart_private.erased_ids i set stage = p_stage
+    where i.erasure_id = p_erasure_id and i.id = any (p_ids)
+$$;
+
+-- Adds the records that belong to these tasks. Returns how many of them need further work.
+create or replace function devart_private.note_task_records(p_erasure_id uuid, p_ids uuid[])
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.note_erased(p_erasure_id, 'approvals', array(
+        select a.id from devart.approvals a where a.subject_id = any (p_ids)), 'erased');
+    perform devart_private.note_erased(p_erasure_id, 'files', array(
+        select f.upload_id from devart_private.files f where f.task_id = any (p_ids)), 'erased');
+    return devart_private.note_erased(p_erasure_id, 'model_calls', array(
+            select c.id from devart.model_calls c
+            where c.task_id = any (p_ids) and c.erased_at is null))
+        + devart_private.note_erased(p_erasure_id, 'tool_calls', array(
+            select c.id from devart.tool_calls c where c.task_id = any (p_ids)))
+        + devart_private.note_erased(p_erasure_id, 'sandboxes', array(
+            select s.id from devart.agent_sandboxes s where s.task_id = any (p_ids)));
+end
+$$;
+
+-- Null for an event without a key, which is meant for any task.
+create or replace function devart_private.event_digest(p_name text, p_key text)
+returns uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select left(encode(sha256(convert_to(p_name || ' ' || nullif(p_key, ''), 'UTF8')), 'hex'), 32)
+        ::uuid
+$$;
+
+create or replace function devart_private.events_of_tasks(p_ids uuid[])
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return array_remove(array(
+        select devart_private.event_digest(w.event_name, w.event_key) from devart.task_waits w
+        where w.task_id = any (p_ids)
+        union
+        select devart_private.event_digest(s.result ->> 'name', s.result ->> 'key')
+        from devart.task_steps s where s.task_id = any (p_ids) and s.effect = 'wait'
+        union
+        select c.id from devart_private.task_copies c
+        where c.original_id = any (p_ids) and c.kind = 'events'), null);
+end
+$$;
+
+-- Adds everything that may hold a copy of these tasks' content: children, forks, later turns of
+-- their conversations, and their runs. Returns how many ids are new.
+create or replace function devart_private.follow_tasks(p_erasure_id uuid, p_ids uuid[])
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.note_erased(
+        p_erasure_id, 'events', devart_private.events_of_tasks(p_ids), 'erased');
+    return devart_private.note_task_records(p_erasure_id, p_ids)
+        + devart_private.note_erased(p_erasure_id, 'tasks', array(
+            select t.id from devart.tasks t where t.parent_task_id = any (p_ids)
+            union all
+            select c.id from devart_private.task_copies c
+            where c.original_id = any (p_ids) and c.kind = 'tasks'
+            union all
+            select later.task_id from (
+                select c.key_id, min(c.turn) as turn from devart_private.conversation_turns c
+                where c.task_id = any (p_ids) and not c.is_copy group by c.key_id) earliest
+            join devart_private.conversation_turns later
+                on later.key_id = earliest.key_id and later.turn > earliest.turn
+                and not later.is_copy))
+        + devart_private.note_erased(p_erasure_id, 'runs', array(
+            select t.workflow_run_id from devart.tasks t where t.id = any (p_ids)));
+end
+$$;
+
+create or replace function devart_private.follow_runs(p_erasure_id uuid, p_ids uuid[])
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.note_erased(p_erasure_id, 'tasks', array(
+            select t.id from devart.tasks t where t.workflow_run_id = any (p_ids)))
+        + devart_private.note_erased(p_erasure_id, 'runs', array(
+            select r.id from devart.workflow_runs r where r.forked_from = any (p_ids)));
+end
+$$;
+
+-- Follows one batch. Returns whether nothing was left to follow.
+create or replace function devart_private.follow_erased(p_erasure_id uuid)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_tasks uuid[] := devart_private.next_erased(p_erasure_id, 'tasks', 'found', 100);
+    v_runs uuid[] := devart_private.next_erased(p_erasure_id, 'runs', 'found', 20);
+begin
+    if v_tasks || v_runs is null then
+        return true;
+    end if;
+    perform devart_private.follow_tasks(p_erasure_id, v_tasks);
+    perform devart_private.follow_runs(p_erasure_id, v_runs);
+    perform devart_private.advance_erased(p_erasure_id, v_tasks || v_runs, 'followed');
+    return false;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/682_erased_calls.sql ----
+
+begin;
+-- Removes the content of model calls. Calls of one key share stored messages, so a message is first
+-- listed in erased_messages, and deleted only if no other call turns out to use it.
+
+create or replace function devart_private.messages_of_calls(p_call_ids uuid[])
+returns table (day date, owner_id uuid, digest uuid) language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return query
+    with recursive chain (day, owner_id, digest) as (
+        select b.day, coalesce(c.task_id, c.agent_id, c.key_id, c.service_id), e.digest
+        from devart.model_calls c join devart_private.model_bodies b on b.call_id = c.id
+        cross join lateral (values (b.members), (b.messages)) e (digest)
+        where c.id = any (p_call_ids)
+        union
+        select c.day, c.owner_id, (
+            select m.previous from devart_private.model_messages m
+            where m.day = c.day and m.owner_id = c.owner_id and m.digest = c.digest)
+        from chain c where c.digest is not null
+    )
+    select c.day, c.owner_id, c.digest from chain c where c.digest is not null;
+end
+$$;
+
+-- The JSON strings of a call's last message, by which it is recognized after a client has reshaped
+-- it. Null if the message is so short that unrelated conversations could have it too.
+create or replace function devart_private.quotes_of_call(p_call_id uuid)
+returns text[] language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select array_agg(q[1])
+    from devart.model_calls c
+    join devart_private.model_bodies b on b.call_id = c.id
+    join devart_private.model_messages m on m.day = b.day and m.digest = b.messages
+        and m.owner_id = coalesce(c.task_id, c.agent_id, c.key_id, c.service_id)
+    cross join regexp_matches(m.content, e'"(?:[^"\\\\]|\\\\.)*"', 'g') q
+    where c.id = p_call_id and length(q[1]) >= 22
+$$;
+
+-- Those of the calls that sent the erased call's last message again, for the same caller.
+create or replace function devart_private.calls_repeating(
+    p_erasure devart_private.erasures, p_call_ids uuid[]
+)
+returns uuid[] language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with recursive calls as materialized (
+        select c.id, b.members, b.messages
+        from devart.model_calls o
+        join devart.model_calls c on (c.task_id, c.agent_id, c.key_id, c.customer)
+            is not distinct from (o.task_id, o.agent_id, o.key_id, o.customer)
+        join devart_private.model_bodies b on b.call_id = c.id
+        where o.id = p_erasure.subject_id and c.id = any (p_call_ids)
+    ), messages as materialized (
+        -- Each message is read once, although every later turn has it too.
+        select m.digest, m.previous, m.digest = (
+                select b.messages from devart_private.model_bodies b
+                where b.call_id = p_erasure.subject_id)
+            or (select bool_and(strpos(m.content, q) > 0) from unnest(p_erasure.quotes) q) as is_hit
+        from devart_private.messages_of_calls(array(select c.id from calls c)) p
+        join devart_private.model_messages m using (day, owner_id, digest)
+    ), later (digest) as (
+        select m.digest from messages m where m.is_hit
+        union
+        select m.digest from later l join messages m on m.previous = l.digest
+    )
+    select array_agg(c.id) from calls c
+    where c.messages in (table later) or c.members in (table later)
+$$;
+
+create or replace function devart_private.erase_model_calls(
+    p_erasure devart_private.erasures, p_ids uuid[]
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_errors text[] := array(
+        select left(c.error, 1000) from devart.model_calls c
+        where c.id = any (p_ids) and c.error is not null);
+begin
+    insert into devart_private.erased_messages (digest, day, owner_id, erasure_id)
+    select m.digest, m.day, m.owner_id, p_erasure.id from devart_private.messages_of_calls(p_ids) m
+    on conflict do nothing;
+    delete from devart_private.model_bodies b where b.call_id = any (p_ids);
+    -- A provider's error can quote the prompt.
+    update devart.model_health h set last_error = 'Erased.' where h.last_error = any (v_errors);
+    update devart.model_deployments d set last_error = 'Erased.'
+    where d.last_error = any (v_errors);
+    if p_erasure.kind = 'retention' then
+        update devart.model_calls c
+        set error = devart_private.error_without_prompt(c.status_code, c.error)
+        where c.id = any (p_ids) and c.error is not null;
+        return;
+    end if;
+    perform devart_private.note_erased_tags(p_erasure, array(
+        select distinct c.tags from devart.model_calls c where c.id = any (p_ids)));
+    update devart.model_calls c
+    set erased_at = now(), error = case when c.error is not null then 'Erased.' end, turn = null,
+        request_digest = null, prompt_prefix = null,
+        model_asked = case when c.service_id is null then 'erased' else c.model_asked end,
+        model_used = case when c.service_id is null then 'erased' else c.model_used end
+    where c.id = any (p_ids);
+end
+$$;
+
+-- Waits for the transactions that are storing messages, which may not have seen erased_messages.
+create or replace function devart_private.await_message_writers()
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    lock table devart_private.erased_messages in share mode;
+    -- Rolling back releases the lock.
+    raise sqlstate 'P0001';
+exception when raise_exception then
+    return true;
+end
+$$;
+
+-- Keeps the messages that these calls, which stay, have in common with erased ones.
+create or replace function devart_private.keep_messages_of(p_erasure_id uuid, p_call_ids uuid[])
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    delete from devart_private.erased_messages e
+    using devart_private.messages_of_calls(array(
+        select c.id from devart.model_calls c
+        where c.id = any (p_call_ids) and (
+            select true from devart_private.erased_messages o
+            where o.erasure_id = p_erasure_id and o.day = (c.created_at at time zone 'UTC')::date
+              and o.owner_id = coalesce(c.task_id, c.agent_id, c.key_id, c.service_id) limit 1))) m
+    where (e.digest, e.day, e.owner_id, e.erasure_id) = (m.digest, m.day, m.owner_id, p_erasure_id)
+$$;
+
+-- Deletes one batch. Returns whether none is left.
+create or replace function devart_private.delete_erased_messages(p_erasure_id uuid)
+returns boolean language sql
+set search_path = pg_catalog, pg_temp as $$
+    with listed as (
+        delete from devart_private.erased_messages e where e.ctid = any (array(
+            select o.ctid from devart_private.erased_messages o
+            where o.erasure_id = p_erasure_id limit 1000 for update skip locked))
+        returning e.*
+    )
+    delete from devart_private.model_messages m using listed l
+    where (m.day, m.owner_id, m.digest) = (l.day, l.owner_id, l.digest);
+    select not exists (
+        select from devart_private.erased_messages e where e.erasure_id = p_erasure_id)
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/683_erased_tags.sql ----
+
+begin;
+-- Replaces the customer or tag that was erased with an alias, and likewise the tag values that only
+-- erased calls have. The amounts stay together under the alias.
+
+create or replace function devart_private.note_erased_tags(
+    p_erasure devart_private.erasures, p_tags jsonb[]
+)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    insert into devart_private.erased_tags (erasure_id, key, value)
+    select p_erasure.id, t.key, t.value from unnest(p_tags) n (tags), jsonb_each_text(n.tags) t
+    where not p_erasure.keep_tags and t.key <> 'devart:customer'
+    on conflict do nothing
+$$;
+
+-- Keeps these tags, which calls that stay have too, unless one is the erasure's subject.
+create or replace function devart_private.keep_shared_tags(
+    p_erasure devart_private.erasures, p_tags jsonb[]
+)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    delete from devart_private.erased_tags e
+    using unnest(p_tags) n (tags), jsonb_each_text(n.tags) t
+    where (e.erasure_id, e.key, e.value) = (p_erasure.id, t.key, t.value)
+      and p_erasure.tag ->> t.key is distinct from t.value
+$$;
+
+create or replace function devart_private.aliased_tags(p_erasure_id uuid, p_tags jsonb)
+returns jsonb language plpgsql stable strict cost 1000
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select jsonb_object_agg(t.key, coalesce((
+            select e.alias from devart_private.erased_tags e
+            where (e.erasure_id, e.key, e.value) = (p_erasure_id, t.key, t.value)), t.value))
+        from jsonb_each_text(p_tags) t);
+end
+$$;
+
+-- Whether a call, or its hold or charge, is erased. Charges outlive the records of their calls.
+create or replace function devart_private.is_erased_call(
+    p_erasure devart_private.erasures, p_call_id uuid, p_task_id uuid, p_user_id uuid, p_tags jsonb
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce(
+        p_call_id < p_erasure.id and (p_tags @> p_erasure.tag or p_user_id = p_erasure.subject_id)
+        or devart_private.is_erased(p_erasure.id, coalesce(p_task_id, p_call_id)), false);
+end
+$$;
+
+create or replace function devart_private.usage_without_text(p_usage jsonb)
+returns jsonb language sql immutable strict
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_object_agg(u.key, u.value)
+    from jsonb_each(case when jsonb_typeof(p_usage) = 'object' then p_usage end) u
+    where jsonb_typeof(u.value) = 'number'
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/684_erased_work.sql ----
+
+begin;
+-- Cancels and deletes the tasks and runs of an erasure.
+
+-- Runs a statement, in which %s is the table, on a monthly table and on the rows that thin_months
+-- has already copied out of it.
+create or replace function devart_private.change_all_months(
+    p_table text, p_statement text, p_argument anyelement
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_table regclass;
+begin
+    foreach v_table in array array[
+        to_regclass('devart.' || p_table), to_regclass('devart_private.' || p_table || '_kept')]
+    loop
+        continue when v_table is null;
+        execute format(p_statement, v_table) using p_argument;
+    end loop;
+end
+$$;
+
+-- p_ids: tasks or runs. Returns whether any was open.
+create or replace function devart_private.cancel_erased(p_ids uuid[])
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_was_open boolean := false;
+    v_id uuid;
+begin
+    perform devart_private.lock_with_dependents(p_ids, false);
+    foreach v_id in array p_ids loop
+        update devart.tasks t
+        set status = 'CANCELLED', finished_at = now(), lease_token = null, lease_expires_at = null,
+            last_error = 'Cancelled by an erasure.'
+        where t.id = v_id and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED');
+        if found or devart_private.end_run(v_id, 'CANCELLED', 'Cancelled by an erasure.') then
+            v_was_open := true;
+        end if;
+    end loop;
+    return v_was_open;
+end
+$$;
+
+-- Follows or cancels one batch. Runs come first, so that none reacts to its cancelled tasks.
+-- Returns whether nothing was left.
+create or replace function devart_private.stop_erased_work(p_erasure_id uuid)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_ids uuid[];
+begin
+    if not devart_private.follow_erased(p_erasure_id) then
+        return false;
+    end if;
+    v_ids := coalesce(
+        devart_private.next_erased(p_erasure_id, 'runs', 'followed', 20),
+        devart_private.next_erased(p_erasure_id, 'tasks', 'followed', 100));
+    if v_ids is null then
+        return true;
+    end if;
+    delete from devart_private.outbox o
+    using devart_private.github_links l join devart_private.github_said s on s.link_id = l.id
+    where (l.task_id = any (v_ids) or l.run_id = any (v_ids)) and o.id = s.outbox_id
+      and s.what <> 'check';
+    perform devart_private.cancel_erased(v_ids);
+    perform devart_private.advance_erased(p_erasure_id, v_ids, 'cancelled');
+    return false;
+end
+$$;
+
+-- Keeps a parent's next attempt from creating these tasks again (child_of_earlier_attempt).
+create or replace function devart_private.reserve_child_keys(p_ids uuid[])
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    insert into devart_private.task_copies (original_id, id, kind)
+    select p.id, devart_private.event_digest(p.id::text, t.idempotency_key), 'child_keys'
+    from devart.tasks t join devart.tasks p on p.id = t.parent_task_id
+    where t.id = any (p_ids) and t.idempotency_key <> '' and p.status not in ('DONE', 'SKIPPED')
+    on conflict do nothing
+$$;
+
+-- Some of the tasks may have been deleted before.
+create or replace function devart_private.erase_tasks(p_ids uuid[])
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    -- Reports read the customer and the user from the task, so its charges take them over.
+    perform devart_private.change_all_months('charges', $sql$
+        update %s c
+        set idempotency_key = null, reason = null,
+            usage = devart_private.usage_without_text(c.usage),
+            user_id = coalesce(c.user_id, o.user_id),
+            tags = case when o.customer is null then c.tags
+                else devart_private.with_customer(c.tags, o.customer) end
+        from (
+            select n.id, t.customer, (
+                select u.id
+                from unnest(l.creator_ids || t.created_by) with ordinality u (id, place)
+                join auth.users a on a.id = u.id order by u.place limit 1) as user_id
+            from unnest($1) n (id)
+            left join devart.tasks t on t.id = n.id
+            left join devart_private.task_lines l on l.task_id = t.id offset 0) o
+        where c.task_id = o.id$sql$, p_ids);
+    perform devart_private.forget_tasks(p_ids);
+    delete from devart_private.task_copies c where c.original_id = any (p_ids);
+    delete from devart_private.rate_limited_requests r where r.task_id = any (p_ids);
+    perform devart_private.erase_remarks(p_ids);
+end
+$$;
+
+-- Removes what other rows say about these tasks or runs.
+create or replace function devart_private.erase_remarks(p_ids uuid[])
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    delete from devart_private.put_off_rows p where p.row_id = any (p_ids);
+    -- Any statement that changes stops makes all new work wait.
+    if exists (select from devart.stops s where s.scope_id = any (p_ids)) then
+        delete from devart.stops s where s.scope_id = any (p_ids);
+    end if;
+end
+$$;
+
+-- Erases one batch of calls, sandboxes, tasks or runs. Returns whether nothing was left.
+-- Errors: 55006 it has to wait.
+create or replace function devart_private.erase_work(p_erasure devart_private.erasures)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_kind text;
+    v_ids uuid[];
+begin
+    if not devart_private.stop_erased_work(p_erasure.id) then
+        return false;
+    end if;
+    foreach v_kind in array '{model_calls,tool_calls,sandboxes,tasks,runs}'::text[] loop
+        v_ids := case when v_kind in ('tasks', 'runs')
+            then devart_private.next_erased(p_erasure.id, v_kind, 'cancelled', 50)
+            else devart_private.next_erased(p_erasure.id, v_kind, 'found', 500) end;
+        exit when v_ids is not null;
+    end loop;
+    if v_ids is null then
+        return true;
+    elsif exists (
+        select from devart.holds h where h.id = any (v_ids) and h.for_gateway and h.status = 'HELD'
+    ) then
+        raise exception 'A call is still running.' using errcode = '55006';
+    end if;
+    case v_kind
+    when 'model_calls' then
+        perform devart_private.erase_model_calls(p_erasure, v_ids);
+    when 'tool_calls' then
+        perform devart_private.note_erased_tags(p_erasure, array(
+            select distinct c.tags from devart.tool_calls c where c.id = any (v_ids)));
+        delete from devart.tool_calls c where c.id = any (v_ids);
+    when 'sandboxes' then
+        if exists (
+            select from devart.agent_sandboxes s
+            where s.id = any (v_ids) and (s.ended_at is null or s.charge_id is not null)
+        ) then
+            raise exception 'A sandbox is still running.' using errcode = '55006';
+        end if;
+        delete from devart.agent_sandboxes s where s.id = any (v_ids);
+    else
+        -- A user may have retried or forked one of them in the meantime.
+        if devart_private.cancel_erased(v_ids)
+           or devart_private.follow_tasks(p_erasure.id, v_ids)
+              + devart_private.follow_runs(p_erasure.id, v_ids) > 0 then
+            return false;
+        elsif v_kind = 'tasks' then
+            perform devart_private.reserve_child_keys(v_ids);
+            perform devart_private.erase_tasks(v_ids);
+        else
+            perform devart_private.erase_remarks(v_ids);
+            perform devart_private.forget_runs(v_ids);
+        end if;
+    end case;
+    perform devart_private.advance_erased(p_erasure.id, v_ids, 'erased');
+    return false;
+end
+$$;
+
+-- Deletes a customer's budget, or a user's requests for a higher one.
+create or replace function devart_private.erase_budget_records(p_erasure devart_private.erasures)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_ids uuid[];
+begin
+    with budgets as (
+        delete from devart.budgets b
+        where b.scope = 'customer' and b.scope_id = p_erasure.subject_id returning b.id
+    ), requests as (
+        delete from devart.approvals a using devart.budgets b
+        where b.scope = 'user' and a.subject_id = b.id and b.scope_id
+            = devart_private.member_scope_id(p_erasure.project_id, p_erasure.subject_id)
+        returning a.id
+    )
+    select array(table budgets union all table requests) into v_ids;
+    perform devart_private.note_erased(p_erasure.id, 'budgets',
+        v_ids || case when p_erasure.kind = 'customer' then p_erasure.subject_id end, 'erased');
+    perform devart_private.wake_waiting(n.id) from unnest(v_ids) n (id);
+    return true;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/685_erasure_passes.sql ----
+
+begin;
+-- The passes of an erasure, in order. In the SQL below, $1 is the erasure and r a row of `source`.
+-- A pass with a source walks it by `key`, within the indexed condition `among`,
+-- and {batch} stands for one batch. A pass without one repeats its statement until it returns true.
+-- A preview runs the passes whose names begin with "find".
+
+create or replace function devart_private.erasure_passes(p_erasure devart_private.erasures)
+returns table (name text, applies boolean, source text, key text, among text, statement text)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_kind constant text := p_erasure.kind;
+    v_project constant text := 'r.project_id = ($1).project_id';
+    v_earlier constant text := v_project || ' and r.id < ($1).id';
+    v_has_tags constant boolean := exists (
+        select from devart_private.erased_tags t where t.erasure_id = p_erasure.id);
+    v_has_messages constant boolean := exists (
+        select from devart_private.erased_messages m where m.erasure_id = p_erasure.id);
+    v_has_ids constant boolean := p_erasure.counts <> '{}';
+    v_find_calls constant text := $sql$
+        select devart_private.note_erased(($1).id, %1$L, array_agg(r.id)),
+            devart_private.note_erased(($1).id, 'tasks', array_agg(distinct r.task_id))
+        from {source} r
+        where {batch} and (r.tags @> ($1).tag or r.user_id = ($1).subject_id)$sql$;
+    v_alias constant text := 'devart_private.aliased_tags(($1).id, r.tags)';
+    v_erased constant text := 'devart_private.is_erased_call($1, %s, r.task_id, r.user_id, r.tags)';
+    v_erased_charge constant text := format(v_erased, 'coalesce(r.hold_id, r.id)');
+begin
+    return query values
+    ('find tasks of the customer', v_kind = 'customer', 'devart_private.customer_tasks', 'task_id',
+     v_project || $sql$ and r.customer = ($1).tag ->> 'devart:customer'
+        and r.task_id < ($1).id$sql$, $sql$
+        select devart_private.note_erased(($1).id, 'tasks', array_agg(r.task_id))
+        from {source} r where {batch}$sql$),
+    ('find tasks of the user', v_kind = 'user', 'devart.tasks', 'id', 'r.id < ($1).id', $sql$
+        select devart_private.note_erased(($1).id, 'tasks', array_agg(r.id)) from {source} r
+        where {batch} and r.created_by = ($1).subject_id and r.workflow_run_id is null
+          and $sql$ || v_project),
+    -- A schedule's runs are the project's work, although they name the schedule's creator.
+    ('find runs', v_kind in ('customer', 'user'), 'devart.workflow_runs', 'id', v_earlier, $sql$
+        select devart_private.note_erased(($1).id, 'runs', array_agg(r.id)) from {source} r
+        where {batch} and (r.customer = ($1).tag ->> 'devart:customer'
+            or r.started_by = ($1).subject_id and r.schedule_id is null)$sql$),
+    ('cancel', true, null, null, null, 'select devart_private.stop_erased_work(($1).id)'),
+    ('find deleted tasks', v_kind in ('customer', 'user'), 'devart.audit_log', 'id',
+     $sql$r.table_name = 'tasks'$sql$, $sql$
+        select devart_private.note_erased(($1).id, 'tasks', array_agg(r.row_id::uuid))
+        from {source} r
+        where {batch} and ($1).subject_id::text
+            in (r.before ->> 'created_by', r.before ->> 'customer_scope_id') and $sql$
+        || v_project),
+    ('find model calls', v_kind in ('customer', 'user', 'tag'), 'devart.model_calls', 'id',
+     v_earlier || case when v_kind = 'customer'
+        then $sql$ and r.customer = ($1).tag ->> 'devart:customer'$sql$ else '' end,
+     format(v_find_calls, 'model_calls') || ' and (r.erased_at is null or ($1).tag is not null)'),
+    ('find tool calls', v_kind in ('customer', 'user', 'tag'), 'devart.tool_calls', 'id', v_earlier,
+     format(v_find_calls, 'tool_calls')),
+    ('find repetitions', v_kind = 'call' and not p_erasure.counts ? 'tasks', 'devart.model_calls',
+     'id', v_earlier || ' and r.id > ($1).subject_id', $sql$
+        select devart_private.note_erased(
+            ($1).id, 'model_calls', devart_private.calls_repeating($1, array_agg(r.id)))
+        from {source} r where {batch}$sql$),
+    ('find copies', true, null, null, null, 'select devart_private.follow_erased(($1).id)'),
+
+    ('expire tasks', v_kind = 'retention', 'devart.tasks', 'id', 'r.id < ($1).id', $sql$
+        select devart_private.expire_tasks($1, array_agg(r.id)) from {source} r
+        where {batch} and $sql$ || v_project),
+    ('expire runs', v_kind = 'retention', 'devart.workflow_runs', 'id', v_earlier,
+     'select devart_private.expire_runs($1, array_agg(r.id)) from {source} r where {batch}'),
+    -- An open task needs its responses: without replay it would pay and act again.
+    ('expire model calls', v_kind = 'retention', 'devart.model_calls', 'id',
+     v_project || ' and r.id < (select devart_private.first_kept_call(($1).project_id))', $sql$
+        select devart_private.note_erased(($1).id, 'model_calls', array_agg(r.id))
+        from {source} r join devart_private.model_bodies b on b.call_id = r.id
+        where {batch} and not exists (
+            select from devart.tasks t
+            where t.id = r.task_id and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED'))
+        $sql$),
+    ('expire tool calls', v_kind = 'retention', 'devart.tool_calls', 'id',
+     v_project || ' and r.id < (select devart_private.first_kept_call(($1).project_id))',
+     'delete from {source} r where {batch} and r.task_id is null'),
+
+    ('erase', true, null, null, null, 'select devart_private.erase_work($1)'),
+    ('budgets', v_kind in ('customer', 'user'), null, null, null,
+     'select devart_private.erase_budget_records($1)'),
+    ('await writers', v_has_messages, null, null, null,
+     'select devart_private.await_message_writers()'),
+    ('shared messages', v_has_messages, 'devart.model_calls', 'id', v_project || $sql$
+        and r.id >= (
+            select devart_private.first_id_at((min(m.day) - 1)::timestamp at time zone 'UTC')
+            from devart_private.erased_messages m where m.erasure_id = ($1).id)$sql$, $sql$
+        select devart_private.keep_messages_of(($1).id, array_agg(r.id)) from {source} r
+        where {batch} and r.erased_at is null$sql$),
+    ('messages', v_has_messages, null, null, null,
+     'select devart_private.delete_erased_messages(($1).id)'),
+
+    ('tags of old calls', v_kind in ('customer', 'user', 'tag'), 'devart_private.report_days',
+     'day', v_project, $sql$
+        select devart_private.note_erased_tags($1, array_agg(distinct r.tags)) from {source} r
+        where {batch} and (r.tags @> ($1).tag or r.user_id = ($1).subject_id)$sql$),
+    ('shared tags', exists (
+        select from devart_private.erased_tags t
+        where t.erasure_id = p_erasure.id and p_erasure.tag ->> t.key is distinct from t.value),
+     'devart.charges', 'id', 'true', format($sql$
+        select devart_private.keep_shared_tags($1, array_agg(distinct r.tags)) from {source} r
+        where {batch} and %s and r.tags is not null and not %s$sql$, v_project, v_erased_charge)),
+    -- Holds before charges, which copy their tags.
+    ('holds', v_has_tags or v_kind <> 'retention' and p_erasure.counts ? 'tasks', 'devart.holds',
+     'id', 'true', format($sql$
+        update {source} r set tags = %s, usage = devart_private.usage_without_text(r.usage)
+        where {batch} and %s and %s$sql$, v_alias, v_project, format(v_erased, 'r.id'))),
+    ('tags of calls', v_has_tags, 'devart.model_calls', 'id', v_project, format($sql$
+        update {source} r set tags = %1$s, customer = %1$s ->> 'devart:customer'
+        where {batch} and r.erased_at is not null and r.tags <> %1$s$sql$, v_alias)),
+    ('tags of charges', v_has_tags, 'devart.charges', 'id', 'true', format($sql$
+        update {source} r set tags = %s, reason = null
+        where {batch} and %s and r.tags is not null and %s$sql$,
+        v_alias, v_project, v_erased_charge)),
+    ('tags of reports', v_has_tags, 'devart_private.report_days', 'day', v_project, format($sql$
+        with moved as (
+            delete from {source} r where {batch} and r.tags <> %1$s returning r.*, %1$s as aliased
+        )
+        insert into {source} as d
+        select m.project_id, m.day, m.service_id, m.user_id, m.key_id,
+            sha256(convert_to(m.aliased::text, 'UTF8')), m.aliased, sum(m.spent_usd), sum(m.calls)
+        from moved m group by 1, 2, 3, 4, 5, 7
+        on conflict on constraint report_days_pkey do update
+            set spent_usd = d.spent_usd + excluded.spent_usd, calls = d.calls + excluded.calls
+        $sql$, v_alias)),
+
+    ('events', p_erasure.counts ? 'events', 'devart.events', 'touched_at', v_project, $sql$
+        delete from {source} r
+        where {batch}
+          and devart_private.is_erased(($1).id, devart_private.event_digest(r.name, r.key))
+          and not exists (
+              select from devart.task_waits w
+              where w.kind = 'event'
+                and (w.event_name, w.event_key, w.project_id) = (r.name, r.key, r.project_id))
+        $sql$),
+    ('alerts', v_has_ids, 'devart.alerts', 'id', 'true', $sql$
+        delete from {source} r
+        where {batch} and devart_private.mentions_erased(($1).id, r.payload)$sql$),
+    -- What is left for GitHub concludes the check runs of cancelled work.
+    ('outbox', v_has_ids, 'devart_private.outbox', 'id', 'true', $sql$
+        delete from {source} r where {batch} and r.topic not like 'github.%'
+          and devart_private.mentions_erased(($1).id, r.payload)$sql$),
+    ('webhooks', v_has_ids, 'devart_private.webhook_messages', 'id', 'true', $sql$
+        delete from {source} r
+        where {batch} and devart_private.mentions_erased(($1).id, r.data)$sql$),
+    -- The key stays reserved, so that a retry cannot repeat the request.
+    ('stored responses', v_has_ids and v_kind <> 'retention', 'devart_private.idempotency',
+     'created_at', 'true', $sql$
+        update {source} r set key = devart_private.erased_key(r.key), body = null, begun = null
+        where {batch}
+          and devart_private.mentions_erased(($1).id, jsonb_build_array(r.body, r.begun))$sql$),
+    ('keys of charges', p_erasure.counts ? 'tasks', 'devart_private.charge_keys', 'ctid', 'true',
+     'delete from {source} r where {batch} and devart_private.mentions_erased(($1).id, r.request)'),
+    ('audit log', v_has_ids, 'devart.audit_log', 'id', v_project, $sql$
+        update {source} r
+        set before = devart_private.audited_without_content(r.table_name, r.before),
+            after = devart_private.audited_without_content(r.table_name, r.after)
+        where {batch}
+          and r.table_name in ('tasks', 'stops', 'budgets', 'charges', 'agent_sandboxes')
+          and devart_private.mentions_erased(($1).id, jsonb_build_array(
+              r.row_id, r.before, r.after, (
+              select jsonb_agg(array[c.task_id, c.hold_id]) from devart.charges c
+              where c.id = case r.table_name when 'charges' then r.row_id::uuid end)))$sql$),
+
+    ('forget ids', v_has_ids, 'devart_private.erased_ids', 'id', 'r.erasure_id = ($1).id',
+     'delete from {source} r where {batch}');
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/686_erasure_progress.sql ----
+
+begin;
+-- Works through the passes of erasures, a short transaction at a time.
+
+-- Runs the batch of a pass that follows the key p_after. Returns its last key, or null at the end.
+create or replace function devart_private.run_erasure_batch(
+    p_erasure devart_private.erasures, p_pass record, p_after text
+)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_rows text := p_pass.among
+        || coalesce(' and r.' || p_pass.key || ' > ' || quote_literal(p_after), '');
+    -- These passes handle many other rows for each of their own.
+    v_size constant int :=
+        case when p_pass.name in ('find repetitions', 'expire tasks') then 100 else 1000 end;
+    v_is_done boolean;
+    v_block bigint;
+    v_last text;
+    v_statement text;
+begin
+    if p_pass.source is null then
+        execute p_pass.statement into v_is_done using p_erasure;
+        return case when not v_is_done then '' end;
+    elsif p_pass.key = 'ctid' then
+        -- For a table without a suitable index, whose rows do not move.
+        v_block := coalesce((p_after::point)[0], 0) + 100;
+        if v_block * current_setting('block_size')::int < pg_relation_size(p_pass.source) then
+            v_last := format('(%s,0)', v_block);
+        end if;
+    else
+        execute format(
+            'select to_jsonb((select r.%I from %s r where %s order by 1 offset %s limit 1))
+                 #>> ''{}''', p_pass.key, p_pass.source, v_rows, v_size - 1)
+        into v_last using p_erasure;
+    end if;
+    v_statement := replace(p_pass.statement, '{batch}',
+        v_rows || coalesce(' and r.' || p_pass.key || ' <= ' || quote_literal(v_last), ''));
+    if p_pass.source = 'devart.charges' then
+        perform devart_private.change_all_months(
+            'charges', replace(v_statement, '{source}', '%s'), p_erasure);
+    else
+        execute replace(v_statement, '{source}', p_pass.source) using p_erasure;
+    end if;
+    return v_last;
+end
+$$;
+
+-- Runs batches for about p_time. Returns whether the last pass has ended. It gives way to every
+-- lock, so that it neither deadlocks with other work nor holds it up.
+create or replace function devart_private.run_erasure(
+    p_erasure_id uuid, p_time interval, p_is_preview boolean
+)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp set lock_timeout = '100ms' set enable_seqscan = off
+set enable_hashjoin = off set enable_mergejoin = off set enable_bitmapscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_until constant timestamptz := clock_timestamp() + p_time;
+    v_erasure devart_private.erasures;
+    v_names text[];
+    v_pass record;
+    v_name text;
+    v_place text;
+    v_waiting_for text;
+    v_pause interval := '0';
+begin
+    select e.* into v_erasure from devart_private.erasures e where e.id = p_erasure_id;
+    v_names := array(
+        select p.name from devart_private.erasure_passes(v_erasure) p
+        where not p_is_preview or p.name like 'find %');
+    v_name := coalesce(v_erasure.pass, v_names[1]);
+    v_place := v_erasure.place;
+    while v_name is not null loop
+        select e.* into v_erasure from devart_private.erasures e where e.id = p_erasure_id;
+        select p.* into strict v_pass from devart_private.erasure_passes(v_erasure) p
+        where p.name = v_name;
+        -- This pass relies on other transactions seeing the results of the earlier ones.
+        exit when v_name = 'await writers' and v_pass.applies
+            and v_erasure.pass is distinct from v_name;
+        begin
+            v_place := case when v_pass.applies
+                then devart_private.run_erasure_batch(v_erasure, v_pass, v_place) end;
+        exception
+        when object_in_use then
+            v_waiting_for := sqlerrm;
+        when lock_not_available or deadlock_detected then
+            v_waiting_for := 'Another transaction holds a lock.';
+        -- Without a pause, a batch that times out would come first in every round.
+        when query_canceled or others then
+            if p_is_preview
+               or devart_private.is_of_the_moment(sqlstate) and not devart_private.is_out_of_time()
+            then
+                raise;
+            end if;
+            v_waiting_for := format('The pass "%s" failed and is retried every minute: %s',
+                v_name, sqlerrm);
+            v_pause := '1 minute';
+        end;
+        exit when v_waiting_for is not null;
+        if v_place is null then
+            v_name := v_names[array_position(v_names, v_name) + 1];
+        end if;
+        exit when clock_timestamp() > v_until;
+    end loop;
+    update devart_private.erasures e
+    set pass = v_name, place = v_place, waiting_for = v_waiting_for, next_at = now() + v_pause
+    where e.id = p_erasure_id;
+    return v_name is null;
+end
+$$;
+
+-- The step of maintain(). Unfinished erasures take turns. Returns how many had one.
+create or replace function devart_private.continue_erasures()
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid;
+begin
+    perform devart_private.start_due_retention();
+    select e.id into v_id from devart_private.erasures e
+    where e.finished_at is null and e.next_at <= now() order by e.next_at limit 1;
+    if not found then
+        return 0;
+    end if;
+    if devart_private.run_erasure(v_id, '300 milliseconds', false) then
+        delete from devart_private.erased_tags t where t.erasure_id = v_id;
+        delete from devart_private.erasures e where e.id = v_id and e.kind = 'retention';
+        update devart_private.erasures e
+        set finished_at = clock_timestamp(), tag = null, quotes = null,
+            subject_id = case when e.kind <> 'customer' then e.subject_id end
+        where e.id = v_id;
+    end if;
+    return 1;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/687_erasure_requests.sql ----
+
+begin;
+-- Previews, requests and lists erasures.
+
+-- The task or call of the current project with this full or short id. Errors: 22023, P0002.
+create or replace function devart_private.id_to_erase(p_kind text, p_text text)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_custom_plan as $$
+declare
+    v_project_id constant uuid := devart.current_project();
+    v_text constant text := lower(btrim(p_text));
+    v_id uuid;
+    v_ids uuid[];
+begin
+    if v_text ~ '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' then
+        v_id := v_text;
+    elsif v_text !~ '^[0-9a-f]{8}$' then
+        perform devart_private.refuse_argument(p_kind, 'must be an id, or its last 8 characters');
+    end if;
+    if p_kind = 'task' then
+        v_ids := array(
+            select t.id from unnest(devart_private.tasks_with_id(v_text)) n (id)
+            join devart.tasks t on t.id = n.id where t.project_id = v_project_id
+            union
+            select a.row_id::uuid from devart.audit_log a
+            where a.table_name = 'tasks' and a.project_id = v_project_id
+              and v_text in (a.row_id, right(a.row_id, 8))
+            union
+            select e.task_id from devart.task_events e
+            where e.task_id = v_id and e.project_id = v_project_id);
+    else
+        v_ids := array(
+            select c.id from (
+                select m.id, m.project_id from devart.model_calls m
+                union all
+                select t.id, t.project_id from devart.tool_calls t) c
+            where c.project_id = v_project_id
+              and (c.id = v_id or v_id is null and right(c.id::text, 8) = v_text));
+    end if;
+    if v_ids = '{}' then
+        perform devart_private.refuse_argument(
+            p_kind, format('No %s of this project has the id %s.', p_kind, v_text), 'P0002');
+    elsif cardinality(v_ids) > 1 then
+        perform devart_private.refuse_argument(p_kind, 'is ambiguous. Give the full id');
+    end if;
+    return v_ids[1];
+end
+$$;
+
+-- A user by email address, or by id if the account is gone. Only the installation's admins learn
+-- whether an account exists outside the project. Errors: P0002.
+create or replace function devart_private.user_to_erase(p_text text)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid := devart_private.user_of(btrim(p_text));
+begin
+    if p_text ~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' then
+        return p_text::uuid;
+    elsif v_id is null or not (
+        devart.reads_all_costs()
+        or devart_private.role_in(devart.current_project(), v_id) is not null
+        or exists (
+            select from devart.audit_log a
+            where a.row_id = v_id::text and a.project_id = devart.current_project())
+    ) then
+        perform devart_private.refuse_argument('user_email',
+            'No user of this project has this email address. If the account was removed, give '
+            'its id, which the audit log has.', 'P0002');
+    end if;
+    return v_id;
+end
+$$;
+
+-- Records an erasure and its first ids. Errors: 22023, 42501, P0002.
+create or replace function devart_private.begin_erasure(
+    p_customer text, p_task text, p_call text, p_user text, p_tag text, p_keep_tags boolean
+)
+returns devart_private.erasures language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_new devart_private.erasures;
+    v_pair text[] := regexp_match(p_tag, '^ *([^=]*[^= ]) *= *(.*[^ ]) *$');
+begin
+    perform devart_private.require_admin('tasks');
+    if num_nonnulls(p_customer, p_task, p_call, p_user, p_tag) <> 1 then
+        perform devart_private.refuse_argument(
+            'customer', 'Give exactly one of customer, task, call, user_email and tag.');
+    elsif p_tag is not null and (v_pair is null or v_pair[1] = 'devart:customer') then
+        perform devart_private.refuse_argument('tag', 'must be KEY=VALUE, such as ticket=4711');
+    end if;
+    perform devart_private.check_length('customer', p_customer, 200);
+    perform devart_private.check_length('tag', p_tag, 500);
+    v_new.project_id := devart.current_project();
+    if p_customer is not null then
+        v_new.kind := 'customer';
+        v_new.subject_id := devart_private.customer_scope_id(v_new.project_id, p_customer);
+        v_pair := array['devart:customer', p_customer];
+    elsif p_user is not null then
+        v_new.kind := 'user';
+        v_new.subject_id := devart_private.user_to_erase(p_user);
+    elsif p_tag is not null then
+        v_new.kind := 'tag';
+    else
+        v_new.kind := case when p_task is null then 'call' else 'task' end;
+        v_new.subject_id := devart_private.id_to_erase(v_new.kind, coalesce(p_task, p_call));
+    end if;
+    insert into devart_private.erasures as e (
+        project_id, kind, subject_id, tag, quotes, keep_tags, requested_by)
+    values (
+        v_new.project_id, v_new.kind, v_new.subject_id, jsonb_object(v_pair),
+        case when v_new.kind = 'call' then devart_private.quotes_of_call(v_new.subject_id) end,
+        p_keep_tags is true, devart_private.actor())
+    returning e.* into v_new;
+    if v_pair is not null then
+        insert into devart_private.erased_tags (erasure_id, key, value)
+        values (v_new.id, v_pair[1], v_pair[2]);
+    elsif v_new.kind = 'task' then
+        perform devart_private.note_erased(v_new.id, 'tasks', array[v_new.subject_id]);
+    elsif v_new.kind = 'call' then
+        -- A task cannot lose a single call: its next attempt would pay and act again.
+        perform devart_private.note_erased(v_new.id, c.kind, array[c.id]),
+            devart_private.note_erased(v_new.id, 'tasks', array[c.task_id, c.original_task_id])
+        from (
+            select 'model_calls' as kind, m.id, m.task_id, o.task_id as original_task_id
+            from devart.model_calls m left join devart.model_calls o on o.id = m.replay_of
+            union all
+            select 'tool_calls', t.id, t.task_id, null from devart.tool_calls t) c
+        where c.id = v_new.subject_id;
+    end if;
+    return v_new;
+end
+$$;
+
+create or replace function devart_private.erasure_counts(p_counts jsonb)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_object_agg(k, coalesce(p_counts -> k, '0'))
+    from unnest('{tasks,runs,model_calls,tool_calls,approvals,files}'::text[]) k
+$$;
+
+-- Searches as devart.erase does, for three seconds at most, and rolls that back.
+-- Errors: 22023, 42501, P0002.
+create or replace function devart.preview_erasure(
+    customer text default null, task text default null, call text default null,
+    user_email text default null, tag text default null
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_erasure devart_private.erasures;
+    v_is_complete boolean;
+    v_preview jsonb;
+begin
+    v_erasure := devart_private.begin_erasure(customer, task, call, user_email, tag, false);
+    v_is_complete := devart_private.run_erasure(v_erasure.id, '3 seconds', true);
+    select jsonb_build_object(
+        'project', p.name, 'counts', devart_private.erasure_counts(e.counts),
+        'is_complete', v_is_complete,
+        'open_tasks', (
+            select count(*) from devart_private.erased_ids i join devart.tasks t on t.id = i.id
+            where i.erasure_id = e.id and i.kind = 'tasks'
+              and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')),
+        'other_projects', array(
+            select o.name from devart.projects o
+            where e.kind = 'user' and o.id <> p.id and (select devart.reads_all_costs()) and (
+                devart_private.role_in(o.id, e.subject_id) is not null or exists (
+                    select from devart.audit_log a
+                    where a.row_id = e.subject_id::text and a.project_id = o.id))
+            order by o.name))
+    into v_preview
+    from devart_private.erasures e join devart.projects p on p.id = e.project_id
+    where e.id = v_erasure.id;
+    raise sqlstate 'P0001';
+exception when raise_exception then
+    if v_preview is null then
+        raise;
+    end if;
+    return v_preview;
+end
+$$;
+
+-- Errors: 22023, 42501, P0002.
+create or replace function devart.erase(
+    customer text default null, task text default null, call text default null,
+    user_email text default null, tag text default null, keep_tags boolean default false
+)
+returns uuid language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_erasure constant devart_private.erasures :=
+        devart_private.begin_erasure(customer, task, call, user_email, tag, keep_tags);
+begin
+    insert into devart.audit_log (actor, action, table_name, row_id, after, project_id)
+    values (v_erasure.requested_by, 'insert', 'erasures', v_erasure.id::text,
+        jsonb_strip_nulls(jsonb_build_object('kind', v_erasure.kind, 'subject_id',
+            case when v_erasure.kind <> 'customer' then v_erasure.subject_id end)),
+        v_erasure.project_id);
+    return v_erasure.id;
+end
+$$;
+
+-- Errors: 42501.
+create or replace function devart.erasures()
+returns table (
+    id uuid, kind text, requested_by text, created_at timestamptz, finished_at timestamptz,
+    counts jsonb, waiting_for text
+)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_admin('tasks');
+    return query
+    select e.id, e.kind, e.requested_by, e.created_at, e.finished_at,
+        devart_private.erasure_counts(e.counts), e.waiting_for
+    from devart_private.erasures e
+    where e.project_id = (select devart.current_project())
+    order by e.id desc;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/688_deleted_tasks.sql ----
+
+begin;
+-- What remains of a deleted task: its history, an audit entry, and its approvals without text.
+
+-- A row of an audit entry, with nothing that a customer or an agent wrote.
+create or replace function devart_private.audited_without_content(p_table text, p_row jsonb)
+returns jsonb language sql stable strict
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_object_agg(m.key, m.value) from jsonb_each(p_row) m
+    where case p_table
+        when 'tasks' then m.key in ('id', 'status', 'trust', 'created_at', 'created_by')
+        when 'agent_sandboxes' then m.key in ('agent_id', 'task_id', 'image')
+        else m.key not in ('customer', 'reason') end
+$$;
+
+-- Whether retention or an erasure is deleting, rather than a user.
+create or replace function devart_private.is_forgetting_tasks()
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart_private.retention_rounds r
+        where r.table_name = 'tasks' and r.deletes_in = pg_current_xact_id());
+end
+$$;
+
+-- Lets a later erasure of the task find what its deletion cuts off from it.
+create or replace function devart_private.remember_task_copies()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    if not devart_private.is_forgetting_tasks() then
+        insert into devart_private.task_copies (original_id, id, kind)
+        select old.id, t.id, 'tasks' from devart.tasks t where t.parent_task_id = old.id
+        union all (
+            select old.id, later.task_id, 'tasks' from devart_private.conversation_turns c
+            join devart_private.conversation_turns later
+                on later.key_id = c.key_id and later.turn > c.turn and not later.is_copy
+            where c.task_id = old.id and not c.is_copy order by later.turn limit 1)
+        union all
+        select old.id, e, 'events' from unnest(devart_private.events_of_tasks(array[old.id])) e
+        on conflict do nothing;
+    end if;
+    return old;
+end
+$$;
+create or replace trigger tasks_remember_copies before delete on devart.tasks
+    for each row execute function devart_private.remember_task_copies();
+
+-- customer_scope_id lets an erasure of the customer find the task's history.
+create or replace function devart_private.audit_deleted_tasks()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_ids uuid[];
+begin
+    if devart_private.is_forgetting_tasks() then
+        return null;
+    end if;
+    insert into devart.audit_log (actor, action, table_name, row_id, before, project_id)
+    select devart_private.actor(), 'delete', 'tasks', o.id::text, jsonb_strip_nulls(
+        jsonb_build_object(
+            'id', o.id, 'status', o.status, 'created_at', o.created_at, 'created_by', o.created_by,
+            'customer_scope_id', devart_private.customer_scope_id(o.project_id, o.customer))),
+        o.project_id
+    from old_tasks o;
+    v_ids := array(select o.id from old_tasks o);
+    with emptied as (
+        update devart.approvals a
+        set action = null, key = null, summary = null, note = null, preconditions = '{}',
+            detail = case when a.subject = 'budget' then a.detail end
+        where a.subject_id = any (v_ids)
+        returning a.id
+    ), delegations as (
+        update devart.approval_delegations d set comment = null
+        from emptied e where d.approval_id = e.id
+    )
+    update devart.approval_votes v set comment = null from emptied e where v.approval_id = e.id;
+    delete from devart.alerts a where coalesce(
+        a.payload ->> 'task_id', a.payload ->> 'subject_id', a.payload ->> 'scope_id'
+    ) = any (v_ids::text[]);
+    return null;
+end
+$$;
+create or replace trigger tasks_audit after delete on devart.tasks
+    referencing old table as old_tasks
+    for each statement execute function devart_private.audit_deleted_tasks();
+reset role;
+commit;
+
+-- ---- sql/idempotent/689_project_retention.sql ----
+
+begin;
+-- A project's own retention periods. An erasure of the kind "retention" applies them once a day.
+
+create or replace function devart.project_retention()
+returns jsonb language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce((
+        select r.periods from devart_private.project_retention r
+        where r.project_id = devart.current_project() and devart_private.sees_project(r.project_id)
+    ), '{}')
+$$;
+
+-- Errors: 22023, 42501.
+create or replace function devart.set_project_retention(retention jsonb)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_old jsonb;
+    v_period record;
+    v_most numeric;
+begin
+    perform devart_private.require_admin('settings');
+    if jsonb_typeof(retention) is distinct from 'object' then
+        perform devart_private.refuse_argument('retention', 'must be an object');
+    end if;
+    perform devart_private.check_changes(retention, '{task_days,failed_task_days,model_body_days}');
+    retention := jsonb_strip_nulls(retention);
+    v_old := devart.project_retention();
+    for v_period in
+        select p.* from jsonb_each(retention) p where p.value is distinct from v_old -> p.key
+    loop
+        v_most := case v_period.key
+            when 'task_days' then devart_private.setting_number('retention_days_tasks')
+            when 'model_body_days' then devart_private.setting_number('retention_days_model_bodies')
+        end;
+        if v_period.value::text !~ '^[1-9][0-9]{0,3}$' then
+            perform devart_private.refuse_argument(
+                v_period.key, 'must be a whole number of days from 1 to 9999');
+        elsif v_period.value::int > v_most then
+            perform devart_private.refuse_argument(v_period.key, format(
+                'must be at most %s, the period of the whole installation', v_most));
+        end if;
+    end loop;
+    if retention <> v_old then
+        insert into devart_private.project_retention (project_id, periods)
+        values (devart.current_project(), retention)
+        on conflict (project_id) do update set periods = excluded.periods, next_at = now();
+        insert into devart.audit_log (actor, action, table_name, row_id, before, after, project_id)
+        values (devart_private.actor(), 'update', 'project_retention',
+            devart.current_project()::text, v_old, retention, devart.current_project());
+    end if;
+    return retention;
+end
+$$;
+
+-- The start of one of a project's periods, or null if it has not set that one.
+create or replace function devart_private.project_retention_begin(p_project_id uuid, p_period text)
+returns timestamptz language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select now() - make_interval(days => (r.periods -> p_period)::int)
+    from devart_private.project_retention r where r.project_id = p_project_id
+$$;
+
+create or replace function devart_private.first_kept_call(p_project_id uuid)
+returns uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.first_id_at(
+        coalesce(devart_private.project_retention_begin(p_project_id, 'model_body_days'), 'epoch'))
+$$;
+
+create or replace function devart_private.start_due_retention()
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    with due as (
+        update devart_private.project_retention r set next_at = now() + interval '1 day'
+        where r.next_at <= now() and r.periods <> '{}' and (select devart_private.clock_is_steady())
+          and not exists (
+              select from devart_private.erasures e
+              where e.project_id = r.project_id and e.kind = 'retention')
+        returning r.project_id
+    )
+    insert into devart_private.erasures (project_id, kind, keep_tags, requested_by)
+    select d.project_id, 'retention', true, devart_private.actor() from due d;
+end
+$$;
+
+-- The times before which a project's tasks, and its failed tasks, expire. Records them for
+-- refuse_forgotten_run.
+create or replace function devart_private.expiry_in(
+    p_project_id uuid, out ended_before timestamptz, out failed_before timestamptz
+)
+language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    ended_before := greatest(
+        devart_private.project_retention_begin(p_project_id, 'task_days'),
+        devart_private.retention_begin('retention_days_tasks'));
+    failed_before := devart_private.project_retention_begin(p_project_id, 'failed_task_days');
+    update devart_private.project_retention r
+    set expired_before = greatest(r.expired_before, ended_before),
+        failed_expired_before = greatest(r.failed_expired_before, failed_before)
+    where r.project_id = p_project_id;
+end
+$$;
+
+-- Deletes those of the tasks that have expired, and then the parents that only they kept.
+create or replace function devart_private.expire_tasks(
+    p_erasure devart_private.erasures, p_ids uuid[]
+)
+returns void language plpgsql strict
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_at record := devart_private.expiry_in(p_erasure.project_id);
+    v_ids uuid[];
+begin
+    loop
+        v_ids := devart_private.tasks_that_may_go(p_ids, v_at.ended_before, v_at.failed_before);
+        perform devart_private.lock_with_dependents(v_ids, true);
+        -- A user may have retried one before it was locked.
+        v_ids := devart_private.tasks_that_may_go(v_ids, v_at.ended_before, v_at.failed_before);
+        exit when v_ids = '{}';
+        p_ids := array(
+            select distinct t.parent_task_id from devart.tasks t where t.id = any (v_ids));
+        perform devart_private.note_erased(p_erasure.id, 'tasks', v_ids, 'erased');
+        perform devart_private.note_task_records(p_erasure.id, v_ids);
+        perform devart_private.erase_tasks(v_ids);
+    end loop;
+end
+$$;
+
+create or replace function devart_private.expire_runs(
+    p_erasure devart_private.erasures, p_ids uuid[]
+)
+returns void language plpgsql strict
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_at record := devart_private.expiry_in(p_erasure.project_id);
+    v_ids uuid[] := array(
+        select r.id from devart.workflow_runs r
+        where r.id = any (p_ids) and r.finished_at is not null
+          and devart_private.run_may_go(r.id, v_at.ended_before, v_at.failed_before)
+          and not exists (select from devart.tasks t where t.workflow_run_id = r.id)
+          and not devart_private.separates_failures(r)
+        order by r.id for update skip locked);
+begin
+    perform devart_private.note_erased(p_erasure.id, 'runs', v_ids, 'erased');
+    perform devart_private.forget_runs(v_ids);
 end
 $$;
 reset role;
@@ -46945,14 +49602,39 @@ set search_path = pg_catalog, pg_temp as $$
         'rotated_at', p_endpoint.rotated_at, 'created_at', p_endpoint.created_at)
 $$;
 
+-- Whether a URL may go into exports and the audit log. Many services put a token in theirs, so it
+-- may have only a host and a path of short lowercase words.
+create or replace function devart_private.is_plain_webhook_url(p_url text, p_format text)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select p_format = 'json' and p_url ~ '^https?://[^/?@]+(/([a-z_-]{0,15}|v[0-9]))*$'
+$$;
+
+create or replace function devart_private.audited_webhook(
+    p_endpoint devart_private.webhook_endpoints, p_has_new_url boolean
+)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.webhook_json(p_endpoint) || jsonb_build_object('url', case
+        when devart_private.is_plain_webhook_url(p_endpoint.url, p_endpoint.format)
+            then p_endpoint.url
+        else concat(devart_private.webhook_origin(p_endpoint.url), '/…',
+            case when p_has_new_url then ' (new)' end) end)
+$$;
+
 create or replace function devart_private.audit_webhook()
 returns trigger language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
+    -- A rotation also sets rotated_at. The first secret from a configuration file does not.
+    if to_jsonb(new) - 'secret' = to_jsonb(old) - 'secret' then
+        return null;
+    end if;
     insert into devart.audit_log (actor, action, table_name, row_id, before, after, project_id)
     values (devart_private.actor(), lower(tg_op), tg_table_name, coalesce(new.id, old.id),
-            case when tg_op <> 'INSERT' then devart_private.webhook_json(old) end,
-            case when tg_op <> 'DELETE' then devart_private.webhook_json(new) end,
+            case when tg_op <> 'INSERT' then devart_private.audited_webhook(old, false) end,
+            case when tg_op <> 'DELETE'
+                then devart_private.audited_webhook(new, new.url <> old.url) end,
             coalesce(new.project_id, old.project_id));
     return null;
 end
@@ -47063,7 +49745,11 @@ begin
             'url', 'A project can have at most 50 webhook endpoints. Delete one first.', '55000');
     end if;
     return devart_private.webhook_json(v_endpoint)
-        || jsonb_build_object('secret', 'whsec_' || encode(v_endpoint.secret, 'base64'));
+        || jsonb_build_object('secret', 'whsec_' || encode(v_endpoint.secret, 'base64'),
+            'duplicate_of', (
+                select e.id from devart_private.webhook_endpoints e
+                where e.project_id = v_project_id and e.url = url and e.id <> v_endpoint.id
+                order by e.id limit 1));
 end
 $$;
 
@@ -48345,6 +51031,7 @@ begin
     when 'model_calls_forgotten' then
         return devart_private.forget_old_model_calls(1000)
             + devart_private.forget_old_tool_calls(1000);
+    when 'erasures_continued' then return devart_private.continue_erasures();
     when 'streams_forgotten' then return devart_private.forget_old_streams(50000);
     when 'uploads_forgotten' then return devart_private.forget_old_uploads(20);
     when 'vectors_renewed' then return devart_private.renew_vectors(200);
@@ -48414,7 +51101,7 @@ declare
         'task_costs_closed', 'task_costs_folded', 'task_costs_forgotten', 'outliers_found',
         'ended_tasks_counted', 'months_thinned', 'tasks_forgotten', 'runs_forgotten',
         'holds_forgotten', 'model_calls_forgotten', 'traces_dropped',
-        'streams_forgotten', 'uploads_forgotten',
+        'streams_forgotten', 'uploads_forgotten', 'erasures_continued',
         'vectors_renewed', 'embedder_recalled', 'embeddings_forgotten',
         'runs_started', 'promoted', 'deferrals_ended', 'deferred', 'unblocked', 'set_aside',
         'woken_by_events', 'waits_ended', 'parents_woken', 'events_forgotten', 'timed_out',
@@ -48714,8 +51401,8 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- Whether the parts work: periodic work (seconds_since_success; put_off: rows that it met an error
--- with), bridges, sandbox runners, and the outbox by topic. Errors of deliveries are for admins.
--- Errors: 42501.
+-- with), running gateways, bridges, sandbox runners, and the outbox by topic. Errors of deliveries
+-- are for admins. Errors: 42501.
 create or replace function devart.health()
 returns jsonb language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -48730,6 +51417,16 @@ begin
         'maintenance', jsonb_build_object(
             'seconds_since_success', devart_private.seconds_since_maintenance(),
             'put_off', (select count(*) from devart_private.put_off_rows where v_sees_counts)),
+        'gateways', (
+            select coalesce(jsonb_agg(jsonb_build_object(
+                'id', g.id, 'name', g.name, 'version', g.version, 'online_since', g.online_since,
+                'providers', array(select jsonb_object_keys(g.providers) order by 1),
+                'tool_servers', cardinality(g.tool_server_ids)) order by g.name, g.id), '[]')
+            from devart.gateways g where g.online_until > now()),
+        'needs_gateway', exists (
+            select from devart.service_registry s
+            where s.status <> 'DISABLED' and s.id in (
+                select m.id from devart.models m union all select t.id from devart.tool_servers t)),
         'bridges', devart_private.bridges(),
         'sandbox_runners', (
             select coalesce(jsonb_agg(jsonb_build_object(
@@ -48996,6 +51693,1090 @@ $$;
 create or replace trigger tasks_write_project_to_wal before delete on devart.tasks
     for each row when (old.project_id <> devart.default_project())
     execute function devart_private.log_deleted_task();
+reset role;
+commit;
+
+-- ---- sql/idempotent/860_config_schema.sql ----
+
+begin;
+-- The format of the configuration file (docs/guides/config.md), and the check of a file against it.
+
+-- The schema without the single settings, which set_setting checks.
+create or replace function devart_private.config_format()
+returns jsonb language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+select jsonb '{
+  "$schema": "http://json-schema.org/draft-07/schema#", "title": "devart configuration",
+  "type": "object", "additionalProperties": false, "required": ["version"],
+  "patternProperties": {"^x-": {"description": "Ignored. A place for YAML anchors."}},
+  "properties": {
+    "version": {"const": 1},
+    "settings": {"type": "object"},
+    "budget": {"$ref": "#/definitions/budget"},
+    "models": {"type": "object", "additionalProperties": {"$ref": "#/definitions/model"}},
+    "tool_servers": {"type": "object", "additionalProperties": {
+      "type": "object", "additionalProperties": false, "properties": {
+        "budget": {"$ref": "#/definitions/budget"}, "limits": {"$ref": "#/definitions/limits"},
+        "shared_with": {"$ref": "#/definitions/shared_with"}}}},
+    "projects": {"type": "object", "additionalProperties": {"$ref": "#/definitions/project"}}},
+  "definitions": {
+    "usd": {"type": "number", "minimum": 0, "exclusiveMaximum": 1000000000000},
+    "price": {"type": "number", "minimum": 0, "exclusiveMaximum": 1000000,
+      "description": "US dollars per million tokens, or per thousand searches."},
+    "count": {"type": "integer", "minimum": 1},
+    "role": {"enum": ["viewer", "supervisor", "admin"]},
+    "period": {"enum": ["day", "week", "month", "none"]},
+    "shared_with": {"type": "array", "items": {"type": "string"},
+      "description": "The projects that may use it. By default, all."},
+    "budget": {"type": "object", "additionalProperties": false, "required": ["usd"], "properties": {
+      "usd": {"$ref": "#/definitions/usd"}, "period": {"$ref": "#/definitions/period"},
+      "time_zone": {"type": "string"},
+      "hard_limit": {"type": "boolean", "description": "With false, the budget only alerts."},
+      "alert_thresholds": {"type": "array", "maxItems": 20,
+        "items": {"type": "integer", "minimum": 1, "maximum": 1000}}}},
+    "limits": {"type": "object", "additionalProperties": false, "properties": {
+      "requests_per_minute": {"$ref": "#/definitions/count"},
+      "tokens_per_minute": {"$ref": "#/definitions/count"},
+      "calls_in_flight": {"$ref": "#/definitions/count"}}},
+    "callers": {"type": "object", "additionalProperties": {
+      "type": "object", "additionalProperties": false, "properties": {
+        "budget": {"$ref": "#/definitions/budget"}, "limits": {"$ref": "#/definitions/limits"}}}},
+    "model": {"type": "object", "additionalProperties": false, "required": ["provider"],
+      "properties": {
+        "provider": {"type": "string", "pattern": "^[a-z0-9][a-z0-9_]{0,63}$"},
+        "upstream": {"type": "string",
+          "description": "The name at the provider. By default, the name of the model."},
+        "input_price": {"$ref": "#/definitions/price"},
+        "output_price": {"$ref": "#/definitions/price"},
+        "cached_input_price": {"$ref": "#/definitions/price"},
+        "cache_write_price": {"$ref": "#/definitions/price"},
+        "cache_write_1h_price": {"$ref": "#/definitions/price"},
+        "web_search_price": {"$ref": "#/definitions/price"},
+        "max_output_tokens": {"$ref": "#/definitions/count"},
+        "fallback": {"type": "string"},
+        "shared_with": {"$ref": "#/definitions/shared_with"},
+        "budget": {"$ref": "#/definitions/budget"},
+        "deployments": {"type": "object", "description": "Each key is PROVIDER/UPSTREAM.",
+          "additionalProperties": {"type": "object", "additionalProperties": false, "properties": {
+            "weight": {"$ref": "#/definitions/count"},
+            "limits": {"$ref": "#/definitions/limits"}}}}}},
+    "project": {"type": "object", "additionalProperties": false, "properties": {
+      "prompt_role": {"$ref": "#/definitions/role"},
+      "archived": {"type": "boolean"},
+      "budget": {"$ref": "#/definitions/budget"},
+      "limits": {"$ref": "#/definitions/limits"},
+      "budget_defaults": {"type": "object", "additionalProperties": false, "properties": {
+        "member_budget_usd": {"$ref": "#/definitions/usd"},
+        "member_budget_period": {"$ref": "#/definitions/period"},
+        "customer_budget_usd": {"$ref": "#/definitions/usd"},
+        "customer_budget_period": {"$ref": "#/definitions/period"},
+        "task_budget_usd": {"$ref": "#/definitions/usd"},
+        "task_call_limit": {"$ref": "#/definitions/count"}}},
+      "retention": {"type": "object", "additionalProperties": false, "properties": {
+        "task_days": {"$ref": "#/definitions/count"},
+        "failed_task_days": {"$ref": "#/definitions/count"},
+        "model_body_days": {"$ref": "#/definitions/count"}}},
+      "groups": {"type": "object", "additionalProperties": {"$ref": "#/definitions/role"}},
+      "tool_rules": {"type": "object", "description": "Each key is SERVER/TOOL, and may contain *.",
+        "additionalProperties": {"enum": ["allow", "ask", "deny"]}},
+      "agents": {"$ref": "#/definitions/callers"},
+      "keys": {"$ref": "#/definitions/callers"},
+      "services": {"type": "object", "additionalProperties": {
+        "type": "object", "additionalProperties": false, "required": ["budget"],
+        "properties": {"budget": {"$ref": "#/definitions/budget"}}}},
+      "webhooks": {"type": "object", "additionalProperties": {
+        "type": "object", "additionalProperties": false, "required": ["url"], "properties": {
+          "url": {"type": "string"},
+          "secret": {"type": "string", "description": "The signing secret, as a variable."},
+          "events": {"type": "array", "items": {"type": "string"}},
+          "format": {"enum": ["json", "slack"]},
+          "enabled": {"type": "boolean"}}}}}}}}'
+$$;
+
+-- The settings of a file. Bridges maintain outbox_topics.
+create or replace function devart_private.config_settings()
+returns setof devart_private.setting_defaults language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select * from devart_private.setting_defaults d where d.key <> 'outbox_topics'
+$$;
+
+-- Errors: 42501.
+create or replace function devart.config_schema()
+returns jsonb language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not devart_private.sees_project(devart.current_project()) then
+        raise exception 'only users with a role may see this' using errcode = '42501';
+    end if;
+    return jsonb_set(devart_private.config_format(), '{properties,settings}', jsonb_build_object(
+        'type', 'object', 'additionalProperties', false, 'properties', (
+            select jsonb_object_agg(d.key, d.schema - 'unit'
+                || jsonb_build_object('description', d.description, 'default', d.value))
+            from devart_private.config_settings() d)));
+end
+$$;
+
+-- Raises an error whose field is an entry's path, from which the CLI finds the line.
+create or replace function devart_private.refuse_config(
+    p_path text[], p_message text, p_errcode text default '22023'
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    raise exception '%', p_message using errcode = p_errcode,
+        detail = jsonb_build_object('field', array_to_string('{config}' || p_path, '.'))::text;
+end
+$$;
+
+-- Every member of a file, at any depth.
+create or replace function devart_private.config_members(p_config jsonb)
+returns table (path text[], value jsonb) language sql immutable rows 100
+set search_path = pg_catalog, pg_temp set jit = off as $$
+    with recursive member (path, value) as (
+        select array[e.key], e.value from jsonb_each(p_config) e where e.key not like 'x-%'
+        union all
+        select m.path || e.key, e.value
+        from member m, jsonb_each(case jsonb_typeof(m.value) when 'object' then m.value end) e
+    )
+    select * from member
+$$;
+
+-- Errors: 22023.
+create or replace function devart_private.check_config(p_config jsonb)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_misfit jsonb := devart_private.misfit(devart_private.config_format(), p_config);
+    v_problem text := replace(v_misfit ->> 'problem', 'does not match the schema: ', '');
+    v_unknown text := substring(v_problem from '^Additional properties [^'']*''([^'']*)');
+begin
+    if p_config -> 'version' is null then
+        perform devart_private.refuse_config('{}', 'a configuration begins with `version: 1`');
+    elsif v_misfit is not null then
+        perform devart_private.refuse_config(
+            array[replace(replace(substring(v_misfit ->> 'path' from '^[.](.*)'), '~1', '/'),
+                '~0', '~'), v_unknown],
+            case
+                when v_unknown is not null
+                    then 'unknown field. `devart config schema` lists the fields'
+                when v_problem like 'null is not %'
+                    then 'the value is missing. Remove the key, or give it a value'
+                        || case when v_problem like '%"object"' then ' such as {}' else '' end
+                -- Without the value, which can contain secrets.
+                when v_misfit ->> 'path' like '%.webhooks.%.secret' then 'must be a string'
+                when v_problem like '[%' then 'must not be a list. Write entries as NAME: VALUE'
+                when v_problem like '{%' then 'must not be a mapping'
+                when v_problem like '% is not of type "object"' then 'must be a mapping'
+                    || case when v_misfit ->> 'path' like '%.budget'
+                        then ', such as {usd: 500, period: month}' else '' end
+                when v_misfit ->> 'path' like '%period' then 'must be day, week, month or none'
+                else v_problem
+            end);
+    end if;
+    perform devart_private.refuse_config(m.path, p.problem)
+    from devart_private.config_members(p_config) m, lateral (select case
+        when strpos(array_to_string(m.path, '.'), '${') > 0
+            or jsonb_typeof(m.value) <> 'object' and strpos(m.value::text, '${') > 0
+                and m.path[5:] not in ('{url}', '{secret}')
+            then 'variables are allowed only in the url and the secret of a webhook'
+        when m.path[1] = 'settings'
+            and m.path[2] not in (select d.key from devart_private.config_settings() d)
+            then 'not a setting that a file can change. `devart settings` lists the settings'
+        when m.path[3] = 'deployments' and m.path[4] !~ '^[a-z0-9][a-z0-9_]*/.'
+            then 'name a deployment as PROVIDER/UPSTREAM, such as azure_eu/gpt-5-mini'
+    end) p (problem)
+    where p.problem is not null;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/861_config_entries.sql ----
+
+begin;
+-- A configuration as entries, the units in which it is compared and applied: a JSON object from
+-- paths such as {projects,support,budget} to values. In a path, fields and names alternate.
+
+-- The last field of a path.
+create or replace function devart_private.config_kind(p_path text[])
+returns text language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_path[(cardinality(p_path) - 1) / 2 * 2 + 1];
+end
+$$;
+
+-- The entries of a checked file, with those that it implies.
+create or replace function devart_private.config_entries(p_config jsonb)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb '{"{projects,default}": {}}' || (
+        select coalesce(jsonb_object_agg(array['models', m.key, 'deployments',
+            concat(m.value ->> 'provider', '/', coalesce(m.value ->> 'upstream', m.key))]::text,
+            jsonb '{}'), '{}')
+        from jsonb_each(p_config -> 'models') m
+    ) || coalesce(jsonb_object_agg(m.path::text, case k.kind
+        when 'projects' then '{}'
+        when 'deployments' then m.value - 'limits'
+        when 'models' then jsonb_build_object('upstream', m.path[2])
+            || (m.value - '{budget,deployments,fallback,shared_with}'::text[])
+        else m.value end), '{}')
+    from devart_private.config_members(p_config) m, devart_private.config_kind(m.path) k (kind)
+    where k.kind = any (case cardinality(m.path) % 2
+        when 0 then '{settings,projects,models,deployments,groups,tool_rules,webhooks}'::text[]
+        else '{prompt_role,archived,budget,budget_defaults,limits,retention,fallback,shared_with}'
+    end)
+$$;
+
+-- The default of an entry, or those of its fields.
+create or replace function devart_private.config_default(p_path text[], p_value jsonb)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_path[1] = 'settings' then
+        return (select d.value from devart_private.setting_defaults d where d.key = p_path[2]);
+    end if;
+    return case devart_private.config_kind(p_path)
+        when 'prompt_role' then '"viewer"'
+        when 'archived' then 'false'
+        when 'models' then jsonb_build_object('upstream', p_path[2])
+        when 'deployments' then '{"weight": 1}'
+        when 'budget' then '{"period": "none", "time_zone": "UTC", "hard_limit": true,
+            "alert_thresholds": [50, 80, 100]}'
+        when 'budget_defaults'
+            then '{"member_budget_period": "month", "customer_budget_period": "month"}'
+        when 'webhooks' then jsonb_build_object('format', 'json', 'enabled', true,
+            'events', array[case p_value ->> 'format' when 'slack' then 'alert.*' else '*' end])
+    end;
+end
+$$;
+
+-- A value with its defaults. Null, for an omitted entry, stays null unless the entry always exists.
+create or replace function devart_private.config_with_defaults(p_path text[], p_value jsonb)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_default jsonb := devart_private.config_default(p_path, p_value);
+begin
+    if devart_private.config_kind(p_path) in ('budget_defaults', 'limits', 'retention') then
+        p_value := coalesce(p_value, '{}');
+    end if;
+    return case jsonb_typeof(v_default)
+        when 'object' then v_default || p_value else coalesce(p_value, v_default) end;
+end
+$$;
+
+-- The fields of p_new that p_old does not have with the same value.
+create or replace function devart_private.config_changed_fields(p_old jsonb, p_new jsonb)
+returns jsonb language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select coalesce(jsonb_object_agg(f.key, f.value), '{}') from jsonb_each(p_new) f
+        where f.value is distinct from p_old -> f.key);
+end
+$$;
+
+-- The inverse of config_with_defaults.
+create or replace function devart_private.config_without_defaults(p_path text[], p_value jsonb)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return case
+        when p_value = devart_private.config_with_defaults(p_path, null) then null
+        when jsonb_typeof(p_value) = 'object' then devart_private.config_changed_fields(
+            devart_private.config_default(p_path, p_value), p_value)
+        else p_value end;
+end
+$$;
+
+-- Entries as a nested document. The first p_depth elements of their paths are equal.
+create or replace function devart_private.config_document(p_entries jsonb, p_depth int)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_own jsonb := (
+        select e.value from jsonb_each(p_entries) e where cardinality(e.key::text[]) = p_depth);
+    v_below jsonb;
+begin
+    select jsonb_object_agg(g.name, devart_private.config_document(g.entries, p_depth + 1))
+    into v_below
+    from (
+        select (e.key::text[])[p_depth + 1] as name, jsonb_object_agg(e.key, e.value) as entries
+        from jsonb_each(p_entries) e where cardinality(e.key::text[]) > p_depth group by 1) g;
+    return coalesce(v_own || v_below, v_own, v_below);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/862_config_export.sql ----
+
+begin;
+-- Reading the installation's configuration.
+
+-- Everything to which a file can give a budget or limits.
+create or replace function devart_private.config_subjects()
+returns table (path text[], scope text, id uuid) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select '{}'::text[], 'total', uuid '00000000-0000-0000-0000-000000000000'
+    union all
+    select array['projects', p.name], 'project', p.id from devart.projects p
+    union all
+    select array['projects', p.name, 'agents', a.name], 'agent', a.id
+    from devart.agents a join devart.projects p on p.id = a.project_id
+    union all
+    select array['projects', p.name, 'keys', k.name], 'key', k.id
+    from devart.gateway_keys k join devart.projects p on p.id = k.project_id
+    where k.user_id is null and k.revoked_at is null
+    union all
+    select array['tool_servers', t.name], 'tool_server', t.id from devart.tool_servers t
+    union all
+    select array['models', s.name], 'model', s.id
+    from devart.models m join devart.service_registry s on s.id = m.id
+    union all
+    select array['models', s.name, 'deployments', d.provider || '/' || d.upstream], 'deployment',
+        d.id
+    from devart.model_deployments d join devart.service_registry s on s.id = d.model_id
+    union all
+    select array['projects', p.name, 'services', s.name], 'service', s.id
+    from devart.service_registry s join devart.projects p on p.id = s.project_id
+    -- A removed model leaves a disabled, shared service.
+    where not (s.shared and s.status = 'DISABLED') and s.id not in (
+        select m.id from devart.models m union all select t.id from devart.tool_servers t)
+$$;
+
+-- A model's entry, with the prices that do not follow the catalog.
+create or replace function devart_private.config_of_model(p_model devart.models)
+returns jsonb language sql
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'provider', p_model.provider, 'upstream', p_model.upstream, 'max_output_tokens',
+        case when p_model.enforces_max_output then p_model.max_output_tokens end
+    ) || coalesce(jsonb_object_agg(
+        replace(l.unit, '_token', '') || '_price', trim_scale(p.usd_per_unit * l.quoted_per)), '{}')
+    from devart_private.listed_prices(
+        devart_private.catalog_defaults(p_model.provider, p_model.upstream)) l
+    join devart_private.current_prices(p_model.id) p on p.unit = l.unit
+    where l.usd is null
+       or p.usd_per_unit is distinct from (p_model.catalog_prices ->> l.unit)::numeric
+$$;
+
+create or replace function devart_private.config_of_projects()
+returns table (path text[], value jsonb) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select array['projects', p.name] || e.path, e.value
+    from devart.projects p, lateral (
+        values ('{}'::text[], jsonb '{}'),
+            ('{prompt_role}', to_jsonb(p.prompt_role)),
+            ('{archived}', to_jsonb(p.archived_at is not null)),
+            ('{budget_defaults}', jsonb_build_object(
+                'member_budget_usd', trim_scale(p.member_budget_usd),
+                'member_budget_period', p.member_budget_period,
+                'customer_budget_usd', trim_scale(p.customer_budget_usd),
+                'customer_budget_period', p.customer_budget_period,
+                'task_budget_usd', trim_scale(p.task_budget_usd),
+                'task_call_limit', p.task_call_limit))
+        union all
+        select '{retention}', r.periods
+        from devart_private.project_retention r where r.project_id = p.id and r.periods <> '{}'
+        union all
+        select array['groups', g.group_name], to_jsonb(g.role)
+        from devart_private.group_roles g where g.project_id = p.id
+        union all
+        select array['tool_rules', r.pattern], to_jsonb(r.action)
+        from devart.tool_rules r where r.project_id = p.id
+        union all
+        select array['webhooks', w.name], jsonb_build_object(
+            'url', w.url, 'events', w.events, 'format', w.format,
+            'secret', 'whsec_' || replace(encode(w.secret, 'base64'), chr(10), ''),
+            -- An endpoint that was disabled for its failures is still configured as enabled.
+            'enabled', w.disabled_reason is distinct from 'An admin disabled it.')
+        from devart_private.webhook_endpoints w where w.project_id = p.id
+    ) e (path, value)
+$$;
+
+-- The installation's entries, with defaults and secrets. A budget excludes approved increases.
+create or replace function devart_private.config_state()
+returns jsonb language sql
+set search_path = pg_catalog, pg_temp set jit = off as $$
+    with subject as (select * from devart_private.config_subjects())
+    select jsonb_object_agg(e.path::text, jsonb_strip_nulls(e.value))
+    from (
+        select * from devart_private.config_of_projects()
+        union all
+        select array['settings', d.key], devart_private.setting(d.key)
+        from devart_private.config_settings() d
+        union all
+        select u.path, devart_private.config_of_model(m)
+        from subject u join devart.models m on m.id = u.id
+        union all
+        select u.path, jsonb_build_object('weight', d.weight)
+        from subject u join devart.model_deployments d on d.id = u.id
+        union all
+        select u.path || '{fallback}', to_jsonb(f.path[2])
+        from subject u join devart.service_registry s on s.id = u.id
+        join subject f on f.id = s.substitute_service_id
+        where u.scope = 'model' and f.scope = 'model'
+        union all
+        select u.path || '{shared_with}', to_jsonb(array(
+            select p.name from devart.projects p where devart_private.serves(s, p.id)
+            order by p.name collate "C"))
+        from subject u join devart.service_registry s on s.id = u.id
+        where u.scope <> 'service' and (s.shared_with is not null or not s.shared)
+        union all
+        select u.path || '{limits}', to_jsonb(l) - '{id,scope,project_id}'::text[]
+        from subject u join devart_private.rate_limits l on l.id = u.id
+        union all
+        select u.path || '{budget}', to_jsonb(b) - 'id'
+        from subject u join (
+            select o.scope_id as id, trim_scale(o.budget_usd - o.raised_usd) as usd, o.period,
+                o.time_zone, o.hard_limit, o.alert_thresholds
+            from devart.budgets o where o.scope in ('total', 'project', 'agent', 'key')
+            union all
+            select s.id, trim_scale(s.budget_usd - s.raised_usd), s.period, s.time_zone,
+                s.hard_limit, s.alert_thresholds
+            from devart.service_registry s where s.budget_usd is not null
+        ) b on b.id = u.id
+    ) e
+$$;
+
+-- Entries with variables in place of their secrets.
+create or replace function devart_private.config_masked(p_entries jsonb)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_entries || coalesce(jsonb_object_agg(w.key, jsonb_strip_nulls(
+        w.value || jsonb_build_object(
+            'secret', case w.value ->> 'format' when 'json' then w.prefix || '_SECRET}' end,
+            'url', case
+                when devart_private.is_plain_webhook_url(w.value ->> 'url', w.value ->> 'format')
+                then w.value ->> 'url' else w.prefix || '_URL}' end))), '{}')
+    from (
+        select e.key, e.value, upper(concat('${WEBHOOK_', n.name,
+            case when count(*) over (partition by lower(n.name)) > 1
+                then '_' || left(md5(e.key), 6) end) collate "C") as prefix
+        from jsonb_each(p_entries) e, regexp_replace(
+            (e.key::text[])[2] || '_' || (e.key::text[])[4], '[^A-Za-z0-9]+', '_', 'g') n (name)
+        where (e.key::text[])[3] = 'webhooks') w
+$$;
+
+-- Errors: 42501.
+create or replace function devart.export_config()
+returns jsonb language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_entries jsonb;
+begin
+    perform devart_private.require_installation_admin('config');
+    v_entries := devart_private.config_masked(devart_private.config_state());
+    select jsonb_strip_nulls(
+        jsonb_object_agg(e.key, devart_private.config_without_defaults(e.key::text[], e.value)))
+    into v_entries
+    from jsonb_each(v_entries) e
+    -- A model implies its primary deployment.
+    where e.value <> '{"weight": 1}' or e.key not in (
+        select array['models', s.name, 'deployments', m.provider || '/' || m.upstream]::text
+        from devart.models m join devart.service_registry s on s.id = m.id);
+    return '{"version": 1}' || devart_private.config_document(v_entries, 0);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/863_config_models.sql ----
+
+begin;
+-- Applying a model's entry.
+
+-- The prices of an entry, as set_model_prices takes them.
+create or replace function devart_private.config_prices(p_model jsonb)
+returns numeric[] language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select array_agg(
+        (p_model ->> (replace(l.unit, '_token', '') || '_price'))::numeric * (1e6 / l.quoted_per)
+        order by l.place)
+    from devart_private.listed_prices(null) l
+$$;
+
+-- p_id and p_old are null for a new model. Errors: those of add_model.
+create or replace function devart_private.put_config_model(
+    p_id uuid, p_name text, p_old jsonb, p_new jsonb
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_entry devart.model_catalog :=
+        devart_private.catalog_defaults(p_new ->> 'provider', p_new ->> 'upstream');
+    v_changed jsonb := devart_private.config_changed_fields(p_old, p_new);
+    v_prices numeric[] := devart_private.config_prices(p_new);
+begin
+    if not v_changed ?| '{provider,upstream}' then
+        if not p_new ?& array(select k from jsonb_object_keys(p_old) k where k like '%price') then
+            perform devart_private.set_model_prices(p_id, v_prices, v_entry, true);
+        end if;
+        v_prices := devart_private.config_prices(v_changed);
+        update devart.models m
+        set enforces_max_output = false, max_output_tokens = v_entry.max_output_tokens
+        where m.id = p_id and m.enforces_max_output and not p_new ? 'max_output_tokens';
+    end if;
+    if v_entry.input_price is null and not p_new ?& '{input_price,output_price}' then
+        perform devart_private.refuse_argument('upstream', format(
+            'The catalog has no model %s at %s. Correct the name, or set input_price and '
+            'output_price.', left(p_new ->> 'upstream', 200), p_new ->> 'provider'));
+    end if;
+    perform devart_private.set_model_prices(
+        devart.add_model(
+            p_name, p_new ->> 'provider', p_new ->> 'upstream', v_prices[1], v_prices[2],
+            v_prices[3], v_prices[4], (p_new -> 'max_output_tokens')::int),
+        '{null,null,null,null}' || v_prices[5:], v_entry, false);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/864_config_budgets.sql ----
+
+begin;
+-- Applying budgets, without resetting what they have spent.
+
+-- Takes the locks on money in the order of ARCHITECTURE.md, which the order of a file is not.
+-- p_projects: the projects whose budget defaults change.
+create or replace function devart_private.lock_config_money(p_projects text[])
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project_ids uuid[] := array(
+        select p.id from devart.projects p where p.name = any (p_projects)
+        order by p.id for no key update);
+begin
+    perform devart_private.lock_budgets(array(
+        select b.id from devart.budgets b
+        where b.scope in ('total', 'project', 'agent', 'key')
+           or b.scope in ('user', 'customer') and b.project_id = any (v_project_ids)), true);
+    perform devart_private.lock_services(array(select s.id from devart.service_registry s), true);
+end
+$$;
+
+-- Call it before changing a period or a time zone, which starts a new window. Errors: 22023.
+create or replace function devart_private.check_nothing_spent(p_field text, p_used_usd numeric)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_used_usd > 0 then
+        perform devart_private.refuse_argument(p_field, format(
+            'Changing %s would reset the $%s that this budget has used. If you want that, change '
+            'it in the console or with `devart budget set` or `devart service set` first.',
+            p_field, trim_scale(p_used_usd)));
+    end if;
+end
+$$;
+
+-- p_scope and p_id are those of config_subjects. A null p_new removes the budget.
+create or replace function devart_private.put_config_budget(
+    p_scope text, p_id uuid, p_old jsonb, p_new jsonb
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_changes jsonb := devart_private.config_changed_fields(p_old, p_new);
+    v_is_service boolean := p_scope in ('model', 'tool_server', 'service');
+    v_budget devart.budgets;
+begin
+    -- An unchanged amount is left out, because setting it ends an approved increase.
+    if v_changes ? 'usd' or p_new is null then
+        v_changes := v_changes - 'usd' || jsonb_build_object('budget_usd', p_new -> 'usd');
+    end if;
+    select b.* into v_budget from devart.budgets b
+    where b.scope in ('total', 'project', 'agent', 'key') and b.scope_id = p_id;
+    perform devart_private.check_nothing_spent(f.name, coalesce(
+        v_budget.spent_usd + v_budget.held_usd,
+        (select s.spent_usd + s.held_usd from devart.service_registry s where s.id = p_id)))
+    from unnest('{period,time_zone}'::text[]) f (name) where p_old -> f.name <> p_new -> f.name;
+    if v_is_service then
+        perform devart.update_service(p_id, v_changes);
+    elsif p_new is null then
+        perform devart.delete_budget(v_budget.id);
+    elsif p_old is not null then
+        perform devart.update_budget(v_budget.id, v_changes);
+    else
+        insert into devart.budgets (
+            scope, scope_id, budget_usd, period, time_zone, hard_limit, alert_thresholds)
+        select p_scope::devart.budget_scope, p_id, n.* from jsonb_to_record(p_new) as n (
+            usd numeric, period devart.budget_period, time_zone text, hard_limit boolean,
+            alert_thresholds int[]);
+    end if;
+end
+$$;
+
+-- For the current project.
+create or replace function devart_private.put_config_budget_defaults(p_old jsonb, p_new jsonb)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_member constant text[] := '{member_budget_usd,member_budget_period}';
+    v_none constant jsonb := '{"member_budget_usd": null, "customer_budget_usd": null,
+        "task_budget_usd": null, "task_call_limit": null}';
+    v_changes jsonb := devart_private.config_changed_fields(v_none || p_old, v_none || p_new);
+begin
+    perform devart_private.check_nothing_spent(d.name || '_period', sum(b.spent_usd + b.held_usd))
+    from (values ('user', 'member_budget'), ('customer', 'customer_budget')) d (scope, name)
+    join devart.budgets b on b.scope = d.scope::devart.budget_scope
+    where b.project_id = (select devart.current_project()) and b.from_default
+      and v_changes ? (d.name || '_period') and p_new ? (d.name || '_usd')
+    group by d.name;
+    if v_changes ?| v_member then
+        perform devart.set_member_budget((p_new -> 'member_budget_usd')::numeric,
+            (p_new ->> 'member_budget_period')::devart.budget_period);
+    end if;
+    if v_changes - v_member <> '{}' then
+        perform devart.update_budget_defaults(v_changes - v_member);
+    end if;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/865_config_webhooks.sql ----
+
+begin;
+-- Applying webhook endpoints, which a file identifies by name.
+
+-- An endpoint that no file has named is named after its host: example.org, then example.org#2.
+create or replace function devart_private.name_webhook()
+returns trigger language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_host text := left(split_part(devart_private.webhook_origin(new.url), '//', 2), 100);
+    v_place int := 1;
+begin
+    -- The lock of sync_webhook_topic, so that concurrent inserts choose different names.
+    perform from devart.system_settings s where s.key = 'outbox_topics' for no key update;
+    new.name := v_host;
+    while exists (
+        select from devart_private.webhook_endpoints e
+        where e.project_id = new.project_id and e.name = new.name
+    ) loop
+        v_place := v_place + 1;
+        new.name := v_host || '#' || v_place;
+    end loop;
+    return new;
+end
+$$;
+create or replace trigger webhook_endpoints_name before insert on devart_private.webhook_endpoints
+    for each row when (new.name is null) execute function devart_private.name_webhook();
+
+-- Gives each new name of a file to an unlisted endpoint with the same URL, so that the file does
+-- not duplicate it. Returns the changes.
+create or replace function devart_private.rename_config_webhooks(p_entries jsonb)
+returns setof jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_new record;
+    v_old devart_private.webhook_endpoints;
+begin
+    for v_new in
+        select k.path, p.id as project_id, e.value ->> 'url' as url
+        from jsonb_each(p_entries) e, cast(e.key as text[]) k (path), devart.projects p
+        where k.path[3] = 'webhooks' and p.name = k.path[2] and not exists (
+            select from devart_private.webhook_endpoints w
+            where w.project_id = p.id and w.name = k.path[4])
+    loop
+        select w.* into v_old from devart_private.webhook_endpoints w
+        where w.project_id = v_new.project_id and w.url = v_new.url
+          and not p_entries ? (v_new.path[:3] || w.name)::text
+        order by w.id limit 1;
+        continue when not found;
+        update devart_private.webhook_endpoints w set name = v_new.path[4] where w.id = v_old.id;
+        return next jsonb_build_object('path', array_to_string(v_new.path[:3], '.'),
+            'before', v_old.name, 'after', v_new.path[4]);
+    end loop;
+end
+$$;
+
+-- The fields of an entry that are a variable which the CLI could not expand.
+create or replace function devart_private.config_unset_variables(p_webhook jsonb)
+returns table (field text, variable text) language sql immutable rows 1
+set search_path = pg_catalog, pg_temp as $$
+    select f.name, v.name
+    from unnest('{url,secret}'::text[]) f (name),
+        substring(p_webhook ->> f.name from '^[$][{](.*)[}]$') v (name)
+    where v.name is not null
+$$;
+
+-- For the current project. A null p_new deletes the endpoint. Errors: 22023, 55000.
+create or replace function devart_private.put_config_webhook(p_name text, p_old jsonb, p_new jsonb)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_changed jsonb := devart_private.config_changed_fields(p_old, p_new);
+    v_events text[] := array(select jsonb_array_elements_text(p_new -> 'events'));
+    v_id uuid := (
+        select w.id from devart_private.webhook_endpoints w
+        where w.project_id = devart.current_project() and w.name = p_name);
+begin
+    if p_new is null then
+        perform devart.delete_webhook_endpoint(v_id);
+        return;
+    end if;
+    perform devart_private.refuse_argument(u.field, format(
+        'The environment variable %s is not set, and this webhook is new.', u.variable))
+    from devart_private.config_unset_variables(p_new) u;
+    if v_changed ->> 'format' = 'json' and not v_changed ? 'url' then
+        perform devart_private.refuse_argument('format', 'The format json would reveal this '
+            'webhook''s Slack URL. Set `format: slack`, or remove the webhook first.');
+    end if;
+    if v_changed ->> 'secret'
+       !~ '^whsec_([A-Za-z0-9+/]{4}){8,21}([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$' then
+        perform devart_private.refuse_argument('secret', 'must be whsec_ and 24 to 64 bytes in '
+            'base64. Create one with: echo whsec_$(openssl rand -base64 32)');
+    end if;
+    if v_id is null then
+        v_id := devart.create_webhook_endpoint(p_new ->> 'url', v_events, p_new ->> 'format')
+            ->> 'id';
+        update devart_private.webhook_endpoints w set name = p_name where w.id = v_id;
+        v_changed := devart_private.config_changed_fields(
+            p_new - 'secret' || '{"enabled": true}', p_new);
+    end if;
+    -- With url among its columns, a change of the format is audited too.
+    update devart_private.webhook_endpoints w
+    set format = p_new ->> 'format', url = w.url where w.id = v_id and v_changed ? 'format';
+    perform devart.update_webhook_endpoint(
+        v_id, p_new ->> 'url', v_events, (v_changed -> 'enabled')::boolean)
+    where v_changed ?| '{url,events,enabled}';
+    update devart_private.webhook_endpoints w
+    set secret = decode(substr(v_changed ->> 'secret', 7), 'base64'),
+        previous_secret = case when p_old is not null then w.secret end,
+        rotated_at = case when p_old is not null then now() end
+    where w.id = v_id and v_changed ? 'secret';
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/866_config_report.sql ----
+
+begin;
+-- What apply_config reports, from the installation's entries before and after it.
+
+-- Each added or removed entry, and each changed field of the others.
+create or replace function devart_private.config_changes(p_before jsonb, p_after jsonb)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+    with masked as materialized (
+        select devart_private.config_masked(p_before) as old,
+            devart_private.config_masked(p_after) as new
+    )
+    select coalesce(jsonb_agg(
+        jsonb_build_object('path', array_to_string(c.path, '.'), 'before', c.old,
+            'after', case when c.old = c.new then '"a new value"' else c.new end)
+        order by c.path), '[]')
+    from masked m, jsonb_each(p_before) b full join jsonb_each(p_after) a using (key), lateral (
+        select key::text[], devart_private.config_without_defaults(key::text[], m.old -> key),
+            devart_private.config_without_defaults(key::text[], m.new -> key)
+        where a.value is null or b.value is null
+        union all
+        select key::text[], b.value, a.value
+        where a.value <> b.value and jsonb_typeof(a.value) <> 'object'
+        union all
+        select key::text[] || f.name, m.old -> key -> f.name, m.new -> key -> f.name
+        from jsonb_object_keys(
+            case jsonb_typeof(a.value) when 'object' then a.value || b.value end) f (name)
+        where a.value -> f.name is distinct from b.value -> f.name
+    ) c (path, old, new)
+    where a.value is distinct from b.value and coalesce(c.old, c.new) is not null
+$$;
+
+-- p_entries: those of the file.
+create or replace function devart_private.config_warnings(
+    p_entries jsonb, p_before jsonb, p_after jsonb
+)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+    with entry as (select e.key, e.key::text[] as path, e.value from jsonb_each(p_entries) e)
+    select coalesce(jsonb_agg(
+        jsonb_build_object('path', array_to_string(w.path, '.'), 'message', w.message)
+        order by w.path), '[]')
+    from (
+        select trim_array(e.path, 1),
+            'skipped, because it does not exist. Create it, and apply the file again'
+        from entry e
+        where devart_private.config_kind(e.path) in ('budget', 'limits', 'shared_with')
+          and trim_array(e.path, 1) not in (select u.path from devart_private.config_subjects() u)
+        union
+        select e.path || u.field, format('%s is not set, so the stored value is kept', u.variable)
+        from entry e, devart_private.config_unset_variables(e.value) u where e.path[3] = 'webhooks'
+        union
+        select e.path, 'its signing secret is random. Set `secret`, or get a new one with '
+            '`devart webhook rotate`'
+        from entry e
+        where p_after -> e.key ->> 'format' = 'json' and not p_before ? e.key
+          and not e.value ? 'secret'
+        union
+        select k.path, 'removing a budget discards its count of spending. If you add it '
+            'again, it starts at $0'
+        from jsonb_each(p_before) b, cast(b.key as text[]) k (path)
+        where case devart_private.config_kind(k.path)
+            -- A service keeps counting without a budget.
+            when 'budget' then not p_after ? b.key and k.path[1] in ('budget', 'projects')
+                and k.path[3] is distinct from 'services'
+            when 'budget_defaults' then exists (
+                select from unnest('{member_budget_usd,customer_budget_usd}'::text[]) f (name)
+                where b.value ? f.name and not p_after -> b.key ? f.name) end
+        union
+        select array['projects', p.name, 'webhooks', n.name], format(
+            'the webhook %s has the same URL, so events that match both arrive twice', o.name)
+        from devart_private.webhook_endpoints n join devart.projects p on p.id = n.project_id
+        join devart_private.webhook_endpoints o
+            on (o.project_id, o.url) = (n.project_id, n.url) and o.id < n.id
+    ) w (path, message)
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/867_config_apply.sql ----
+
+begin;
+-- Applying a configuration. It calls the functions behind the single commands, so their rules hold.
+-- It runs as an operator, because it crosses projects and the scope config opens none of them.
+
+-- The entries of these kinds that have to change. new is null for one that goes.
+create or replace function devart_private.config_plan(
+    p_state jsonb, p_entries jsonb, p_prune boolean, p_kinds text[]
+)
+returns table (path text[], kind text, old jsonb, new jsonb) language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    for path, old, new in
+        select key::text[], s.value, e.value
+        from jsonb_each(p_state) s full join jsonb_each(p_entries) e using (key)
+        where (p_prune or e.value is not null) and s.value is distinct from e.value
+    loop
+        kind := devart_private.config_kind(path);
+        continue when kind <> all (p_kinds);
+        if kind = 'webhooks' and old is not null then
+            new := jsonb_build_object('url', old -> 'url', 'secret', old -> 'secret')
+                || (new - array(select u.field from devart_private.config_unset_variables(new) u));
+        end if;
+        continue when kind = 'shared_with' and old @> new and new @> old;
+        -- A model with another provider or upstream does not inherit the prices.
+        if not p_prune and jsonb_typeof(old) = 'object' and (old -> 'provider', old -> 'upstream')
+           is not distinct from (new -> 'provider', new -> 'upstream') then
+            new := old || new;
+        end if;
+        old := devart_private.config_with_defaults(path, old);
+        new := devart_private.config_with_defaults(path, new);
+        if old is distinct from new then
+            return next;
+        end if;
+    end loop;
+end
+$$;
+
+-- Changes one entry in the current project. p_scope and p_id: the subject that it is or belongs to.
+create or replace function devart_private.put_config_entry(
+    p_path text[], p_scope text, p_id uuid, p_old jsonb, p_new jsonb
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_kind text := devart_private.config_kind(p_path);
+    v_name text := p_path[cardinality(p_path)];
+    v_text text := p_new #>> '{}';
+begin
+    case
+    when v_kind = 'settings' and p_new = devart_private.config_default(p_path, null) then
+        perform devart.reset_setting(v_name);
+    when v_kind = 'settings' then
+        perform devart.set_setting(v_name, p_new);
+    when v_kind = 'projects' and p_new is null then
+        perform devart.delete_project(v_name);
+    when v_kind = 'projects' then
+        perform devart.create_project(v_name);
+    when v_kind in ('prompt_role', 'archived') then
+        perform devart.update_project(p_path[2], jsonb_build_object(v_kind, p_new));
+    when v_kind = 'retention' then
+        perform devart.set_project_retention(p_new);
+    when v_kind = 'groups' then
+        perform devart.set_group_role(v_name, p_path[2], v_text::devart.app_role);
+    when v_kind = 'tool_rules' and p_new is null then
+        perform devart.delete_tool_rule(r.id) from devart.tool_rules r
+        where r.project_id = devart.current_project() and r.pattern = v_name;
+    when v_kind = 'tool_rules' then
+        perform devart.set_tool_rule(v_name, v_text);
+    when v_kind = 'webhooks' then
+        perform devart_private.put_config_webhook(v_name, p_old, p_new);
+    when v_kind = 'budget_defaults' then
+        perform devart_private.put_config_budget_defaults(p_old, p_new);
+    when v_kind = 'models' and p_new is null then
+        perform devart.remove_model(p_id);
+    when v_kind = 'models' then
+        perform devart_private.put_config_model(p_id, v_name, p_old, p_new);
+    when v_kind = 'deployments' and p_new is null then
+        perform devart.remove_model_deployment(p_id);
+    when v_kind = 'deployments' then
+        perform devart.add_model_deployment(s.id, split_part(v_name, '/', 1),
+            substr(v_name, strpos(v_name, '/') + 1), (p_new -> 'weight')::int)
+        from devart.service_registry s where s.name = p_path[2];
+    when v_kind = 'fallback' then
+        -- write_config has cleared the previous one.
+        perform devart.add_model(p_path[2], fallback => v_text) where p_new is not null;
+    when p_id is null and p_path[3] = 'services' then
+        insert into devart.service_registry as s (name) values (p_path[4]) returning s.id into p_id;
+        perform devart_private.put_config_budget('service', p_id, null, p_new);
+    when p_id is null then
+        -- An agent, a key or a tool server that does not exist: config_warnings reports it.
+        null;
+    when v_kind = 'budget' then
+        perform devart_private.put_config_budget(p_scope, p_id, p_old, p_new);
+    when v_kind = 'shared_with' then
+        perform devart.share_service(p_id, true,
+            case when p_new is not null then array(select jsonb_array_elements_text(p_new)) end);
+    when v_kind = 'limits' then
+        perform devart.set_rate_limit(p_scope, p_id, (p_new -> 'requests_per_minute')::bigint,
+            (p_new -> 'tokens_per_minute')::bigint, (p_new -> 'calls_in_flight')::bigint);
+    end case;
+end
+$$;
+
+-- Changes the entries of these kinds in this order, removals first. An error gets the entry's path.
+create or replace function devart_private.put_config_entries(
+    p_entries jsonb, p_prune boolean, p_kinds text[]
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_path text[];
+    v_scope text;
+    v_id uuid;
+    v_old jsonb;
+    v_new jsonb;
+    v_detail text;
+    v_field text;
+begin
+    for v_path, v_scope, v_id, v_old, v_new in
+        select c.path, u.scope, u.id, c.old, c.new
+        from devart_private.config_plan(
+            devart_private.config_state(), p_entries, p_prune, p_kinds) c
+        left join devart_private.config_subjects() u
+            on u.path = trim_array(c.path, cardinality(c.path) % 2)
+        -- An archived project accepts no new webhooks.
+        order by c.kind = 'archived' and c.new = 'true', array_position(p_kinds, c.kind),
+            c.new is not null, c.path
+    loop
+        perform set_config('devart.project', case
+            when v_path[1] = 'projects' and cardinality(v_path) > 2 then v_path[2]
+            else 'default' end, true);
+        perform devart_private.put_config_entry(v_path, v_scope, v_id, v_old, v_new);
+    end loop;
+exception when data_exception or integrity_constraint_violation or no_data_found
+    or sqlstate '55000' then
+    get stacked diagnostics v_detail = pg_exception_detail;
+    if sqlstate = '55P03' then
+        raise;
+    end if;
+    v_field := substring(v_detail from '^[{]"field": ?"([^"]*)');
+    perform devart_private.refuse_config(v_path || case when v_new ? v_field then v_field end, case
+        when v_field = 'substitute_service_id' then replace(sqlerrm, v_field || ' ', '')
+        when v_field is not null then sqlerrm
+        when sqlstate = '23505' then 'the name is already taken'
+        else 'a value is out of range' end);
+end
+$$;
+
+-- Each round reads the state again, since the previous one creates and removes what it refers to.
+create or replace function devart_private.write_config(p_entries jsonb, p_prune boolean)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_renamed jsonb := to_jsonb(array(select devart_private.rename_config_webhooks(p_entries)));
+    v_before jsonb := devart_private.config_state();
+    v_after jsonb;
+begin
+    perform devart_private.put_config_entries(p_entries, p_prune, '{projects,settings}');
+    perform devart_private.put_config_entries(
+        p_entries, p_prune, '{archived,prompt_role,retention,groups,tool_rules,webhooks}');
+    perform devart_private.lock_config_money(
+        array_agg(c.path[2]) filter (where c.kind = 'budget_defaults'))
+    from devart_private.config_plan(v_before, p_entries, p_prune,
+        '{models,deployments,fallback,shared_with,budget,budget_defaults,limits}') c
+    having count(*) > 0;
+    perform devart_private.put_config_entries(p_entries, p_prune, '{models}');
+    -- So that reversing a fallback does not pass through a cycle.
+    perform devart.update_service(s.id, '{"substitute_service_id": null}')
+    from devart_private.config_plan(v_before, p_entries, p_prune, '{fallback}') c
+    join devart.service_registry s on s.name = c.path[2];
+    perform devart_private.put_config_entries(p_entries, p_prune, '{deployments,fallback}');
+    perform devart_private.put_config_entries(
+        p_entries, p_prune, '{shared_with,budget,budget_defaults,limits}');
+    v_after := devart_private.config_state();
+    return jsonb_build_object(
+        'changes', v_renamed || devart_private.config_changes(v_before, v_after),
+        'warnings', devart_private.config_warnings(p_entries, v_before, v_after));
+end
+$$;
+
+-- Refuses the changes with which the holder of a service key could get a user account, or make or
+-- remove an admin of the installation. Errors: 42501.
+create or replace function devart_private.check_config_of_account(p_changes jsonb)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.refuse_config(array[c.path],
+        'only a user who is an admin of the installation may change this; the scope config does '
+        'not allow it. Have one apply the file', '42501')
+    from jsonb_to_recordset(p_changes) as c (path text, before jsonb, after jsonb)
+    where c.path like 'projects.default.groups.%' and '"admin"' in (c.before, c.after)
+       or c.path in ('settings.sign_up_open', 'settings.new_user_domains',
+           'settings.new_user_role', 'settings.password_sign_in');
+end
+$$;
+
+-- The audit log names the caller of apply_config, not the operator as which it runs.
+create or replace function devart_private.audit_config_actor()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    new.actor := coalesce((select a.actor from devart_private.config_applies a), new.actor);
+    return new;
+end
+$$;
+create or replace trigger audit_log_0_config_actor before insert on devart.audit_log
+    for each row when (new.actor = 'role:devart_owner')
+    execute function devart_private.audit_config_actor();
+
+-- Returns changes and warnings. Errors: 22023 with the entry's path as its field, 42501.
+create or replace function devart.apply_config(
+    config jsonb, prune boolean default false, dry_run boolean default false
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project text := current_setting('devart.project', true);
+    v_result jsonb;
+begin
+    perform devart_private.lock_own_account();
+    perform devart_private.require_installation_admin('config');
+    perform devart_private.check_config(config);
+    -- One apply at a time.
+    lock table devart_private.config_applies in exclusive mode;
+    insert into devart_private.config_applies values (devart_private.actor());
+    v_result := devart_private.as_devart(
+        'select devart_private.write_config($1 -> 0, ($1 -> 1)::boolean)',
+        jsonb_build_array(devart_private.config_entries(config), prune is true));
+    delete from devart_private.config_applies a where a.actor is not null;
+    perform set_config('devart.project', coalesce(v_project, ''), true);
+    if devart.my_account_id() is not null then
+        perform devart_private.check_config_of_account(v_result -> 'changes');
+    end if;
+    if dry_run or v_result -> 'changes' = '[]' then
+        raise sqlstate 'DVDRY';
+    end if;
+    return v_result;
+exception when sqlstate 'DVDRY' then
+    -- The writes are rolled back.
+    return v_result;
+end
+$$;
 reset role;
 commit;
 
@@ -49485,6 +53266,9 @@ comment on function devart.change_tasks is
 comment on function devart.find_tasks is
     'Returns the ids of visible tasks that match all non-null filters, newest first. q searches '
     'titles.';
+comment on function devart.search_tasks is
+    'Returns the tasks among ids whose title, description, payload, result or last error contains '
+    'text, newest first. After max_ms it stops, and adds the last id it read with a null excerpt.';
 comment on function devart.find_by_short_id is
     'Finds tasks, runs, approvals, agents, services, sandboxes and documents by the last eight '
     'characters of their id.';
@@ -49730,11 +53514,21 @@ comment on function devart.remove_model_deployment is
     'Removes a deployment, unless it is its model''s only one. For admins.';
 comment on function devart.gateway_token is
     'Returns the key with which a task calls the gateway. It is valid until the lease ends.';
+comment on function devart.find_model_calls is
+    'Returns the ids of visible model calls that match all non-null filters, newest first. owner '
+    'is the email address or id of a personal key''s user, and tag is NAME=VALUE.';
+comment on function devart.search_model_calls is
+    'Returns the calls among ids whose error, or readable request or response, contains text, '
+    'newest first. After max_ms it stops, and adds the last id it read with a null excerpt.';
+comment on function devart.gateway_key_owner is
+    'Returns the email address of a personal key''s owner, to that user and to admins.';
 comment on function devart.model_call_bodies is
     'Returns the stored request and response of a model call. Returns no row while the call runs, '
     'or if they were not stored or have expired.';
 comment on function devart.cost_report is
     'Returns spending by project, user, key, model, month, day or tag.';
+comment on function devart.cost_report_project is
+    'Returns the one project that cost_report covers with these arguments, or null for all.';
 comment on function devart.usage_by is
     'Sums spending between two UTC days, inclusive, grouped by any of day, service, agent, '
     'workflow, kind and unit.';
@@ -49942,6 +53736,12 @@ comment on function devart.invite_user is
 comment on function devart.set_user_suspended is
     'Suspends a user, which ends their sessions and blocks their personal keys, or ends the '
     'suspension. For admins of the installation. Returns the keys that the user issued.';
+comment on function devart.user_projects is
+    'Lists each user''s role, personal keys and spending this month (UTC), by project. Admins of '
+    'the installation get all projects, a project''s admins the current one, and others nothing.';
+comment on function devart.admins_to_ask is
+    'For a user without a role: the email addresses of up to three admins of the installation. '
+    'Empty with open sign-up or Supabase Auth.';
 comment on function devart.suspended_users is
     'Lists suspended users. Empty except for admins of the installation.';
 comment on function devart.set_group_role is
@@ -49958,6 +53758,16 @@ comment on function devart.remove_user is
 comment on function devart.create_service_account is
     'Creates a service account with scopes and a role no higher than the caller''s. Returns its '
     'first key, which is shown only once.';
+comment on function devart.adopt_service_account is
+    'Makes the calling admin the issuer of a service account''s active keys.';
+comment on function devart.service_account_problem is
+    'Returns why a service account or one of its keys does not work, or null.';
+comment on function devart.export_config is
+    'Returns the installation''s configuration, without defaults and secrets.';
+comment on function devart.apply_config is
+    'Applies a configuration completely or not at all. Returns the changes and warnings.';
+comment on function devart.config_schema is
+    'Returns the JSON Schema of a configuration.';
 comment on function devart.rotate_service_key is
     'Issues another key for a service account. The older key works until it is revoked; at most '
     'two can be live.';
@@ -49967,6 +53777,9 @@ comment on function devart.service_account_keys is
     'Lists the ids and expiry times of a service account''s live keys, never the keys themselves.';
 comment on function devart.delete_service_account is
     'Deletes a service account and revokes its keys.';
+comment on function devart.audit_report is
+    'Lists audit log entries with names and summaries, newest first, by UTC day, actor and '
+    'resource. For admins.';
 comment on function devart.audit_entries is
     'Lists audit log entries that match all non-null filters, newest first. For admins.';
 comment on function devart.settings is
@@ -49977,7 +53790,7 @@ comment on function devart.reset_setting is
     'Restores a setting''s default, and makes it follow the defaults of future versions. For '
     'admins.';
 comment on function devart.health is
-    'Reports the state of the scheduler, the bridges and the outbox.';
+    'Reports the state of the scheduler, the gateways, the bridges and the outbox.';
 comment on function devart.outbox_rows is
     'Lists outbox messages, oldest first. only_buried selects dead letters.';
 comment on function devart.replay_outbox is
@@ -50143,8 +53956,10 @@ comment on function devart.reads_all_costs is
 comment on function devart.reads_prompts is
     'Returns whether the caller''s role may read prompts and tool results in the current project.';
 comment on function devart.create_project is 'Creates a project. For admins of the installation.';
+comment on function devart.delete_project is
+    'Deletes an empty project with its memberships and configuration.';
 comment on function devart.update_project is
-    'Changes a project''s prompt_role, for its admins, or archived, for admins of the '
+    'Changes a project''s prompt_role, for its admins, or name and archived, for admins of the '
     'installation.';
 comment on function devart.my_projects is 'Lists the caller''s projects, with the role in each.';
 comment on function devart.set_project_member is
@@ -50503,6 +54318,26 @@ comment on column devart.task_waits.answer_schema is 'The JSON Schema of the ans
 reset role;
 commit;
 
+-- ---- sql/idempotent/938_comments_erasure.sql ----
+
+begin;
+-- Comments on the functions of erasure and retention.
+
+comment on function devart.preview_erasure is
+    'Counts what devart.erase would remove, and changes nothing. Admins only.';
+comment on function devart.erase is
+    'Starts erasing the content of one customer, task, call, user or tag (KEY=VALUE) in the '
+    'current project, and returns the erasure''s id. Amounts stay. Admins only.';
+comment on function devart.erasures is
+    'The erasures of the current project, newest first, with their progress. Admins only.';
+comment on function devart.project_retention is
+    'The retention periods that the current project has set, in days.';
+comment on function devart.set_project_retention is
+    'Replaces the current project''s periods: task_days, failed_task_days and model_body_days. '
+    'Admins only.';
+reset role;
+commit;
+
 -- ---- sql/idempotent/939_comments_webhooks.sql ----
 
 begin;
@@ -50691,6 +54526,9 @@ grant execute on function
     devart.retry_task(uuid), devart.trust_task(uuid, text),
     devart.stuck_tasks(), devart.confirm_step(uuid, text, jsonb),
     devart.service_account_keys(uuid),
+    devart.service_account_problem(uuid), devart.adopt_service_account(uuid),
+    devart.export_config(), devart.apply_config(jsonb, boolean, boolean), devart.config_schema(),
+    devart.delete_project(text),
     devart.create_service_account(text, devart.app_role, devart.area[], timestamptz),
     devart.rotate_service_key(uuid, timestamptz), devart.revoke_service_key(uuid, text),
     devart.delete_service_account(uuid),
@@ -50739,11 +54577,13 @@ grant execute on function
     devart.agent_keys(uuid), devart.agent_activity(uuid[], timestamptz),
     devart.snooze(uuid, timestamptz), devart.saved_views(), devart.save_view(text, text, text),
     devart.delete_view(uuid), devart.audit_entries(text, text, text, bigint, int),
+    devart.audit_report,
     devart.outbox_rows(text, boolean, bigint, int), devart.replay_outbox(text, bigint[]),
     devart.purge_outbox(text, bigint[]), devart.users(),
     devart.invite_user(text, devart.app_role), devart.set_user_role(uuid, devart.app_role),
     devart.remove_user(uuid),
     devart.set_user_suspended(uuid, boolean), devart.suspended_users(),
+    devart.user_projects(), devart.admins_to_ask(),
     devart.set_group_role(text, text, devart.app_role), devart.group_roles(),
     devart.set_github_rule(
         text, text, text, text[], devart.task_priority, devart.task_trust),
@@ -50965,14 +54805,25 @@ grant execute on function devart.test_model, devart.update_model_prices to authe
 grant select on devart.model_calls, devart.gateways to authenticated, devart_agent;
 grant execute on function devart.add_model, devart.remove_model to authenticated;
 grant execute on function devart.model_call_bodies to authenticated, devart_agent;
+grant execute on function
+    devart.find_model_calls, devart.gateway_key_owner, devart.search_model_calls,
+    devart.search_tasks
+to authenticated, devart_agent;
 grant execute on function devart.gateway_token to devart_agent;
 grant execute on function devart.my_budgets to devart_agent;
 grant execute on function devart.reads_shared_costs, devart.shared_services
     to authenticated, devart_agent;
-grant execute on function devart.cost_report, devart.set_member_budget, devart.share_service,
+grant execute on function devart.cost_report, devart.cost_report_project,
+    devart.set_member_budget, devart.share_service,
     devart.update_budget_defaults
     to authenticated;
 grant execute on function devart.rate_limits, devart.set_rate_limit to authenticated;
+
+-- Erasure and retention
+grant execute on function
+    devart.erase, devart.preview_erasure, devart.erasures, devart.project_retention,
+    devart.set_project_retention
+    to authenticated;
 
 -- Gateway keys
 grant select on devart.gateway_keys to authenticated;

@@ -21,8 +21,9 @@ const UNGUARDED: &str = "
     order by 1";
 
 /// Of which no caller gives any element.
-const MADE_BY_DEVART: [&str; 8] = [
+const MADE_BY_DEVART: [&str; 9] = [
     "charges.budget_window_ids",
+    "gateways.tool_server_ids",
     "holds.budget_ids",
     "holds.budget_window_ids",
     "model_catalog.tier_prices",
