@@ -81,6 +81,7 @@ impl World {
                       select id, id, 'm', 'm', 'chat', false, 'refused' from devart.agents;
                       select devart.create_gateway_key('app', true);
                       select devart.create_webhook_endpoint('http://hook.invalid');
+                      select devart.erase('nobody');
                       select devart.set_tool_rule('s/t', 'ask');
                       insert into devart.tool_calls (agent_id, tool, effect, outcome)
                       select id, 't', 'pure', 'refused' from devart.agents;

@@ -24,6 +24,9 @@ with named (kind, thing) as (
     union all
     select 'gateway key', jsonb_build_object('id', k.id) from devart.gateway_keys k
     union all
+    select 'erasure', jsonb_build_object('id', e.id, 'user_email', gen_random_uuid())
+    from devart.erasures() e
+    union all
     select 'webhook', jsonb_build_object('id', e -> 'id') from devart.webhook_endpoints() e
     union all
     select 'webhook message', jsonb_build_object('id', m -> 'id')

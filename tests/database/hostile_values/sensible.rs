@@ -21,6 +21,7 @@ const ABOUT: &[(&str, &str, &str)] = &[
     ("/api/budgets", "", "budget"),
     ("/api/charges/{charge_id}", "", "charge"),
     ("/api/charges", "", "hold"),
+    ("/api/erasures", "", "erasure"),
     ("/api/events", "", "event"),
     ("/api/github/rules", "", "github rule"),
     ("/api/ids", "", "task"),

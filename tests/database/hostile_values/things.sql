@@ -134,6 +134,8 @@ begin
 end
 $$;
 
+select devart.erase('nobody');
+
 -- Webhooks
 select devart.test_webhook_endpoint((e ->> 'id')::uuid)
 from generate_series(1, 30) n,
