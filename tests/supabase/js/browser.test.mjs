@@ -103,7 +103,7 @@ async function choosePassword(link, email) {
   await tab.getByLabel("New password").fill(PASSWORD);
   await tab.getByRole("button", { name: "Continue" }).click();
   await tab.getByRole("button", { name: "Account" }).click();
-  await tab.getByText(email).waitFor();
+  await tab.getByText(email, { exact: true }).waitFor();
   good(await client().auth.signInWithPassword({ email, password: PASSWORD }));
   await tab.context().close();
 }
