@@ -14,7 +14,7 @@ def main() -> None:
     """Work on one task: once before its sleep, and once after."""
     with AgentSDK.from_env() as sdk:
 
-        def handle(task: Task) -> str | None:
+        def handle(task: Task) -> None:
             client = OpenAI(**sdk.gateway(task))
 
             def ask(prompt: str, words: int) -> str | None:
@@ -29,7 +29,7 @@ def main() -> None:
             ask("Group the tickets.", 800)
             wake_at = sdk.step("schedule")(lambda: int(time.time()) + 2)
             sdk.sleep_until(datetime.fromtimestamp(wake_at, UTC))
-            return ask("Write the report.", 1200)
+            ask("Write the report.", 1200)
 
         sdk.run(handle, max_tasks=2)
 

@@ -1,4 +1,4 @@
--- Descriptions of the functions for projects.
+-- Descriptions: Projects.
 
 comment on function devart.default_project is 'Returns the id of the project "default".';
 comment on function devart.current_project is

@@ -1,4 +1,4 @@
--- Comments on the functions of erasure and retention.
+-- Descriptions: Erasure and retention.
 
 comment on function devart.preview_erasure is
     'Counts what devart.erase would remove, and changes nothing. Admins only.';

@@ -1,4 +1,4 @@
--- Outgoing webhooks.
+-- Descriptions: Webhooks.
 
 comment on function devart.create_webhook_endpoint is
     'Adds a webhook endpoint to the current project, and returns its secret once. For admins.';
