@@ -111,7 +111,7 @@ async function allPages<P extends PathOf<"get">>(path: P, given: AnyRequest): Pr
   let page: Page | undefined;
   do {
     const query: Record<string, unknown> = { ...given.query, limit: MAX_PAGE_ROWS, cursor: page?.next_cursor };
-    page = (await call("get", path, { ...given, query })) as unknown as Page;
+    page = readAnswer(await (await send("get", path, { ...given, query })).text()) as Page;
     items.push(...page.items);
   } while (page.next_cursor);
   return { ...page, items } as unknown as Answer<P, "get">;

@@ -11,6 +11,8 @@ const POLL_MS = 5_000;
 export function NoRole({ me, account }: { me: Schemas["Me"]; account: ReactNode }) {
   useQuery({ ...apiQuery("/api/me"), refetchInterval: POLL_MS });
   useTitle(texts.noRole);
+  // The API leaves out an empty list.
+  const { admins_to_ask: admins = [] }: Partial<Schemas["Me"]> = me;
   return (
     <>
       <header className="flex h-11 items-center justify-between border-b px-4">
@@ -20,7 +22,7 @@ export function NoRole({ me, account }: { me: Schemas["Me"]; account: ReactNode 
       <main className="mx-auto flex max-w-md flex-col items-center gap-3 px-4 py-24 text-center wrap-anywhere">
         <h1 className="text-xl font-medium">{texts.noRole}</h1>
         <p className="text-muted">{texts.askAdmin(me.email ?? me.id)}</p>
-        {me.admins_to_ask?.map((email) => (
+        {admins.map((email) => (
           <a key={email} href={`mailto:${encodeURIComponent(email).replace("%40", "@")}`} className="rounded text-accent-ink underline">
             {email}
           </a>
