@@ -53940,7 +53940,7 @@ commit;
 -- ---- sql/idempotent/933_comments_projects.sql ----
 
 begin;
--- Descriptions of the functions for projects.
+-- Descriptions: Projects.
 
 comment on function devart.default_project is 'Returns the id of the project "default".';
 comment on function devart.current_project is
@@ -54321,7 +54321,7 @@ commit;
 -- ---- sql/idempotent/938_comments_erasure.sql ----
 
 begin;
--- Comments on the functions of erasure and retention.
+-- Descriptions: Erasure and retention.
 
 comment on function devart.preview_erasure is
     'Counts what devart.erase would remove, and changes nothing. Admins only.';
@@ -54341,7 +54341,7 @@ commit;
 -- ---- sql/idempotent/939_comments_webhooks.sql ----
 
 begin;
--- Outgoing webhooks.
+-- Descriptions: Webhooks.
 
 comment on function devart.create_webhook_endpoint is
     'Adds a webhook endpoint to the current project, and returns its secret once. For admins.';

@@ -27,7 +27,7 @@ const run = await page.locator('main a[href^="/runs/"]').first().getAttribute("h
 await page.goto(run, SETTLED);
 await shoot("run");
 await page.goto(`/tasks/${runTaskWithCalls()}`, SETTLED);
-await page.setViewportSize({ width: 1200, height: 880 });
+await page.setViewportSize({ width: 1200, height: 1030 });
 await page.getByRole("button", { name: /Call \d+ to/ }).last().waitFor();
 await shoot("calls");
 await browser.close();

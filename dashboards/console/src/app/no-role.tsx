@@ -12,7 +12,7 @@ export function NoRole({ me, account }: { me: Schemas["Me"]; account: ReactNode 
   useQuery({ ...apiQuery("/api/me"), refetchInterval: POLL_MS });
   useTitle(texts.noRole);
   // The API leaves out an empty list.
-  const { admins_to_ask: admins = [] }: Partial<Schemas["Me"]> = me;
+  const admins = (me.admins_to_ask as string[] | undefined) ?? [];
   return (
     <>
       <header className="flex h-11 items-center justify-between border-b px-4">
