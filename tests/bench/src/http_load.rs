@@ -77,7 +77,8 @@ impl Load {
     }
 }
 
-async fn read_answer(connection: &mut TcpStream, answer: &mut Vec<u8>) -> Result<()> {
+/// Reads one response, head and body.
+pub async fn read_answer(connection: &mut TcpStream, answer: &mut Vec<u8>) -> Result<()> {
     answer.clear();
     while length_of(answer).is_none_or(|length| answer.len() < length) {
         let read = connection.read_buf(answer).await?;

@@ -47,6 +47,10 @@ enum Scenario {
     Projects,
     Concurrency,
     Pickup,
+    Fleet,
+    FleetIdle,
+    FleetWorking,
+    FleetRestart,
     Realtime,
     Console,
     RoundTrips,
@@ -85,8 +89,8 @@ async fn main() -> Result<()> {
     let mut chosen = arguments.scenarios.clone();
     if chosen.is_empty() {
         chosen = Scenario::value_variants().to_vec();
-        // It is a part of `peers`.
-        chosen.retain(|scenario| *scenario != Scenario::Drain);
+        // These repeat others.
+        chosen.retain(|scenario| !matches!(scenario, Scenario::Drain | Scenario::Fleet));
     }
     let template = Template::create().await?;
     let mut failed = Vec::new();
@@ -142,6 +146,16 @@ async fn run(
         Scenario::Projects => scenarios::projects::run(cluster, seconds, rows, report).await,
         Scenario::Concurrency => scenarios::concurrency::run(cluster, seconds, report).await,
         Scenario::Pickup => scenarios::pickup::run(cluster, seconds, report).await,
+        Scenario::Fleet => {
+            scenarios::fleet::idle::run(cluster, seconds, report).await?;
+            let cluster = &BenchCluster::start(template).await?;
+            scenarios::fleet::working::run(cluster, seconds, report).await
+        }
+        Scenario::FleetIdle => scenarios::fleet::idle::run(cluster, seconds, report).await,
+        Scenario::FleetWorking => scenarios::fleet::working::run(cluster, seconds, report).await,
+        Scenario::FleetRestart => {
+            scenarios::fleet::working::restart(cluster, seconds, report).await
+        }
         Scenario::Realtime => scenarios::realtime::run(cluster, seconds, report).await,
         Scenario::Console => scenarios::console::run(cluster, report).await,
         Scenario::RoundTrips => scenarios::round_trips::run(cluster, seconds, report).await,

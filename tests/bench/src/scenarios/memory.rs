@@ -29,7 +29,7 @@ pub const JWT_SECRET: &str = "a secret of the benchmark, long enough";
 
 /// A running API on the bench's database; dropping it ends it.
 pub struct BenchApi {
-    child: Child,
+    pub child: Child,
     pub url: String,
 }
 
@@ -45,9 +45,18 @@ impl BenchApi {
     /// With further environment variables.
     pub async fn start_with(cluster: &BenchCluster, variables: &[(&str, &str)]) -> Result<Self> {
         let bind = TcpListener::bind("127.0.0.1:0")?.local_addr()?.to_string();
+        Self::start_at(cluster, &bind, variables).await
+    }
+
+    /// On this address.
+    pub async fn start_at(
+        cluster: &BenchCluster,
+        bind: &str,
+        variables: &[(&str, &str)],
+    ) -> Result<Self> {
         let program = std::env::current_exe()?.with_file_name("devart-api");
         let child = Command::new(program)
-            .env("API_BIND", &bind)
+            .env("API_BIND", bind)
             .env("API_DATABASE_URL", cluster.authenticator_url())
             .env("SUPABASE_JWT_SECRET", JWT_SECRET)
             .env("RUST_LOG", "warn")

@@ -11,6 +11,7 @@ pub mod create;
 pub mod create_by_api;
 pub mod deferred;
 pub mod finished;
+pub mod fleet;
 pub mod gateway;
 pub mod knowledge;
 pub mod lists;

@@ -1,11 +1,11 @@
 //! The model gateway in front of a mock provider that replies at once, with real budgets and
 //! recording on: its latency by request size and against LiteLLM, and the memory of streams.
 
-mod client;
+pub mod client;
 mod contender;
 pub mod customers;
 pub mod keys;
-mod servers;
+pub mod servers;
 pub mod throughput;
 pub mod tools;
 
