@@ -13,6 +13,7 @@ mod dead_connections;
 mod document;
 mod endurance;
 mod filtered_lists;
+mod fleet;
 mod github;
 mod hostile_requests;
 mod input;

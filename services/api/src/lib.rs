@@ -4,12 +4,15 @@
 mod account_attempts;
 mod app;
 mod auth;
+mod batches;
 mod broker_auth;
+mod claim;
 pub mod config;
 mod console;
 mod data;
 mod email;
 mod error;
+mod hints;
 mod http;
 mod intake;
 mod issuer;

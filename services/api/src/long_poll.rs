@@ -1,239 +1,307 @@
-//! Where claims wait for tasks without a database connection.
+//! Where claims wait for tasks without a database connection (docs/design/fleet.md).
 //!
-//! Agents of one project with the same capabilities take the same tasks, and wait in one group in order
-//! of arrival. A wake-up calls one agent of each group. Who finds a task lets two more try; who
-//! finds none ends the round, and who may take none passes it on. A thousand waiting agents thus
-//! cost a few queries per wake-up and not a thousand, while a thousand new tasks still reach all of
-//! them in a few rounds.
+//! One query finds the lanes that have tasks. A lane that has changed calls the claim that has
+//! waited longest among those that serve it. Each claim that finds a task lets the lane call two
+//! more, if it still has tasks.
 
-use std::collections::HashMap;
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::collections::{BTreeMap, HashMap};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use devart_core::capabilities;
 use devart_kit::listener::Wakeups;
-use tokio::sync::Notify;
-use tokio_util::sync::CancellationToken;
+use sqlx::PgPool;
+use tokio::sync::{Notify, oneshot};
+use tokio::time::{Instant, MissedTickBehavior};
 
-/// Notifications are hints and may be lost, so every group is called at least this often.
+use crate::data::fleet::{self, Claimant, ReadyLane};
+
+/// Wake-ups may be lost, so the lanes are read at least this often.
 pub const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// How many others may try after somebody found a task.
-const FAN_OUT: usize = 2;
+/// How many more claims are called for each one that found a task.
+const FAN_OUT: i32 = 2;
 
-/// The groups of waiting agents.
+/// How many lanes whose tasks nobody could take twice are tried again per interval.
+const RETRIES_PER_INTERVAL: usize = 10;
+
+/// A slower query is followed by a pause of its own length, so that it cannot occupy a core.
+const QUICK_QUERY: Duration = Duration::from_millis(3);
+const LONGEST_PAUSE: Duration = Duration::from_millis(100);
+
+/// The waiting claims of this process.
 #[derive(Default)]
 pub struct LongPoll {
-    groups: Mutex<HashMap<Vec<String>, Weak<Notify>>>,
-    calls: Arc<AtomicU64>,
+    room: Mutex<Room>,
+    read_again: Notify,
+    waiting: Arc<()>,
+}
+
+#[derive(Default)]
+struct Room {
+    seats: Seats,
+    last_ticket: u64,
+    lanes: HashMap<i32, Lane>,
+    /// The lanes were not read because nobody waited.
+    is_stale: bool,
+}
+
+/// By ticket, and so in order of arrival. A call sends the lane's id.
+type Seats = BTreeMap<u64, (Claimant, oneshot::Sender<i32>)>;
+
+#[derive(Default)]
+struct Lane {
+    ready: ReadyLane,
+    /// Claims that found tasks since the lanes were last read.
+    finds: i32,
+    /// A call reached nobody, and goes to the next claim that serves the lane.
+    is_calling: bool,
+    /// The last retry since it changed.
+    retried_at: Option<Instant>,
 }
 
 impl LongPoll {
-    /// How often the room was called so far. Note it before looking for a task, and compare after
-    /// taking a seat: a difference means that the call in between was missed.
-    pub fn calls(&self) -> u64 {
-        self.calls.load(Ordering::Acquire)
-    }
-
     /// How many claims wait.
     pub fn waiting(&self) -> usize {
-        self.groups().values().map(Weak::strong_count).sum()
+        Arc::strong_count(&self.waiting) - 1
     }
 
-    /// Joins the group of agents that can take the same tasks.
-    pub fn take_seat(&self, mut capabilities: Vec<String>) -> Seat {
-        capabilities.sort_unstable();
-        capabilities.dedup();
-        let mut groups = self.groups();
-        let existing = groups.get(&capabilities).and_then(Weak::upgrade);
-        let group = existing.unwrap_or_else(|| {
-            let group = Arc::default();
-            groups.insert(capabilities, Arc::downgrade(&group));
-            group
-        });
+    /// Counts a claim as waiting, seated or not, until the result is dropped.
+    pub fn enter(&self) -> Arc<()> {
+        Arc::clone(&self.waiting)
+    }
+
+    /// Queues a claim for one call.
+    pub fn take_seat(&self, claimant: Claimant) -> Seat<'_> {
+        let (sender, call) = oneshot::channel();
+        let room = &mut *self.room();
+        room.last_ticket += 1;
+        let mut lanes = room.lanes.values_mut();
+        if let Some(lane) = lanes.find(|it| it.is_calling && it.is_served_by(&claimant)) {
+            lane.is_calling = false;
+            let _ = sender.send(lane.ready.id);
+        } else {
+            room.seats.insert(room.last_ticket, (claimant, sender));
+        }
+        if std::mem::take(&mut room.is_stale) {
+            self.read_again.notify_one();
+        }
         Seat {
-            group,
-            calls: Arc::clone(&self.calls),
-            passed_on_in: AtomicU64::default(),
+            long_poll: self,
+            ticket: room.last_ticket,
+            call,
+            called_by: None,
         }
     }
 
-    /// Calls one agent of every group.
-    pub fn call(&self) {
-        self.calls.fetch_add(1, Ordering::AcqRel);
-        self.groups().retain(|_, group| {
-            let group = group.upgrade();
-            group.iter().for_each(|group| group.notify_one());
-            group.is_some()
-        });
-    }
-
-    /// Calls at every wake-up, and at least once per [`POLL_INTERVAL`], until shutdown.
-    pub async fn serve(self: Arc<Self>, mut wakeups: Wakeups, shutdown: CancellationToken) {
+    /// Reads the lanes and calls claims, for as long as it is polled.
+    pub async fn serve(&self, pool: &PgPool, mut wakeups: Wakeups) {
+        let mut ticks = tokio::time::interval(POLL_INTERVAL);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut is_failing = false;
         loop {
-            tokio::select! {
-                () = shutdown.cancelled() => return,
-                () = wakeups.next() => {}
-                () = tokio::time::sleep(POLL_INTERVAL) => {}
+            let is_tick = tokio::select! {
+                _ = ticks.tick() => true,
+                () = wakeups.next() => false,
+                () = self.read_again.notified() => false,
+            };
+            if self.room().rest_if_empty() {
+                continue;
             }
-            self.call();
+            let started = Instant::now();
+            let lanes = fleet::ready_lanes(pool).await;
+            let was_failing = std::mem::replace(&mut is_failing, lanes.is_err());
+            match lanes {
+                Ok(lanes) => self.room().update(lanes, is_tick),
+                Err(_) if was_failing => {}
+                Err(error) => tracing::warn!(%error, "cannot look for tasks, retrying: {error}"),
+            }
+            if started.elapsed() > QUICK_QUERY {
+                tokio::time::sleep(started.elapsed().min(LONGEST_PAUSE)).await;
+            }
         }
     }
 
-    /// The map is consistent between any two statements, so a panic elsewhere does not spoil it.
-    fn groups(&self) -> MutexGuard<'_, HashMap<Vec<String>, Weak<Notify>>> {
-        self.groups.lock().unwrap_or_else(PoisonError::into_inner)
+    /// The room is consistent between any two statements, so a panic elsewhere does not spoil it.
+    fn room(&self) -> MutexGuard<'_, Room> {
+        self.room.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-/// A place in a group.
-pub struct Seat {
-    group: Arc<Notify>,
-    calls: Arc<AtomicU64>,
-    /// The last call of the room in which it passed its turn on.
-    passed_on_in: AtomicU64,
-}
+impl Room {
+    fn rest_if_empty(&mut self) -> bool {
+        self.is_stale = self.seats.is_empty();
+        if self.is_stale {
+            self.lanes.clear();
+        }
+        self.is_stale
+    }
 
-impl Seat {
-    /// Waits to be called.
-    pub async fn called(&self) -> Turn<'_> {
-        self.group.notified().await;
-        Turn {
-            seat: self,
-            pass_on_to: 1,
+    fn update(&mut self, lanes: Vec<ReadyLane>, is_tick: bool) {
+        let mut before = std::mem::take(&mut self.lanes);
+        let mut unchanged = Vec::new();
+        for ready in lanes {
+            let mut lane = before.remove(&ready.id).unwrap_or_default();
+            let has_changed = lane.ready.tasks == 0 || lane.ready.fingerprint != ready.fingerprint;
+            let calls = (std::mem::take(&mut lane.finds) * FAN_OUT).min(ready.tasks);
+            lane.ready = ready;
+            if has_changed || calls > 0 {
+                lane.retried_at = None;
+                for _ in 0..calls.max(1) {
+                    lane.call(&mut self.seats);
+                }
+            } else if is_tick && !lane.is_calling {
+                unchanged.push((lane.retried_at, lane.ready.id));
+            }
+            self.lanes.insert(lane.ready.id, lane);
+        }
+        self.retry(unchanged);
+    }
+
+    /// A task may have been locked, so each lane is retried once. After that they take turns.
+    fn retry(&mut self, mut lanes: Vec<(Option<Instant>, i32)>) {
+        lanes.sort_unstable();
+        let first_retries = lanes.partition_point(|(retried_at, _)| retried_at.is_none());
+        for (_, id) in lanes.iter().take(first_retries + RETRIES_PER_INTERVAL) {
+            if let Some(lane) = self.lanes.get_mut(id) {
+                lane.retried_at = Some(Instant::now());
+                lane.call(&mut self.seats);
+            }
         }
     }
+}
 
-    /// Calls one of the group, perhaps this very seat: for a call that was missed.
-    pub fn call_again(&self) {
-        self.group.notify_one();
+impl Lane {
+    fn is_served_by(&self, claimant: &Claimant) -> bool {
+        claimant.project_id == self.ready.project_id
+            && capabilities::serves(&claimant.capabilities, &self.ready.required_capabilities)
+    }
+
+    fn call(&mut self, seats: &mut Seats) {
+        if self.is_calling {
+            return;
+        }
+        let first = seats.iter().find(|(_, seat)| self.is_served_by(&seat.0));
+        let ticket = first.map(|(ticket, _)| *ticket);
+        match ticket.and_then(|ticket| seats.remove(&ticket)) {
+            Some((_, sender)) => _ = sender.send(self.ready.id),
+            None => self.is_calling = true,
+        }
     }
 }
 
-/// The right to look for a task once. Passed on when its holder goes away half-way.
-pub struct Turn<'a> {
-    seat: &'a Seat,
-    pass_on_to: usize,
+/// A place in the queue. Dropped without an outcome, it passes its call on to another claim.
+pub struct Seat<'a> {
+    long_poll: &'a LongPoll,
+    ticket: u64,
+    call: oneshot::Receiver<i32>,
+    called_by: Option<i32>,
 }
 
-impl Turn<'_> {
-    /// There may be more where that came from.
+impl Seat<'_> {
+    /// Waits for the seat's one call.
+    pub async fn called(&mut self) {
+        self.called_by = (&mut self.call).await.ok();
+    }
+
+    /// The lane may have more, or the tasks were those of another lane.
     pub fn found_tasks(mut self) {
-        self.pass_on_to = FAN_OUT;
+        let mut room = self.long_poll.room();
+        if let Some(lane) = self.called_by.take().and_then(|id| room.lanes.get_mut(&id)) {
+            lane.finds += 1;
+            self.long_poll.read_again.notify_one();
+        }
     }
 
-    /// Nothing there for anybody of this group: the round is over.
+    /// No other claim would find anything in the lane either.
     pub fn found_nothing(mut self) {
-        self.pass_on_to = 0;
-    }
-
-    /// Not for this agent, which has as many tasks as it may, say; perhaps for others. Once per call
-    /// of the room: when the turn is back, it has been with all others.
-    pub fn could_take_none(mut self) {
-        let call = self.seat.calls.load(Ordering::Acquire);
-        let last = self.seat.passed_on_in.swap(call, Ordering::Relaxed);
-        self.pass_on_to = usize::from(last != call);
+        self.called_by = None;
     }
 }
 
-impl Drop for Turn<'_> {
+impl Drop for Seat<'_> {
     fn drop(&mut self) {
-        for _ in 0..self.pass_on_to {
-            self.seat.group.notify_one();
+        let room = &mut *self.long_poll.room();
+        room.seats.remove(&self.ticket);
+        let called_by = self.called_by.or(self.call.try_recv().ok());
+        if let Some(lane) = called_by.and_then(|id| room.lanes.get_mut(&id)) {
+            lane.call(&mut room.seats);
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use futures::FutureExt;
+    use uuid::Uuid;
 
     use super::*;
 
-    fn seat(room: &LongPoll, capability: &str) -> Seat {
-        room.take_seat(vec![capability.to_owned()])
+    fn seat<'a>(poll: &'a LongPoll, capability: &str) -> Seat<'a> {
+        poll.take_seat(Claimant {
+            capabilities: vec![capability.to_owned()],
+            ..Claimant::default()
+        })
     }
 
-    #[tokio::test]
-    async fn a_call_reaches_one_agent_of_each_group() {
-        let room = LongPoll::default();
-        let (a1, a2, b) = (seat(&room, "a"), seat(&room, "a"), seat(&room, "b"));
-        let mut first = Box::pin(a1.called());
-        let mut second = Box::pin(a2.called());
-        let mut other = Box::pin(b.called());
-        assert!(first.as_mut().now_or_never().is_none());
-        assert!(second.as_mut().now_or_never().is_none());
-        assert!(other.as_mut().now_or_never().is_none());
-        room.call();
-        first.await.found_nothing();
-        other.await.found_nothing();
-        assert!(second.as_mut().now_or_never().is_none());
+    fn lane(id: i32, required: Option<&str>) -> ReadyLane {
+        ReadyLane {
+            id,
+            required_capabilities: required.into_iter().map(str::to_owned).collect(),
+            tasks: 5,
+            ..ReadyLane::default()
+        }
     }
 
-    #[tokio::test]
-    async fn who_finds_tasks_lets_others_try() {
-        let room = LongPoll::default();
-        let (one, two) = (seat(&room, "a"), seat(&room, "a"));
-        let mut first = Box::pin(one.called());
-        let mut second = Box::pin(two.called());
-        assert!(first.as_mut().now_or_never().is_none());
-        assert!(second.as_mut().now_or_never().is_none());
-        room.call();
-        first.await.found_tasks();
-        second.await.found_nothing();
-    }
-
-    #[tokio::test]
-    async fn who_may_take_none_lets_another_try_and_the_round_ends() {
-        let room = LongPoll::default();
-        let (full, other) = (seat(&room, "a"), seat(&room, "a"));
-        let mut first = Box::pin(full.called());
-        let mut second = Box::pin(other.called());
-        assert!(first.as_mut().now_or_never().is_none());
-        assert!(second.as_mut().now_or_never().is_none());
-        room.call();
-        first.await.could_take_none();
-        let mut again = Box::pin(full.called());
-        assert!(again.as_mut().now_or_never().is_none());
-        second.await.could_take_none();
-        again.await.could_take_none();
-        assert!(other.called().now_or_never().is_none());
-    }
-
-    #[tokio::test]
-    async fn a_turn_of_a_client_that_left_is_passed_on() {
-        let room = LongPoll::default();
-        let (gone, next) = (seat(&room, "a"), seat(&room, "a"));
-        room.call();
-        drop(gone.called().await);
-        next.called().await.found_nothing();
-    }
-
-    #[tokio::test]
-    async fn a_call_between_looking_and_sitting_down_shows() {
-        let room = LongPoll::default();
-        let before = room.calls();
-        room.call();
-        let late = seat(&room, "a");
-        assert!(late.called().now_or_never().is_none());
-        assert_ne!(room.calls(), before);
-        late.call_again();
-        late.called().await.found_nothing();
+    fn uncalled(poll: &LongPoll) -> Vec<u64> {
+        poll.room().seats.keys().copied().collect()
     }
 
     #[test]
-    fn empty_groups_are_forgotten() {
-        let room = LongPoll::default();
-        drop(seat(&room, "a"));
-        room.call();
-        assert!(room.groups().is_empty());
+    fn a_lane_calls_the_first_claim_of_its_project_that_serves_it() {
+        let poll = LongPoll::default();
+        let _seats = ["a", "b", "b", "c"].map(|it| seat(&poll, it));
+        let mut foreign = lane(1, None);
+        foreign.project_id = Uuid::max();
+        poll.room().update(vec![foreign, lane(2, Some("b"))], false);
+        assert_eq!(uncalled(&poll), [1, 3, 4]);
+        poll.room().update(vec![lane(3, None)], false);
+        assert_eq!(uncalled(&poll), [3, 4]);
+    }
+
+    #[tokio::test]
+    async fn a_find_calls_two_more_and_a_miss_calls_none() {
+        let poll = LongPoll::default();
+        let [mut first, mut second, _third, _fourth] = ["a"; 4].map(|it| seat(&poll, it));
+        poll.room().update(vec![lane(1, None)], false);
+        first.called().await;
+        first.found_tasks();
+        poll.room().update(vec![lane(1, None)], false);
+        second.called().await;
+        second.found_nothing();
+        poll.room().update(vec![lane(1, None)], false);
+        assert_eq!(uncalled(&poll), [4]);
+    }
+
+    #[tokio::test]
+    async fn an_unused_call_is_passed_on_even_to_a_later_claim() {
+        let poll = LongPoll::default();
+        let [gone, mut full] = ["a"; 2].map(|it| seat(&poll, it));
+        poll.room().update(vec![lane(1, Some("a"))], false);
+        drop(gone);
+        full.called().await;
+        drop(full);
+        let _later = ["b", "a", "a"].map(|it| seat(&poll, it));
+        assert_eq!(uncalled(&poll), [3, 5]);
     }
 
     #[test]
-    fn the_order_of_capabilities_does_not_matter() {
-        let room = LongPoll::default();
-        let one = room.take_seat(vec!["b".into(), "a".into()]);
-        let other = room.take_seat(vec!["a".into(), "b".into(), "a".into()]);
-        assert!(Arc::ptr_eq(&one.group, &other.group));
+    fn lanes_that_nobody_can_empty_are_retried_once_and_then_a_few_at_a_time() {
+        let poll = LongPoll::default();
+        let _seats = ["a"; 200].map(|it| seat(&poll, it));
+        for left in [150, 100, 90, 80] {
+            let lanes = (0..50).map(|id| lane(id, None)).collect();
+            poll.room().update(lanes, true);
+            assert_eq!(uncalled(&poll).len(), left);
+        }
     }
 }

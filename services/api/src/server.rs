@@ -1,5 +1,6 @@
 //! From settings to a running server, and to its orderly end.
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,7 +12,7 @@ use devart_kit::connections::{self, Door, Tls};
 use devart_kit::listener::{Listener, Wakeups};
 use devart_kit::startup_check::StartupCheck;
 use metrics_exporter_prometheus::PrometheusHandle;
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
@@ -35,6 +36,9 @@ const SANDBOXES_CHANNEL: &str = "devart_sandbox_states";
 /// How long requests under way may take after the order to stop.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(20);
 
+/// A whole fleet reconnects after a restart. The kernel caps this at `net.core.somaxconn`.
+const BACKLOG: u32 = 16_384;
+
 /// Serves until `shutdown`, then finishes what is under way. Does not need the database to be up.
 ///
 /// # Errors
@@ -50,7 +54,7 @@ pub async fn serve(
     let cors = cors::layer(&comma_separated(&config.cors_origins))?;
     let state = AppState::new(&config, metrics, shutdown.clone())?;
     let tls = tls(&config, &shutdown)?;
-    let socket = TcpListener::bind(config.bind).await.with_context(|| {
+    let socket = listen(config.bind).with_context(|| {
         format!(
             "cannot listen on {}: is the port already taken?",
             config.bind
@@ -58,7 +62,7 @@ pub async fn serve(
     })?;
     let listener = Listener::spawn(listening, shutdown.clone());
     let wakeups = listener.subscribe(TASKS_CHANNEL);
-    tokio::spawn(Arc::clone(&state.long_poll).serve(wakeups, shutdown.clone()));
+    tokio::spawn(call_claims(state.clone(), wakeups));
     let embeddings = listener.subscribe(KNOWLEDGE_CHANNEL);
     tokio::spawn(tell(state.clone(), embeddings, |state| &state.embedded));
     let sandboxes = listener.subscribe(SANDBOXES_CHANNEL);
@@ -109,6 +113,16 @@ pub async fn serve(
     outcome.map_err(anyhow::Error::from)
 }
 
+fn listen(address: SocketAddr) -> std::io::Result<TcpListener> {
+    let socket = match address {
+        SocketAddr::V4(_) => TcpSocket::new_v4()?,
+        SocketAddr::V6(_) => TcpSocket::new_v6()?,
+    };
+    socket.set_reuseaddr(true)?;
+    socket.bind(address)?;
+    socket.listen(BACKLOG)
+}
+
 /// The certificate, where one is set.
 fn tls(config: &Config, shutdown: &CancellationToken) -> anyhow::Result<Option<Tls>> {
     let Some((certificate, key)) = config.tls.files()? else {
@@ -127,6 +141,11 @@ async fn tell(state: AppState, mut wakeups: Wakeups, whom: fn(&AppState) -> &Not
             () = wakeups.next() => whom(&state).notify_waiters(),
         }
     }
+}
+
+async fn call_claims(state: AppState, wakeups: Wakeups) {
+    let calling = state.long_poll.serve(&state.pools.agents, wakeups);
+    state.shutdown.run_until_cancelled(calling).await;
 }
 
 async fn watch_tasks(state: AppState) {

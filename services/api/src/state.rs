@@ -11,17 +11,23 @@ use devart_kit::connections::Places;
 use devart_kit::descriptors;
 use metrics_exporter_prometheus::PrometheusHandle;
 use secrecy::SecretString;
+use sqlx::types::Json;
 use tokio::sync::{Notify, Semaphore};
 use tokio_util::sync::CancellationToken;
+use uuid::Uuid;
 
+use crate::batches::Batches;
 use crate::broker_auth::BrokerAuth;
 use crate::config::Config;
 use crate::console::Console;
+use crate::data::fleet::{self, AgentItem, Claimant};
 use crate::error::{ApiError, ApiResult};
+use crate::hints::Hints;
 use crate::issuer::Issuer;
 use crate::limits::Limits;
 use crate::long_poll::LongPoll;
 use crate::maintenance::Maintenance;
+use crate::model::agent::HeartbeatAnswer;
 use crate::pools::Pools;
 use crate::postgrest::Postgrest;
 use crate::realtime_proxy::RealtimeProxy;
@@ -58,7 +64,13 @@ pub struct Shared {
     /// None where no runner of sandboxes is set up.
     sandboxes: Option<SandboxProxy>,
     pub request_timeout: Duration,
-    pub long_poll: Arc<LongPoll>,
+    pub long_poll: LongPoll,
+    pub heartbeats: Batches<AgentItem<String>, Option<Json<HeartbeatAnswer>>>,
+    pub claimants: Batches<AgentItem<Uuid>, Claimant>,
+    /// Agents by the hash of their key.
+    pub key_owners: Hints<[u8; 32], Uuid>,
+    /// Agents whose last long poll found nothing.
+    pub idle_agents: Hints<Uuid, ()>,
     /// Notified when what somebody searches for was embedded.
     pub embedded: Notify,
     /// Notified when sandboxes began to run, or ended.
@@ -106,8 +118,11 @@ impl AppState {
         );
         let gateway_url = config.gateway_url.trim().trim_end_matches('/');
         let gateway_url = gateway_url.trim_end_matches("/v1");
+        let pools = Pools::new(config)?;
         Ok(Self(Arc::new(Shared {
-            pools: Pools::new(config)?,
+            heartbeats: Batches::start(pools.agents.clone(), fleet::heartbeats),
+            claimants: Batches::start(pools.agents.clone(), fleet::claimants),
+            pools,
             schema: SchemaGate::default(),
             tokens: Tokens::new(&config.checking_of_tokens(), &config.signing)?,
             limits: Arc::new(limits),
@@ -126,7 +141,9 @@ impl AppState {
             gateway_url: (!gateway_url.is_empty()).then(|| gateway_url.to_owned()),
             sandboxes: SandboxProxy::new(&config.sandbox_url, &config.sandbox_secret)?,
             request_timeout: config.request_timeout,
-            long_poll: Arc::default(),
+            long_poll: LongPoll::default(),
+            key_owners: Hints::default(),
+            idle_agents: Hints::default(),
             embedded: Notify::new(),
             sandbox_changed: Notify::new(),
             claim_slots: Semaphore::new(config.concurrent_claims.max(1)),

@@ -266,7 +266,9 @@ grant execute on function
     devart_private.dispatch_task_as, devart_private.settle_charge_as,
     devart_private.release_charge_as, devart_private.mark_dispatched_as,
     devart_private.extend_charge_as, devart_private.repeated_completion,
-    devart_private.attempt_under, devart_private.is_passed_over(uuid)
+    devart_private.attempt_under, devart_private.is_passed_over(uuid),
+    devart_private.agent_heartbeats_as, devart_private.claimants_as,
+    devart_private.agent_states, devart_private.ready_lanes
     to authenticator;
 
 -- Supabase Auth, where it keeps the accounts: what it asks before it signs a token

@@ -9,9 +9,10 @@
 -- lane. What could be mistaken for another lane, or does not fit into a name, is told apart by its
 -- digest.
 create or replace function devart_private.task_routing_key(p_capabilities text[])
-returns text language sql immutable parallel safe
+returns text language plpgsql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
-    select case
+begin
+    return case
         when p_capabilities = '{}' then 'todo'
         when exists (select from unnest(p_capabilities) c
                      where c !~ '^[A-Za-z0-9._-]+$' or c ^@ 'sha256-')
@@ -19,7 +20,8 @@ set search_path = pg_catalog, pg_temp as $$
             then 'todo.sha256-' || left(encode(
                 sha256(convert_to(to_jsonb(p_capabilities)::text, 'UTF8')), 'hex'), 32)
         else 'todo.' || array_to_string(p_capabilities, '+')
-    end
+    end;
+end
 $$;
 
 -- What the routing keys of a project begin with. With the longest project name and capabilities, a

@@ -100,9 +100,11 @@ $$;
 -- The lanes in which tasks wait: one probe of the index for each, however many tasks there are.
 -- An id is negated for tasks that wait for a slot of their concurrency key.
 create or replace function devart_private.lanes_with_waiting_tasks()
-returns setof int language sql stable
+returns setof int language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set enable_bitmapscan = off
 set jit = off set max_parallel_workers_per_gather = 0 as $$
+begin
+    return query
     with recursive waiting (lane_id) as (
         (select t.lane_id from devart.tasks t where t.status = 'TODO' order by t.lane_id limit 1)
         union all
@@ -110,7 +112,8 @@ set jit = off set max_parallel_workers_per_gather = 0 as $$
                 where t.status = 'TODO' and t.lane_id > w.lane_id order by t.lane_id limit 1)
         from waiting w where w.lane_id is not null
     )
-    select w.lane_id from waiting w where w.lane_id is not null
+    select w.lane_id from waiting w where w.lane_id is not null;
+end
 $$;
 
 -- Gives these tasks, which the caller has locked, a lane: theirs was deleted while they were

@@ -515,6 +515,8 @@ pub const CALLS: &[(&str, &str)] = &[
     ("devart_owner", "insert into devart_private.github_changed_runs (run_id) values (gen_random_uuid())"),
     ("authenticator", "select devart_private.is_ready()"),
     ("authenticator", "select devart_private.can_grow()"),
+    ("authenticator", "select devart_private.ready_lanes()"),
+    ("authenticator", "select devart_private.agent_states(array['{agent}'::pg_catalog.uuid], null)"),
     ("authenticator", "select devart_private.is_passed_over('{agent}')"),
     ("authenticated", "select devart.find_tasks('task')"),
     ("authenticated", "select devart.search_tasks('task', array(select devart.find_tasks())), devart.gateway_key_owner('{agent}')"),

@@ -11,6 +11,7 @@ use sqlx::PgPool;
 
 use super::task_token::{self, LeaseBoundToken};
 use crate::data;
+use crate::data::fleet::AgentItem;
 use crate::error::{ApiError, ApiResult};
 use crate::keyed_semaphore::KeyedPermit;
 use crate::state::AppState;
@@ -103,6 +104,39 @@ impl Session {
         Ok(is_on_task.then_some(session))
     }
 
+    /// Counts the request among those that the caller has under way.
+    ///
+    /// # Errors
+    /// 429 when no turn comes.
+    pub async fn take_turn(&mut self, state: &AppState) -> ApiResult<()> {
+        let limits = &state.limits;
+        if let Identity::AgentOnTask { task_id, .. } = self.identity {
+            self.turns.push(limits.task_tokens.take(task_id).await?);
+        }
+        let turns = match self.identity {
+            Identity::Person { .. } | Identity::ServiceAccount { .. } => &limits.people,
+            Identity::Agent { .. } | Identity::AgentOnTask { .. } => &limits.agents,
+        };
+        self.turns.push(turns.take(self.identity.id()).await?);
+        Ok(())
+    }
+
+    /// Notes that the database has just accepted the agent's key: see [`KeyCheckedLater`].
+    pub fn remember_key(&self, state: &AppState) {
+        if let (Identity::Agent { id }, Some(key)) = (&self.identity, &self.key) {
+            state.key_owners.leave(key.sha256(), *id);
+        }
+    }
+
+    /// The calling agent's item for a batch.
+    pub fn item<T>(&self, argument: Option<T>) -> AgentItem<T> {
+        AgentItem {
+            agent_id: self.identity.id(),
+            claims: self.caller.claims().to_owned(),
+            argument,
+        }
+    }
+
     /// From now on the request waits, and no longer counts among those under way.
     pub fn leave_turn(&mut self) {
         self.turns.clear();
@@ -127,24 +161,34 @@ impl FromRequestParts<AppState> for Session {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, state: &AppState) -> ApiResult<Self> {
+        let is_checked_later = parts.extensions.get::<KeyCheckedLater>().is_some()
+            && !parts.headers.contains_key(PROJECT);
         let mut session = match Credential::of(&parts.headers)? {
-            Credential::AgentKey(key) => by_agent_key(key, state).await?,
+            Credential::AgentKey(key) => by_agent_key(key, is_checked_later, state).await?,
             Credential::ServiceKey(key) => by_service_key(key, state).await?,
             Credential::Token(token) => by_token(token, state).await?,
         };
-        let limits = &state.limits;
-        limits.count_principal(session.identity.counted_as())?;
-        if let Identity::AgentOnTask { task_id, .. } = session.identity {
-            session.turns.push(limits.task_tokens.take(task_id).await?);
-        }
-        let turns = match session.identity {
-            Identity::Person { .. } | Identity::ServiceAccount { .. } => &limits.people,
-            Identity::Agent { .. } | Identity::AgentOnTask { .. } => &limits.agents,
-        };
-        session.turns.push(turns.take(session.identity.id()).await?);
+        state
+            .limits
+            .count_principal(session.identity.counted_as())?;
+        session.take_turn(state).await?;
         session.require_lease().await?;
         session.enter_project(&parts.headers).await?;
         Ok(session)
+    }
+}
+
+/// Extracted before the [`Session`] by a route whose statement refuses a revoked key itself. The
+/// session then takes the key's owner from the last accepted request, instead of a query.
+#[derive(Clone)]
+pub struct KeyCheckedLater;
+
+impl FromRequestParts<AppState> for KeyCheckedLater {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, _: &AppState) -> ApiResult<Self> {
+        parts.extensions.insert(Self);
+        Ok(Self)
     }
 }
 
@@ -178,9 +222,13 @@ impl<'a> Credential<'a> {
     }
 }
 
-async fn by_agent_key(key: &str, state: &AppState) -> ApiResult<Session> {
+async fn by_agent_key(key: &str, is_checked_later: bool, state: &AppState) -> ApiResult<Session> {
     let key = PresentedKey::parse(key)?;
-    let id = key.authenticate(&state.pools.agents).await?;
+    let owner = is_checked_later.then(|| state.key_owners.take(&key.sha256()));
+    let id = match owner.flatten() {
+        Some(id) => id,
+        None => key.authenticate(&state.pools.agents).await?,
+    };
     Ok(Session {
         identity: Identity::Agent { id },
         caller: state.tokens.agent_caller(id, &key),

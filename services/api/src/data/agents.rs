@@ -131,18 +131,6 @@ pub async fn activity(
     page(db, query, filter.cursor, limit).await
 }
 
-/// An agent's capabilities and its project, which decide the tasks that it can claim. None when
-/// the caller may not read the agent.
-pub async fn claim_group(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Option<Vec<String>>> {
-    sqlx::query_scalar(
-        "select array(select project_id || ' ' || c from unnest(array_append(capabilities, '')) c)
-         from devart.agents where id = $1",
-    )
-    .bind(id)
-    .fetch_optional(db)
-    .await
-}
-
 /// Puts an agent in or out of service.
 pub async fn set_activation(db: &mut PgConnection, id: Uuid, active: bool) -> sqlx::Result<Agent> {
     sqlx::query_as(ACTIVATE)

@@ -1,8 +1,8 @@
 //! The agent's side of a task.
 
 use devart_kit::db::{AsCaller, OneTrip};
+use sqlx::PgConnection;
 use sqlx::types::Json;
-use sqlx::{PgConnection, PgPool};
 use uuid::Uuid;
 
 use crate::model::agent::{Heartbeat, HeartbeatAnswer};
@@ -75,21 +75,6 @@ pub async fn attempt_under(
         .bind(task_id)
         .bind(lease_token)
         .fetch_optional(db)
-        .await
-}
-
-/// Whether the calling agent may take more tasks than it has.
-pub async fn has_room(db: &mut PgConnection) -> sqlx::Result<bool> {
-    sqlx::query_scalar("select devart.room_for_tasks() > 0")
-        .fetch_one(db)
-        .await
-}
-
-/// Whether there may be tasks for others where there is none for this agent.
-pub async fn is_passed_over(pool: &PgPool, agent_id: Uuid) -> sqlx::Result<bool> {
-    sqlx::query_scalar("select devart_private.is_passed_over($1)")
-        .bind(agent_id)
-        .fetch_one(OneTrip::Alone(pool))
         .await
 }
 

@@ -19,6 +19,7 @@ pub mod deployments;
 pub mod erasures;
 mod error;
 pub mod files;
+pub mod fleet;
 mod forbidden;
 pub mod gateway;
 pub mod gateway_keys;

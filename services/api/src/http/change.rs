@@ -69,6 +69,11 @@ impl<T> Change<T> {
         self.key.as_ref().map(IdempotencyKey::as_str)
     }
 
+    /// For a handler that may answer without running the change itself.
+    pub fn parts(&mut self) -> (&mut Session, &T) {
+        (&mut self.session, &self.body)
+    }
+
     /// Who wants it.
     pub fn caller_id(&self) -> Uuid {
         self.session.identity.id()

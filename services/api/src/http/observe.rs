@@ -39,7 +39,7 @@ fn record(method: &'static str, route: &str, status: StatusCode, took: Duration)
     metrics::counter!("devart_http_requests_total", &labels).increment(1);
     metrics::histogram!("devart_http_request_duration_seconds", &labels[..2]).record(took);
     let (status, ms) = (status.as_u16(), took.as_secs_f64() * 1000.0);
-    if is_routine(method, status) {
+    if is_routine(method, status) || (status == 200 && route == "/api/agents/heartbeat") {
         tracing::debug!(status, ms, "{method} {route} answered {status}");
     } else {
         tracing::info!(status, ms, "{method} {route} answered {status}");

@@ -3,14 +3,14 @@
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use devart_kit::auth::{AGENT_TOKEN_LIFETIME, Identity, TaskLease};
 use devart_kit::db::OneTrip;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 use uuid::Uuid;
 
-use crate::auth::Session;
+use crate::auth::{KeyCheckedLater, Session};
 use crate::data;
 use crate::data::page::{Limit, Page};
 use crate::error::{ApiError, ApiResult};
@@ -24,6 +24,9 @@ use crate::model::agent::{
 };
 use crate::openapi::Problems;
 use crate::state::AppState;
+
+/// About 50 leases. A larger heartbeat would delay the others of its batch.
+const MAX_BATCHED_DETAIL_BYTES: usize = 2048;
 
 pub fn router() -> OpenApiRouter<AppState> {
     OpenApiRouter::new()
@@ -107,7 +110,26 @@ async fn activity(
     put, path = "/api/agents/heartbeat", tag = "agent work", request_body = Heartbeat,
     responses((status = 200, body = HeartbeatAnswer), Problems),
 )]
-async fn heartbeat(change: Change<Heartbeat>) -> ApiResult<Response> {
+async fn heartbeat(
+    State(state): State<AppState>,
+    _: KeyCheckedLater,
+    mut change: Change<Heartbeat>,
+) -> ApiResult<Response> {
+    let has_key = change.idempotency_key().is_some();
+    let (session, body) = change.parts();
+    let detail = body.detail.as_ref().map(|it| it.text());
+    let is_small = detail.is_none_or(|it| it.len() <= MAX_BATCHED_DETAIL_BYTES);
+    if is_small && !has_key && matches!(session.identity, Identity::Agent { .. }) {
+        // Many processes may share one key, and a batch takes none of their connections.
+        session.leave_turn();
+        let item = session.item(detail.map(str::to_owned));
+        if let Some(answer) = state.heartbeats.run(item).await? {
+            session.remember_key(&state);
+            return Ok(Json(answer.0).into_response());
+        }
+        session.take_turn(&state).await?;
+    }
+    session.recheck().await?;
     change
         .call(async |db, body| Reply::ok(&data::claims::heartbeat(db, &body).await?))
         .await

@@ -5,12 +5,12 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use devart_kit::db::{AsCaller, OneTrip};
-use tokio::time::{Instant, sleep_until};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 use uuid::Uuid;
 
-use crate::auth::Session;
+use crate::auth::{KeyCheckedLater, Session};
+use crate::claim::Claim;
 use crate::data;
 use crate::error::{ApiError, ApiResult};
 use crate::http::change::Change;
@@ -18,7 +18,6 @@ use crate::http::claim_key::ClaimKey;
 use crate::http::reply::Reply;
 use crate::http::url::Id;
 use crate::intake::body::{JsonBody, NoBody};
-use crate::long_poll::{POLL_INTERVAL, Seat};
 use crate::model::claim::{
     ClaimRequest, ClaimedTask, ClaimedTasks, FailureReport, Lease, LeaseExtension, StatusChange,
     TaskRefusal, TaskRelease, TaskStanding,
@@ -54,127 +53,27 @@ pub fn router() -> OpenApiRouter<AppState> {
 )]
 async fn claim(
     State(state): State<AppState>,
+    _: KeyCheckedLater,
     session: Session,
     ClaimKey(key): ClaimKey,
     JsonBody(request): JsonBody<ClaimRequest>,
 ) -> ApiResult<Response> {
-    let deadline = Instant::now() + request.patience();
-    let calls_before = state.long_poll.calls();
     let mut claim = Claim {
         state: &state,
         session,
         max_tasks: request.max_tasks,
         key,
     };
-    let mut items = claim.attempt().await?;
-    if items.is_empty() && !request.patience().is_zero() {
-        let seat = claim.sit_down().await?;
-        claim.session.leave_turn();
-        let _waiting = state
-            .limits
-            .lasting
-            .take(claim.session.identity.id())
-            .await?;
-        if state.long_poll.calls() != calls_before {
-            seat.call_again();
-        }
-        items = match claim.wait(&seat, deadline).await {
-            // A key that was revoked between two questions is told so, not that it may not do this.
-            Err(error) if error.status() == StatusCode::FORBIDDEN => {
+    match claim.run(request.patience()).await {
+        Ok(items) if items.is_empty() => Ok(StatusCode::NO_CONTENT.into_response()),
+        Ok(items) => Ok(Json(ClaimedTasks { items }).into_response()),
+        Err(error) => {
+            // A revoked key gets 401, as on other routes.
+            if error.status() == StatusCode::FORBIDDEN {
                 claim.session.recheck().await?;
-                return Err(error);
             }
-            waited => waited?,
-        };
-    }
-    if items.is_empty() {
-        return Ok(StatusCode::NO_CONTENT.into_response());
-    }
-    Ok(Json(ClaimedTasks { items }).into_response())
-}
-
-/// A claim that is tried until there is something to claim.
-struct Claim<'a> {
-    state: &'a AppState,
-    session: Session,
-    max_tasks: i32,
-    key: Option<Uuid>,
-}
-
-impl Claim<'_> {
-    /// A claim is committed only if the client is still there: when it goes away, hyper drops this
-    /// future, and with it the transaction and the turn.
-    async fn attempt(&self) -> ApiResult<Vec<ClaimedTask>> {
-        let _slot = self
-            .state
-            .claim_slots
-            .acquire()
-            .await
-            .map_err(|_| ApiError::internal())?;
-        let mut transaction = self.session.begin().await?;
-        let tasks = data::claims::claim(&mut transaction, self.max_tasks, self.key).await?;
-        transaction.commit().await?;
-        Ok(tasks)
-    }
-
-    /// With the agents that can take the same tasks; alone when the capabilities cannot be read.
-    async fn sit_down(&self) -> ApiResult<Seat> {
-        let id = self.session.identity.id();
-        let group = data::agents::claim_group(&mut *self.session.begin().await?, id).await?;
-        Ok(self
-            .state
-            .long_poll
-            .take_seat(group.unwrap_or_else(|| vec![id.to_string()])))
-    }
-
-    async fn wait(&self, seat: &Seat, deadline: Instant) -> ApiResult<Vec<ClaimedTask>> {
-        loop {
-            let turn = tokio::select! {
-                () = self.state.shutdown.cancelled() => return Ok(Vec::new()),
-                () = sleep_until(deadline) => return Ok(Vec::new()),
-                turn = seat.called() => turn,
-            };
-            match self.recheck_and_attempt().await {
-                Ok(tasks) if !tasks.is_empty() => {
-                    turn.found_tasks();
-                    return Ok(tasks);
-                }
-                Ok(_) => match self.finds_what_others_do().await? {
-                    true => turn.found_nothing(),
-                    false => {
-                        turn.could_take_none();
-                        // However many such claims wait, each wake-up asks others only.
-                        sleep_until(deadline.min(Instant::now() + POLL_INTERVAL)).await;
-                    }
-                },
-                // Waits out a restart of the database: the room calls again within a second.
-                Err(error) if error.status() != StatusCode::SERVICE_UNAVAILABLE => {
-                    return Err(error);
-                }
-                Err(_) => turn.found_nothing(),
-            }
+            Err(error)
         }
-    }
-
-    /// Whether nothing for this agent means nothing for others like it: not when it has as many
-    /// tasks as it may, is paused or has declined some. Yes while the database cannot say.
-    async fn finds_what_others_do(&self) -> ApiResult<bool> {
-        let Session { identity, pool, .. } = &self.session;
-        let finds_them = async || {
-            let has_room = data::claims::has_room(&mut *self.session.begin().await?).await?;
-            let is_passed_over = data::claims::is_passed_over(pool, identity.id()).await?;
-            ApiResult::Ok(has_room && !is_passed_over)
-        };
-        match finds_them().await {
-            Err(error) if error.status() == StatusCode::SERVICE_UNAVAILABLE => Ok(true),
-            known => known,
-        }
-    }
-
-    /// The key may have been revoked since the request came in.
-    async fn recheck_and_attempt(&self) -> ApiResult<Vec<ClaimedTask>> {
-        self.session.recheck().await?;
-        self.attempt().await
     }
 }
 

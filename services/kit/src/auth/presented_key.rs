@@ -48,6 +48,11 @@ impl PresentedKey {
         &self.key_id
     }
 
+    /// The hash of the whole key.
+    pub fn sha256(&self) -> [u8; 32] {
+        self.sha256
+    }
+
     /// Asks the database, as the login role, whose key this is.
     ///
     /// # Errors

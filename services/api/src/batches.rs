@@ -1,0 +1,75 @@
+//! Sending the routine requests of many agents to the database in one statement.
+//!
+//! Unlike model calls, they are in no hurry, so a batch gathers for a fixed time. A request to a
+//! quiet API does not wait.
+
+use std::time::Duration;
+
+use sqlx::PgPool;
+use tokio::sync::{mpsc, oneshot};
+
+use crate::error::{ApiError, ApiResult};
+
+/// An item may take a subtransaction, and Postgres tracks 64 of them cheaply.
+const LARGEST_BATCH: usize = 60;
+
+/// The pause after a batch that was not full.
+const PAUSE: Duration = Duration::from_millis(100);
+
+/// After a single item, there is probably little to gather.
+const QUIET_PAUSE: Duration = Duration::from_millis(10);
+
+type Queued<Item, Answer> = (Item, oneshot::Sender<ApiResult<Answer>>);
+
+/// The queue of one statement.
+pub struct Batches<Item, Answer>(mpsc::UnboundedSender<Queued<Item, Answer>>);
+
+impl<Item: Send + 'static, Answer: Send + 'static> Batches<Item, Answer> {
+    /// `run` returns one answer for each item, in the same order.
+    pub fn start<F>(pool: PgPool, run: fn(PgPool, Vec<Item>) -> F) -> Self
+    where
+        F: Future<Output = sqlx::Result<Vec<Answer>>> + Send + 'static,
+    {
+        let (queue, mut queued) = mpsc::unbounded_channel::<Queued<Item, Answer>>();
+        tokio::spawn(async move {
+            let mut batch = Vec::new();
+            while queued.recv_many(&mut batch, LARGEST_BATCH).await > 0 {
+                let size = batch.len();
+                let (items, senders): (Vec<_>, Vec<_>) = batch.drain(..).unzip();
+                let running = run(pool.clone(), items);
+                tokio::spawn(async move { answer(senders, running.await) });
+                match size {
+                    1 => tokio::time::sleep(QUIET_PAUSE).await,
+                    LARGEST_BATCH => {}
+                    _ => tokio::time::sleep(PAUSE).await,
+                }
+            }
+        });
+        Self(queue)
+    }
+
+    /// Runs the item with the next batch.
+    ///
+    /// # Errors
+    /// That of the whole statement.
+    pub async fn run(&self, item: Item) -> ApiResult<Answer> {
+        let (sender, answer) = oneshot::channel();
+        let _ = self.0.send((item, sender));
+        answer.await.map_err(|_| ApiError::internal())?
+    }
+}
+
+fn answer<T>(senders: Vec<oneshot::Sender<ApiResult<T>>>, answers: sqlx::Result<Vec<T>>) {
+    match answers.map_err(ApiError::from) {
+        Ok(answers) => {
+            for (sender, answer) in senders.into_iter().zip(answers) {
+                let _ = sender.send(Ok(answer));
+            }
+        }
+        Err(error) => {
+            for sender in senders {
+                let _ = sender.send(Err(error.clone()));
+            }
+        }
+    }
+}
