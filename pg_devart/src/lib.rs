@@ -11,6 +11,7 @@ mod caller;
 mod direct_writes;
 mod error;
 mod ids;
+mod inflate;
 mod isolation;
 mod json;
 mod json_schema;

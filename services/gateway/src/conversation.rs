@@ -5,7 +5,7 @@ use serde_json::Value;
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
-use crate::chain;
+use crate::digest;
 use crate::request::ModelRequest;
 
 /// Digests that identify a request's conversation.
@@ -46,11 +46,11 @@ impl Conversation {
             let role = message["role"].as_str();
             if role == Some("user") {
                 add_text(&mut hash, &message["content"]);
-                self.opening = Some(chain::short(hash.clone()));
+                self.opening = Some(digest::short(hash.clone()));
             } else if self.opening.is_some() && !matches!(role, Some("system" | "developer")) {
                 hash.update("reply");
                 add_text(&mut hash, &message);
-                self.thread = Some(chain::short(hash));
+                self.thread = Some(digest::short(hash));
                 return;
             }
         }
@@ -60,7 +60,7 @@ impl Conversation {
 /// The digest of a string that is not empty.
 pub fn digest(value: &Value) -> Option<Uuid> {
     let text = value.as_str().filter(|it| !it.is_empty())?;
-    Some(chain::short(Sha256::new_with_prefix(text)))
+    Some(digest::short(Sha256::new_with_prefix(text)))
 }
 
 /// Only texts and ids count: between turns, clients move `cache_control` and turn strings into blocks.

@@ -23,9 +23,9 @@ pub struct Ending {
     /// JSON, in the route's non-streamed format.
     #[serde(skip)]
     pub response: Option<String>,
-    /// The provider's events, for a replay.
+    /// The provider's events, deflated, for a replay.
     #[serde(skip)]
-    pub stream: Option<String>,
+    pub stream: Option<Vec<u8>>,
     /// The service tiers that the provider has applied.
     pub tiers: Vec<&'static str>,
     /// The cost, if the provider states it.

@@ -9,7 +9,7 @@
 
 mod batches;
 mod call;
-mod chain;
+mod digest;
 pub mod config;
 mod conversation;
 mod credential;

@@ -4,7 +4,7 @@
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
-use crate::chain;
+use crate::digest;
 use crate::request::ModelRequest;
 
 /// In bytes. Providers cache no prompt below 1,024 tokens.
@@ -24,7 +24,7 @@ pub fn of(request: &ModelRequest) -> Vec<Uuid> {
         while read + text.len() > next {
             let (head, tail) = text.split_at(next - read);
             hash.update(head);
-            digests.push(chain::short(hash.clone()));
+            digests.push(digest::short(hash.clone()));
             (text, read, next) = (tail, next, next + next / 4);
         }
         hash.update(text);

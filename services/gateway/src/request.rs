@@ -11,7 +11,7 @@ use serde_json::value::RawValue;
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
-use crate::chain::{self, Chain};
+use crate::digest;
 use crate::endpoint::Endpoint;
 use crate::error::GatewayError;
 use crate::turn::Turn;
@@ -241,7 +241,7 @@ impl ModelRequest {
             }
         }
         Identity {
-            digest: chain::short(hash),
+            digest: digest::short(hash),
             turn: Turn::of(self.route, &parsed, self.raw("tools").unwrap_or_default()),
         }
     }
@@ -253,23 +253,18 @@ impl ModelRequest {
         messages.and_then(Result::ok).unwrap_or_default()
     }
 
-    /// The request as it is stored: its members other than the conversation, and the conversation.
-    pub fn chains(&self) -> (Chain<'_>, Chain<'_>) {
-        let list = self.route.conversation_member();
-        let messages = self.messages();
+    /// Its members as they are stored. `without_list` leaves out the conversation.
+    pub fn stored_members(&self, without_list: bool) -> Vec<String> {
         let (mut parts, mut rest) = (Vec::new(), String::new());
         for (name, raw) in self.all() {
             if STABLE.contains(&name) {
                 parts.push(format!("\"{name}\":{raw}"));
-            } else if name != list || messages.is_empty() {
+            } else if !without_list || name != self.route.conversation_member() {
                 push_member(&mut rest, name, raw);
             }
         }
         parts.push(rest);
-        (
-            Chain::of(parts.into_iter().map(Into::into)),
-            Chain::of(messages.into_iter().map(|it| it.get().into())),
-        )
+        parts
     }
 }
 

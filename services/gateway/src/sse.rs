@@ -1,6 +1,10 @@
 //! Server-sent events: splitting a stream into them, unchanged, and writing them.
 
+use std::borrow::Cow;
+use std::sync::LazyLock;
+
 use bytes::{Bytes, BytesMut};
+use memchr::memmem::Finder;
 use serde_json::Value;
 
 /// Collects chunks until an event is complete.
@@ -19,10 +23,9 @@ impl Splitter {
     /// The next complete event, with the blank line that ends it.
     pub fn next_event(&mut self) -> Option<Bytes> {
         let buffer = &self.buffer;
-        let end = (self.searched..buffer.len()).find(|&at| {
-            buffer[at] == b'\n'
-                && (buffer[..at].ends_with(b"\n") || buffer[..at].ends_with(b"\n\r"))
-        });
+        let end = memchr::memchr_iter(b'\n', &buffer[self.searched..])
+            .map(|at| self.searched + at)
+            .find(|&at| buffer[..at].ends_with(b"\n") || buffer[..at].ends_with(b"\n\r"));
         self.searched = end.map_or(buffer.len(), |_| 0);
         Some(self.buffer.split_to(end? + 1).freeze())
     }
@@ -35,10 +38,26 @@ impl Splitter {
 }
 
 /// The data of an event.
-pub fn data(event: &[u8]) -> String {
-    let event = String::from_utf8_lossy(event);
+pub fn data(event: &[u8]) -> Cow<'_, str> {
+    let Ok(event) = str::from_utf8(event) else {
+        return data(String::from_utf8_lossy(event).as_bytes()).into_owned().into();
+    };
     let lines = event.lines().filter_map(|it| it.strip_prefix("data:"));
-    lines.map(str::trim_start).collect::<Vec<_>>().join("\n")
+    let lines = lines.map(|it| Cow::from(it.trim_start()));
+    lines.reduce(|all, line| all + "\n" + line).unwrap_or_default()
+}
+
+/// An event before and after the random text with which OpenAI hides the length of a token.
+pub fn around_padding(event: &[u8]) -> [&[u8]; 2] {
+    static NAME: LazyLock<Finder> = LazyLock::new(|| Finder::new(r#","obfuscation":""#));
+    let Some(start) = NAME.find(event).map(|at| at + NAME.needle().len()) else {
+        return [event, b""];
+    };
+    let (head, rest) = event.split_at(start);
+    let tail = &rest[rest.iter().take_while(|it| it.is_ascii_alphanumeric()).count()..];
+    // Only a member of the event itself is padding. A nested one is the user's data.
+    let is_top_level = tail.iter().filter(|it| **it == b'}').count() == 1;
+    [head, if tail.starts_with(b"\"") && is_top_level { tail } else { rest }]
 }
 
 /// Appends an event that is named after its `type`, if it has one.
@@ -64,7 +83,7 @@ mod tests {
             }
             events.push(splitter.rest());
             assert_eq!(events.concat(), stream.as_bytes());
-            let data: Vec<String> = events.iter().map(|it| data(it)).collect();
+            let data: Vec<_> = events.iter().map(|it| data(it)).collect();
             assert_eq!(data, ["é", "", "a\nb", "last"], "chunks of {size}");
         }
     }

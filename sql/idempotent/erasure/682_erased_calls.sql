@@ -1,68 +1,59 @@
 -- Removes the content of model calls. Calls of one key share stored messages, so a message is first
 -- listed in erased_messages, and deleted only if no other call turns out to use it.
 
-create or replace function devart_private.messages_of_calls(p_call_ids uuid[])
-returns table (day date, owner_id uuid, digest uuid) language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return query
-    with recursive chain (day, owner_id, digest) as (
-        select b.day, coalesce(c.task_id, c.agent_id, c.key_id, c.service_id), e.digest
-        from devart.model_calls c join devart_private.model_bodies b on b.call_id = c.id
-        cross join lateral (values (b.members), (b.messages)) e (digest)
-        where c.id = any (p_call_ids)
-        union
-        select c.day, c.owner_id, (
-            select m.previous from devart_private.model_messages m
-            where m.day = c.day and m.owner_id = c.owner_id and m.digest = c.digest)
-        from chain c where c.digest is not null
-    )
-    select c.day, c.owner_id, c.digest from chain c where c.digest is not null;
-end
-$$;
-
 -- The JSON strings of a call's last message, by which it is recognized after a client has reshaped
 -- it. Null if the message is so short that unrelated conversations could have it too.
 create or replace function devart_private.quotes_of_call(p_call_id uuid)
 returns text[] language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select array_agg(q[1])
-    from devart.model_calls c
-    join devart_private.model_bodies b on b.call_id = c.id
-    join devart_private.model_messages m on m.day = b.day and m.digest = b.messages
-        and m.owner_id = coalesce(c.task_id, c.agent_id, c.key_id, c.service_id)
-    cross join regexp_matches(m.content, e'"(?:[^"\\\\]|\\\\.)*"', 'g') q
-    where c.id = p_call_id and length(q[1]) >= 22
+    from devart_private.stored_requests r,
+        devart_private.expand_parts(r, r.messages) as l (digests),
+        regexp_matches(devart_private.read_parts(r, l.digests[cardinality(l.digests):]),
+            e'"(?:[^"\\\\]|\\\\.)*"', 'g') q
+    where r.call_id = p_call_id and length(q[1]) >= 22
 $$;
 
--- Those of the calls that sent the erased call's last message again, for the same caller.
+-- Those of the calls that sent the erased call's last message again, for the same caller. A short
+-- message counts only after the same earlier messages.
 create or replace function devart_private.calls_repeating(
     p_erasure devart_private.erasures, p_call_ids uuid[]
 )
 returns uuid[] language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    with recursive calls as materialized (
-        select c.id, b.members, b.messages
+set search_path = pg_catalog, pg_temp set jit = off as $$
+    with recursive erased as materialized (
+        select l.digests, devart_private.read_parts(r, l.digests) as whole,
+            devart_private.read_parts(r, l.digests[cardinality(l.digests):]) as last
+        from devart_private.stored_requests r,
+            devart_private.expand_parts(r, r.messages) as l (digests)
+        where r.call_id = p_erasure.subject_id and p_erasure.quotes is null
+    ), calls as materialized (
+        select c.id, r as request
         from devart.model_calls o
         join devart.model_calls c on (c.task_id, c.agent_id, c.key_id, c.customer)
             is not distinct from (o.task_id, o.agent_id, o.key_id, o.customer)
-        join devart_private.model_bodies b on b.call_id = c.id
+        join devart_private.stored_requests r on r.call_id = c.id
         where o.id = p_erasure.subject_id and c.id = any (p_call_ids)
     ), messages as materialized (
         -- Each message is read once, although every later turn has it too.
-        select m.digest, m.previous, m.digest = (
-                select b.messages from devart_private.model_bodies b
-                where b.call_id = p_erasure.subject_id)
+        select m.digest, unnest(m.parts || m.previous) as part,
+            m.content = (select e.last from erased e)
             or (select bool_and(strpos(m.content, q) > 0) from unnest(p_erasure.quotes) q) as is_hit
         from devart_private.messages_of_calls(array(select c.id from calls c)) p
         join devart_private.model_messages m using (day, owner_id, digest)
-    ), later (digest) as (
+    ), hits (digest) as (
         select m.digest from messages m where m.is_hit
         union
-        select m.digest from later l join messages m on m.previous = l.digest
+        select m.digest from hits h join messages m on m.part = h.digest
     )
     select array_agg(c.id) from calls c
-    where c.messages in (table later) or c.members in (table later)
+    where case when (
+        select bool_or(d in (table hits)) from unnest((c.request).members || (c.request).messages) d
+    ) then p_erasure.quotes is not null or (
+        select l.digests[:cardinality(e.digests)] = e.digests
+            or devart_private.read_parts(c.request, l.digests[:cardinality(e.digests)]) = e.whole
+        from erased e, devart_private.expand_parts(c.request, (c.request).messages) as l (digests)
+    ) end
 $$;
 
 create or replace function devart_private.erase_model_calls(
@@ -119,11 +110,10 @@ returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     delete from devart_private.erased_messages e
     using devart_private.messages_of_calls(array(
-        select c.id from devart.model_calls c
-        where c.id = any (p_call_ids) and (
+        select r.call_id from devart_private.stored_requests r
+        where r.call_id = any (p_call_ids) and (
             select true from devart_private.erased_messages o
-            where o.erasure_id = p_erasure_id and o.day = (c.created_at at time zone 'UTC')::date
-              and o.owner_id = coalesce(c.task_id, c.agent_id, c.key_id, c.service_id) limit 1))) m
+            where (o.erasure_id, o.day, o.owner_id) = (p_erasure_id, r.day, r.owner_id) limit 1))) m
     where (e.digest, e.day, e.owner_id, e.erasure_id) = (m.digest, m.day, m.owner_id, p_erasure_id)
 $$;
 

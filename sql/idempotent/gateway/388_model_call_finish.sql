@@ -148,9 +148,13 @@ $$;
 -- requests and responses (see store_model_bodies). A result is an Ending
 -- (services/gateway/src/ending.rs). Returns the costs in US dollars, in the order of p_ids. Calling
 -- it again changes nothing; a call that was presumed spent is corrected.
+drop function if exists devart_private.finish_model_calls(
+    uuid[], jsonb[], jsonb[], int[], uuid[], text[], text[], text[]);
 create or replace function devart_private.finish_model_calls(
     p_ids uuid[], p_usages jsonb[], p_results jsonb[], p_ends int[], p_digests uuid[],
-    p_parts text[], p_responses text[], p_streams text[]
+    p_parts text[], p_responses text[], p_streams text[], p_groups text[] default null,
+    p_nested boolean[] default null, p_counts int[] default null,
+    p_deflated_streams bytea[] default null
 )
 returns numeric[] language plpgsql security definer
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -235,7 +239,8 @@ begin
     -- Before the settlement, which locks budgets that other calls wait for.
     if v_is_recording then
         perform devart_private.store_model_bodies(
-            v_stored, p_ends, p_digests, p_parts, p_responses, p_streams);
+            v_stored, p_ends, p_digests, p_parts, p_groups, p_nested, p_counts, p_responses,
+            p_streams, p_deflated_streams);
     end if;
 
     if v_release_ids is not null then

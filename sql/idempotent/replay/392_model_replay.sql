@@ -264,6 +264,7 @@ begin
     returning c.id into v_id;
     return jsonb_build_object(
         'verdict', 'replay', 'call_id', v_id, 'model', v_original.model_used,
-        'response', v_body.response, 'stream', case when p_call.streamed then v_body.stream end);
+        'response', v_body.response,
+        'stream', case when p_call.streamed then devart_private.read_stream(v_body) end);
 end
 $$;

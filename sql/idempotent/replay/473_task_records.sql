@@ -126,7 +126,7 @@ begin
         perform devart_private.require_bodies(v_row.call, v_row.number);
         select json_build_object(
             'number', v_row.number, 'attempt', c.attempt, 'route', c.route, 'streamed', c.streamed,
-            'request', b.request, 'response', b.response, 'stream', s.stream)
+            'request', b.request, 'response', b.response, 'stream', devart_private.read_stream(s))
         into v_json
         from (select (v_row.call).*) c cross join lateral devart.model_call_bodies(c.id) b
         join devart_private.model_bodies s on s.call_id = coalesce(c.replay_of, c.id);

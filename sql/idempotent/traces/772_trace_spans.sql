@@ -55,12 +55,9 @@ $$;
 create or replace function devart_private.traced_bodies(p_call_id uuid)
 returns table (request text, response text) language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select '{' || concat_ws(',', devart_private.read_chain(b.day, o.id, b.members),
-        '"messages":[' || devart_private.read_chain(b.day, o.id, b.messages) || ']') || '}',
-        b.response
+    select devart_private.read_request(b.call_id, 'messages'), b.response
     from devart.model_calls c
     join devart_private.model_bodies b on b.call_id = coalesce(c.replay_of, c.id)
-    cross join lateral coalesce(c.task_id, c.agent_id, c.key_id, c.service_id) as o (id)
     where c.id = p_call_id
 $$;
 

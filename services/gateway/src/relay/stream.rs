@@ -1,10 +1,12 @@
 //! Passing a streamed response on, event by event, while assembling it.
 
-use std::io;
+use std::io::{self, Write};
 use std::time::Duration;
 
 use axum::body::Body;
 use bytes::Bytes;
+use flate2::Compression;
+use flate2::write::DeflateEncoder;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -50,13 +52,13 @@ impl Opened {
                 break None;
             };
             let Some(chunk) = chunk? else {
-                break Some(sse::data(&splitter.rest()));
+                break Some(sse::data(&splitter.rest()).into_owned());
             };
             held.note_byte();
             deadline = deadline.min(Instant::now() + KEEP_ALIVE_TIMEOUT);
             read.extend_from_slice(&chunk);
             splitter.push(&chunk);
-            let mut data = std::iter::from_fn(|| splitter.next_event()).map(|it| sse::data(&it));
+            let mut data = std::iter::from_fn(|| splitter.next_event()).map(|it| sse::data(&it).into_owned());
             let data = data.find(|it| !it.is_empty());
             if data.is_some() || read.len() >= LARGEST_STORED {
                 break data;
@@ -153,8 +155,7 @@ impl Stream {
         let (mut ending, last) = match end {
             End::Complete(event) => {
                 let mut ending = billed(SUCCEEDED);
-                let events = self.events.and_then(|it| String::from_utf8(it).ok());
-                ending.stream = events.filter(|it| !it.contains('\0'));
+ending.stream = self.events.as_deref().and_then(deflate);
                 (ending, Some(Ok(event)))
             }
             End::Abandoned => (billed(DISCONNECTED), None),
@@ -172,7 +173,7 @@ impl Stream {
                     ending = Ending::default();
                     ending.outcome = PROVIDER_ERROR;
                 }
-                let data = sse::data(event.as_bytes());
+                let data = sse::data(event.as_bytes()).into_owned();
                 let (mut partial, error) = (wire::parse(&response), wire::parse(&data));
                 let inner = error.get("error").or(error.pointer("/response/error"));
                 partial["error"] = inner.unwrap_or(&error).clone();
@@ -239,7 +240,7 @@ impl Stream {
         self.events
             .take_if(|it| it.len() + event.len() > LARGEST_STORED);
         if let Some(events) = &mut self.events {
-            events.extend_from_slice(event);
+for piece in sse::around_padding(event) { events.extend_from_slice(piece); }
         }
     }
 
@@ -252,4 +253,12 @@ impl Stream {
             _ => End::Cut("it ended before its last event".to_owned()),
         }
     }
+}
+
+/// `None` if Postgres could not read the events as text.
+fn deflate(events: &[u8]) -> Option<Vec<u8>> {
+    str::from_utf8(events).ok().filter(|it| !it.contains('\0'))?;
+    let mut encoder = DeflateEncoder::new(Vec::new(), Compression::new(3));
+    encoder.write_all(events).ok()?;
+    encoder.finish().ok()
 }

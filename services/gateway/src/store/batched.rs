@@ -10,14 +10,15 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 use crate::batches::Statement;
-use crate::chain::Chain;
+use super::parts::Sent;
 use crate::conversation::Conversation;
 use crate::ending::Ending;
 use crate::incoming::Call;
-use crate::request::{Identity, ModelRequest};
+use crate::request::Identity;
 
 const BEGIN: &str = "select devart_private.begin_model_calls($1, $2, $3)";
-const FINISH: &str = "select devart_private.finish_model_calls($1, $2, $3, $4, $5, $6, $7, $8)";
+const FINISH: &str = "select devart_private.finish_model_calls(
+    $1, $2, $3, $4, $5, $6, $7, null, $8, $9, $10, $11)";
 
 /// The SQLSTATE when other calls took the room of a rate limit first.
 const LOST_RACE: &str = "DV429";
@@ -79,15 +80,17 @@ pub struct Finish(pub PgPool);
 /// A call to settle and record.
 pub struct Ended {
     pub call_id: Uuid,
-    pub request: Arc<ModelRequest>,
+    /// The members of its request, and the messages.
+    pub lists: [Vec<Sent>; 2],
     pub ending: Arc<Ending>,
 }
 
 impl Ended {
     /// The bytes that are stored.
     pub fn size(&self) -> usize {
-        let bodies = self.ending.response.iter().chain(&self.ending.stream);
-        self.request.size() + bodies.map(String::len).sum::<usize>()
+        let texts = self.lists.iter().flatten().flat_map(|it| &it.text);
+        let bytes: usize = texts.chain(&self.ending.response).map(String::len).sum();
+        bytes + self.ending.stream.as_ref().map_or(0, Vec::len)
     }
 }
 
@@ -98,15 +101,10 @@ impl Statement for Finish {
     type Answer = Option<Decimal>;
 
     async fn run(&self, calls: &[Ended]) -> sqlx::Result<Vec<Self::Answer>> {
-        let chains: Vec<Chain> = calls
-            .iter()
-            .flat_map(|call| <[Chain; 2]>::from(call.request.chains()))
-            .collect();
-        let (mut ends, mut digests, mut parts) = (vec![], Vec::<Uuid>::new(), Vec::<&str>::new());
-        for chain in &chains {
-            digests.extend(&chain.digests);
-            parts.extend(chain.parts.iter().map(|part| &**part));
-            ends.push(digests.len() as i32);
+        let (mut ends, mut parts) = (Vec::new(), Vec::<&Sent>::new());
+        for list in calls.iter().flat_map(|call| &call.lists) {
+            parts.extend(list);
+            ends.push(parts.len() as i32);
         }
         sqlx::query_scalar(FINISH)
             .bind(column(calls, |it| it.call_id))
@@ -115,15 +113,14 @@ impl Statement for Finish {
             }))
             .bind(column(calls, |it| Json(&*it.ending)))
             .bind(ends)
-            .bind(digests)
-            .bind(parts)
-            .bind(column(calls, |it| it.ending.response.as_deref()))
+            .bind(column(&parts, |it| it.digest)).bind(column(&parts, |it| it.text.as_deref()))
+            .bind(column(calls, |it| it.ending.response.as_deref())).bind(column(&parts, |it| it.group.as_deref())).bind(column(&parts, |it| it.is_nested)).bind(column(&parts, |it| it.count))
             .bind(column(calls, |it| it.ending.stream.as_deref()))
             .fetch_one(OneTrip::Alone(&self.0))
             .await
     }
 }
 
-fn column<'a, T>(calls: &'a [Ended], of: impl Fn(&'a Ended) -> T) -> Vec<T> {
-    calls.iter().map(of).collect()
+fn column<'a, R, T>(rows: &'a [R], of: impl Fn(&'a R) -> T) -> Vec<T> {
+ rows.iter().map(of).collect()
 }

@@ -1,6 +1,7 @@
 //! The functions of `sql/idempotent/gateway`, one round trip each.
 
 mod batched;
+mod parts;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,6 +16,7 @@ use time::OffsetDateTime;
 use uuid::Uuid;
 
 use self::batched::{Begin, Ended, Finish};
+use self::parts::Parts;
 use crate::batches::{Batches, SharedError};
 use crate::conversation::Conversation;
 use crate::credential::Credential;
@@ -28,6 +30,7 @@ use crate::request::{Identity, ModelRequest};
 
 const BEGIN: &str = "select devart_private.begin_model_call(
     $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17)";
+const MISSING: &str = "select devart_private.missing_request_parts($1, $2, $3)";
 const RENEW: &str = "select devart_private.renew_model_calls($1, $2)";
 const RELEASE_UNSENT: &str = "select devart_private.release_unsent_calls($1, $2)";
 const MODELS: &str = "select devart_private.gateway_models($1, $2, $3, $4)";
@@ -38,6 +41,12 @@ const FINISH_TEST: &str = "select devart_private.finish_model_test($1, $2, $3)";
 
 /// In bytes. Storing a larger call would delay the others of its batch.
 const LARGEST_BATCHED_CALL: usize = 1 << 20;
+
+/// In bytes. Sending this much is cheaper than asking which parts are missing.
+const LARGEST_SENT_WHOLE: usize = 32 << 10;
+
+/// The SQLSTATE when parts that were left out have been deleted since.
+const PARTS_DELETED: &str = "DV412";
 
 /// What `begin_model_call` decides.
 #[derive(Debug)]
@@ -191,19 +200,37 @@ impl Store {
     pub async fn finish(
         &self,
         call_id: Uuid,
-        request: &Arc<ModelRequest>,
+        request: &ModelRequest,
         ending: &Arc<Ending>,
         is_repeated: bool,
     ) -> Result<Option<Decimal>, SharedError> {
-        let ended = Ended {
-            call_id,
-            request: Arc::clone(request),
-            ending: Arc::clone(ending),
+        let parts = Parts::of(request);
+        let mut missing = match request.size() > LARGEST_SENT_WHOLE && !is_repeated {
+            true => Some(self.missing(call_id, &parts).await?),
+            false => None,
         };
-        match is_repeated || ended.size() > LARGEST_BATCHED_CALL {
-            true => self.settlements.alone(ended).await,
-            false => self.settlements.together(ended).await,
+        loop {
+            let ended = Ended {
+                call_id,
+                lists: parts.to_send(missing.as_deref()),
+                ending: Arc::clone(ending),
+            };
+            let cost = match is_repeated || ended.size() > LARGEST_BATCHED_CALL {
+                true => self.settlements.alone(ended).await,
+                false => self.settlements.together(ended).await,
+            };
+            let error = cost.as_ref().err().and_then(|it| it.as_database_error());
+            let is_deleted = error.is_some_and(|it| it.code().as_deref() == Some(PARTS_DELETED));
+            if !is_deleted || missing.take().is_none() {
+                return cost;
+            }
         }
+    }
+
+    async fn missing(&self, call_id: Uuid, parts: &Parts<'_>) -> sqlx::Result<Vec<i32>> {
+        let (digests, spans) = parts.outline();
+        let query = sqlx::query_scalar(MISSING).bind(call_id).bind(digests).bind(spans);
+        query.fetch_one(OneTrip::Alone(&self.pool)).await
     }
 
     /// Extends the holds of running calls. Returns those whose response nobody will need.

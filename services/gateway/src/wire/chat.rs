@@ -1,7 +1,9 @@
 //! Streams of `/v1/chat/completions`.
 
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
+use memchr::memmem::Finder;
 use serde_json::{Value, json};
 
 use super::{Assembler, Event, Object, Output, merge, overwrite, raise, take_object, take_objects};
@@ -13,13 +15,37 @@ pub struct Completion {
     head: Object,
     usage: Object,
     choices: BTreeMap<u64, Object>,
+    /// The last parsed chunk, before and after its content.
+    frame: [Vec<u8>; 2],
+    /// The choice to which that chunk added text, if it added nothing else.
+    text_choice: Option<u64>,
 }
 
 impl Assembler for Completion {
+    /// Most chunks differ from the one before only in their text.
+    fn push_text(&mut self, data: &str, output: &mut Output) -> bool {
+        let Some((head, text, tail)) = split_at_content(data) else {
+            self.frame = Default::default();
+            return false;
+        };
+        let tail = sse::around_padding(tail.as_bytes()).concat();
+        if self.frame == [head.as_bytes(), &tail]
+            && let Some(choice) = self.text_choice.and_then(|it| self.choices.get_mut(&it))
+            && let Some(Value::String(content)) = choice.get_mut("message").and_then(|it| it.get_mut("content"))
+        {
+            content.push_str(&text);
+            output.count(&text.into());
+            return true;
+        }
+        (self.frame, self.text_choice) = ([head.into(), tail], None);
+        false
+    }
+
     fn push(&mut self, mut chunk: Object, output: &mut Output) -> Event {
         let choices = take_objects(&mut chunk, "choices");
         let has_usage = chunk.get("usage").is_some_and(Value::is_object);
         let is_only_usage = has_usage && choices.is_empty();
+self.text_choice = match &choices[..] { [choice] => index_if_only_text(choice), _ => None };
         raise(&mut self.usage, take_object(&mut chunk, "usage"));
         overwrite(&mut self.head, chunk);
         for mut choice in choices {
@@ -64,6 +90,25 @@ impl Assembler for Completion {
         completion["choices"] = self.choices.into_values().collect();
         completion.to_string()
     }
+}
+
+/// A chunk before, in and after its only member `content`, if that is a string.
+fn split_at_content(data: &str) -> Option<(&str, String, &str)> {
+    static NAME: LazyLock<Finder> = LazyLock::new(|| Finder::new(r#""content":"#));
+    let (head, rest) = data.split_at(NAME.find(data.as_bytes())? + NAME.needle().len());
+    let mut values = serde_json::Deserializer::from_str(rest).into_iter();
+    let text = values.next()?.ok()?;
+    let tail = &rest[values.byte_offset()..];
+    NAME.find(tail.as_bytes()).is_none().then_some((head, text, tail))
+}
+
+fn index_if_only_text(choice: &Object) -> Option<u64> {
+    let delta = choice.get("delta")?.as_object()?;
+    let mut others = delta.iter().filter(|it| it.0 != "content" && it.0 != "role");
+    let is_only_text = delta.get("content")?.is_string()
+        && others.all(|it| it.1.is_null())
+        && choice.get("logprobs").is_none_or(Value::is_null);
+    choice.get("index")?.as_u64().filter(|_| is_only_text)
 }
 
 fn tool_calls(message: &mut Object) -> impl Iterator<Item = &mut Object> {

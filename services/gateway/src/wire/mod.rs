@@ -29,6 +29,11 @@ pub enum Event {
 trait Assembler: Send {
     fn push(&mut self, event: Object, output: &mut Output) -> Event;
 
+    /// Takes an event without parsing all of it, if it can. Otherwise the event goes to `push`.
+    fn push_text(&mut self, _data: &str, _output: &mut Output) -> bool {
+        false
+    }
+
     /// Whether the reply is whole although the stream ended without its last event.
     fn is_whole(&self) -> bool {
         false
@@ -100,6 +105,9 @@ impl Reply {
         if data == "[DONE]" {
             return Event::End;
         }
+        if self.assembler.push_text(data, &mut self.output) {
+ return Event::Other;
+ }
         match serde_json::from_str::<Object>(data) {
             Ok(event) if event.get("error").is_some_and(|it| !it.is_null()) => Event::Error,
             Ok(event) if event.get("type").is_some_and(|it| it == "error") => Event::Error,

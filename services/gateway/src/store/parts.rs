@@ -1,0 +1,150 @@
+//! A request as it is stored: parts that are named by their content, and groups of them
+//! (docs/design/stored-messages.md).
+
+use std::borrow::Cow;
+
+use sha2::{Digest, Sha256};
+use uuid::Uuid;
+
+use crate::digest;
+use crate::request::ModelRequest;
+
+/// A longer list is divided into groups, none of which is longer.
+const LONGEST_LIST: usize = 16;
+
+/// A request's members other than its conversation, and its messages.
+pub struct Parts<'a>([Vec<Part<'a>>; 2]);
+
+/// A text, or a group with an empty text.
+struct Part<'a> {
+    digest: Uuid,
+    text: Cow<'a, str>,
+    children: Vec<Self>,
+    /// The number of parts that it has at any depth, including itself.
+    span: i32,
+    /// The number of texts from the start of its list to its end.
+    count: i32,
+}
+
+/// A part as `store_model_bodies` takes it.
+pub struct Sent {
+    pub digest: Uuid,
+    /// `None` if it is stored already.
+    pub text: Option<String>,
+    pub group: Option<String>,
+    pub is_nested: bool,
+    pub count: i32,
+}
+
+impl<'a> Parts<'a> {
+    pub fn of(request: &'a ModelRequest) -> Self {
+        let messages = request.messages();
+        let members = request.stored_members(!messages.is_empty());
+        let messages = messages.into_iter().map(|it| it.get());
+        Self([texts(members), grouped(texts(messages))])
+    }
+
+    /// The digest and span of every part, with each group before its parts.
+    pub fn outline(&self) -> (Vec<Uuid>, Vec<i32>) {
+        let mut stack: Vec<&Part> = self.0.iter().flatten().rev().collect();
+        let next = || {
+            let part = stack.pop()?;
+            stack.extend(part.children.iter().rev());
+            Some((part.digest, part.span))
+        };
+        std::iter::from_fn(next).unzip()
+    }
+
+    /// `missing`: ascending positions in the outline, from 1. `None` sends every part.
+    pub fn to_send(&self, missing: Option<&[i32]>) -> [Vec<Sent>; 2] {
+        let mut place = 1;
+        self.0.each_ref().map(|list| {
+            let mut stack: Vec<_> = list.iter().rev().map(|it| (it, false)).collect();
+            let next = || {
+                let (part, is_nested) = stack.pop()?;
+                let is_missing = missing.is_none_or(|it| it.binary_search(&place).is_ok());
+                let children = if is_missing { &part.children[..] } else { &[] };
+                stack.extend(children.iter().rev().map(|it| (it, true)));
+                place += if is_missing { 1 } else { part.span };
+                Some(Sent {
+                    digest: part.digest,
+                    text: is_missing.then(|| part.text.as_ref().to_owned()),
+                    group: array_literal(children),
+                    is_nested,
+                    count: part.count,
+                })
+            };
+            std::iter::from_fn(next).collect()
+        })
+    }
+}
+
+fn array_literal(parts: &[Part]) -> Option<String> {
+    let digests: Vec<_> = parts.iter().map(|it| it.digest.to_string()).collect();
+    (!digests.is_empty()).then(|| format!("{{{}}}", digests.join(",")))
+}
+
+fn texts<'a>(texts: impl IntoIterator<Item: Into<Cow<'a, str>>>) -> Vec<Part<'a>> {
+    let part = |(text, count): (Cow<'a, str>, i32)| Part {
+        digest: digest::short(Sha256::new_with_prefix("text").chain_update(text.as_bytes())),
+        text,
+        children: Vec::new(),
+        span: 1,
+        count,
+    };
+    texts.into_iter().map(Into::into).zip(1..).map(part).collect()
+}
+
+fn group(children: Vec<Part>) -> Part {
+    let mut hash = Sha256::new_with_prefix("group");
+    children.iter().for_each(|it| hash.update(it.digest));
+    Part {
+        digest: digest::short(hash),
+        text: "".into(),
+        span: 1 + children.iter().map(|it| it.span).sum::<i32>(),
+        count: children.last().map_or(0, |it| it.count),
+        children,
+    }
+}
+
+/// Digests decide where a group ends, so the same messages form the same groups at any position.
+/// The two ends of a list change from call to call, and stay outside of groups.
+fn grouped(parts: Vec<Part>) -> Vec<Part> {
+    if parts.len() <= LONGEST_LIST {
+        return parts;
+    }
+    let (mut runs, mut tail) = (Vec::new(), Vec::new());
+    for part in parts {
+        let ends_run = part.digest.as_bytes()[0] < 64 && !tail.is_empty();
+        tail.push(part);
+        if ends_run || tail.len() == LONGEST_LIST {
+            runs.push(std::mem::take(&mut tail));
+        }
+    }
+    let mut list = runs.remove(0);
+    list.extend(grouped(runs.into_iter().map(group).collect()));
+    list.extend(tail);
+    list
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::HashSet;
+
+    use super::*;
+
+    #[test]
+    fn a_turn_adds_few_parts_however_long_the_conversation_is() {
+        for window in [40, usize::MAX] {
+            let (mut stored, mut listed) = (HashSet::new(), 0);
+            for turn in 1..=500usize {
+                let history = (turn.saturating_sub(window)..turn).map(|it| it.to_string());
+                let list = grouped(texts([format!("It is {turn}")].into_iter().chain(history)));
+                listed += list.len();
+                stored.extend(Parts([Vec::new(), list]).outline().0);
+            }
+            assert!((1000..1200).contains(&stored.len()), "{}", stored.len());
+            assert!(listed < 500 * 40, "{listed}");
+        }
+    }
+}

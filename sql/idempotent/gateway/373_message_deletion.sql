@@ -1,0 +1,122 @@
+-- Deletes the stored requests and responses of deleted tasks and of old calls.
+
+-- Every part that these calls use, including groups.
+create or replace function devart_private.messages_of_calls(p_call_ids uuid[])
+returns table (day date, owner_id uuid, digest uuid) language plpgsql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+begin
+    return query
+    with recursive used (day, owner_id, digest) as (
+        select r.day, r.owner_id, unnest(r.members || r.messages)
+        from devart_private.stored_requests r where r.call_id = any (p_call_ids)
+        union
+        select u.day, u.owner_id, unnest((
+            select m.parts || m.previous from devart_private.model_messages m
+            where m.day = u.day and m.owner_id = u.owner_id and m.digest = u.digest))
+        from used u where u.digest is not null
+    )
+    select u.day, u.owner_id, u.digest from used u where u.digest is not null;
+end
+$$;
+
+-- A deleted task takes its requests and responses along. Its calls stay, as its charges do.
+create or replace function devart_private.forget_bodies_of_tasks()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    with gone as (
+        delete from devart_private.model_bodies b
+        using devart.model_calls c
+        where c.task_id = any (array(select o.id from old_tasks o)) and b.call_id = c.id
+        returning b.day, c.task_id, b.conversation_id
+    ),
+    shared as (
+        insert into devart_private.message_sweeps
+        select g.conversation_id, g.day, g.task_id from gone g where g.conversation_id is not null
+        on conflict do nothing
+    )
+    delete from devart_private.model_messages m
+    where (m.day, m.owner_id) in (select g.day, g.task_id from gone g);
+    return null;
+end
+$$;
+
+create or replace trigger tasks_forget_model_bodies after delete on devart.tasks
+    referencing old table as old_tasks
+    for each statement execute function devart_private.forget_bodies_of_tasks();
+
+-- The advisory lock that a conversation's writers share, and that its sweep takes alone.
+create or replace function devart_private.sweep_lock(p_conversation_id uuid)
+returns bigint language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return hashtextextended('devart messages ' || p_conversation_id::text, 0);
+end
+$$;
+
+-- Deletes the messages that only deleted tasks of a conversation used. Returns how many days of
+-- conversations it has swept.
+create or replace function devart_private.sweep_messages(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id uuid;
+    v_day date;
+    v_swept int := 0;
+begin
+    for v_id, v_day in
+        select distinct s.conversation_id, s.day from devart_private.message_sweeps s limit p_limit
+    loop
+        continue when not pg_try_advisory_xact_lock(devart_private.sweep_lock(v_id));
+        delete from devart_private.message_sweeps s
+        where s.conversation_id = v_id and s.day = v_day;
+        delete from devart_private.model_messages m
+        where m.day = v_day and m.owner_id = v_id and m.digest not in (
+            select u.digest from devart_private.messages_of_calls(array(
+                select b.call_id from devart_private.model_bodies b
+                where b.conversation_id = v_id and b.day = v_day)) u);
+        v_swept := v_swept + 1;
+    end loop;
+    return v_swept;
+end
+$$;
+
+-- Deletes up to p_limit rows each of bodies older than retention_days_model_bodies, of their
+-- messages, of calls older than retention_days_tasks, and of expired pins. Returns how many.
+create or replace function devart_private.forget_old_model_calls(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_calls_from timestamptz;
+    v_day date;
+    v_bodies int;
+    v_messages int := 0;
+    v_calls int;
+begin
+    if not devart_private.clock_is_steady() then
+        return 0;
+    end if;
+    v_calls_from := devart_private.retention_begin('retention_days_tasks');
+    v_day := (greatest(v_calls_from, devart_private.retention_begin('retention_days_model_bodies'),
+        'epoch') at time zone 'UTC')::date;
+    delete from devart_private.model_bodies b where b.call_id = any (array(
+        select o.call_id from devart_private.model_bodies o
+        where o.call_id < devart_private.first_id_at(v_day::timestamp at time zone 'UTC')
+        order by o.call_id limit p_limit));
+    get diagnostics v_bodies = row_count;
+    -- Only when no body refers to them any more.
+    if v_bodies < p_limit then
+        delete from devart_private.model_messages m where m.ctid = any (array(
+            select o.ctid from devart_private.model_messages o
+            where o.day < v_day order by o.day limit p_limit));
+        get diagnostics v_messages = row_count;
+    end if;
+    delete from devart.model_calls c where c.id = any (array(
+        select o.id from devart.model_calls o
+        where o.id < devart_private.first_id_at(greatest(v_calls_from, 'epoch'))
+        order by o.id limit p_limit));
+    get diagnostics v_calls = row_count;
+    return v_bodies + v_messages + v_calls + devart_private.forget_deployment_pins(p_limit)
+        + devart_private.forget_provider_objects(p_limit);
+end
+$$;
