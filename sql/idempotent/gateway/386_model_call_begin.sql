@@ -138,6 +138,24 @@ begin
 end
 $$;
 
+-- The cap of a call whose budgets are ample, or null if it needs none. p_most is the client's.
+create or replace function devart_private.first_output_cap(
+    p_model devart.models, p_route text, p_deployment_id uuid, p_input_tokens bigint, p_least int,
+    p_most int, p_choices int
+)
+returns int language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_most is null and p_deployment_id is not null then
+        p_most := devart_private.default_output_cap(p_deployment_id, p_input_tokens, p_choices);
+    end if;
+    return case
+        when p_most is not null or p_model.enforces_max_output
+            then least(p_most, p_model.max_output_tokens)
+        when p_route = 'messages' then devart_private.modest_output_cap(p_model, p_least) end;
+end
+$$;
+
 -- Holds money for a call to p_call.deployment_id, with the highest output cap that is affordable.
 -- Answers as hold_within_limits, or with the verdict wait_for_holds.
 create or replace function devart_private.hold_affordable_call(
@@ -150,32 +168,27 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     -- A call waits for open holds rather than let them lower its cap below this.
     v_ample_output constant int := 8192;
-    v_cap constant int := coalesce(
-        p_most_output,
-        devart_private.default_output_cap(p_call.deployment_id, p_input_tokens, p_choices));
-    v_most int := least(v_cap, p_model.max_output_tokens);
+    v_most int := devart_private.first_output_cap(
+        p_model, p_call.route, p_call.deployment_id, p_input_tokens, p_least_output, p_most_output,
+        p_choices);
     v_least int := greatest(p_least_output, case when p_may_wait then v_ample_output end);
-    v_output constant bigint :=
-        case when p_most_output is not null then v_most::bigint * p_choices end;
     v_answer jsonb;
 begin
-    if v_cap is null and not p_model.enforces_max_output then
-        -- No cap is needed if the budget affords the longest reply, and the API allows it.
-        if p_call.route <> 'messages' then
-            v_answer := devart_private.hold_within_limits(
-                p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens,
-                devart_private.longest_reply(p_model), devart_private.longest_reply(p_model),
-                p_choices, p_hold_seconds, v_output);
-            if (v_answer ->> 'admitted')::boolean or v_answer ? 'rate_limit' then
-                return v_answer - 'output_cap';
-            end if;
+    if v_most is null then
+        -- No cap is needed if the budget affords the longest reply.
+        v_answer := devart_private.hold_within_limits(
+            p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens,
+            devart_private.longest_reply(p_model), devart_private.longest_reply(p_model),
+            p_choices, p_hold_seconds, false);
+        if (v_answer ->> 'admitted')::boolean or v_answer ? 'rate_limit' then
+            return v_answer - 'output_cap';
         end if;
         v_most := devart_private.modest_output_cap(p_model, p_least_output);
     end if;
     loop
         v_answer := devart_private.hold_within_limits(
             p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, v_least, v_most,
-            p_choices, p_hold_seconds, v_output);
+            p_choices, p_hold_seconds, p_most_output is not null);
         if (v_answer ->> 'admitted')::boolean or v_answer ? 'rate_limit' then
             return v_answer;
         elsif p_may_wait and (v_least = p_least_output or v_answer ->> 'code' = 'budget_exceeded')

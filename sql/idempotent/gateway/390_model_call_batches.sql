@@ -99,7 +99,6 @@ declare
     v_is_route_fixed boolean;
     v_deployment devart.model_deployments;
     v_call devart.model_calls;
-    v_cap int;
     v_plan devart_private.planned_call;
     v_plans devart_private.planned_call[] := '{}';
     v_places int[];
@@ -187,20 +186,12 @@ begin
         end if;
         continue when v_deployment.id is null;
 
-        -- The first cap that hold_affordable_call tries.
-        v_cap := coalesce(v_request.most_output, case when v_has_limits then
-            devart_private.default_output_cap(
-                v_deployment.id, v_request.input_tokens, v_request.choices) end);
-        if v_cap is not null or v_model.enforces_max_output then
-            v_plan.held_output := least(v_cap, v_model.max_output_tokens);
-            v_call.output_cap := nullif(v_plan.held_output, 0);
-        elsif v_call.route = 'messages' then
-            v_plan.held_output := devart_private.modest_output_cap(v_model, v_request.least_output);
-            v_call.output_cap := v_plan.held_output;
-        else
-            v_plan.held_output := devart_private.longest_reply(v_model);
-            v_call.output_cap := null;
-        end if;
+        v_plan.held_output := devart_private.first_output_cap(
+            v_model, v_call.route, case when v_has_limits then v_deployment.id end,
+            v_request.input_tokens, v_request.least_output, v_request.most_output,
+            v_request.choices);
+        v_call.output_cap := nullif(v_plan.held_output, 0);
+        v_plan.held_output := coalesce(v_plan.held_output, devart_private.longest_reply(v_model));
 
         v_plan.pinned_prices := null;
         if strpos(v_call.model_used, '*') > 0 or v_request.tiers <> '[]' then
@@ -214,18 +205,12 @@ begin
         v_plan.input_unit := v_request.input_unit;
         v_plan.input_tokens := v_request.input_tokens;
         v_plan.choices := v_request.choices;
-        if v_has_limits then
-            v_plan.limit_ids := devart_private.limits_of_call(v_call);
-            v_plan.asked_output := case when v_request.most_output is null then 0
-                else v_plan.held_output::bigint * v_plan.choices end;
-            v_plan.likely_output := case when v_request.most_output is not null then 0
-                else devart_private.likely_output(v_plan.limit_ids, v_model.id, v_plan.held_output)
-                    * v_plan.choices end;
-            v_plan.sent_output := devart_private.output_at_deployment(
-                v_call, v_plan.held_output::bigint * v_plan.choices, v_plan.asked_output);
-        end if;
         v_call.id := devart.uuid_v7();
         v_plan.call := v_call;
+        if v_has_limits then
+            v_plan :=
+                devart_private.with_limits(v_plan, v_model.id, v_request.most_output is not null);
+        end if;
         v_plan.verdict := devart_private.admission(
             v_call, v_model, v_deployment, cardinality(v_routing.deployments) > 1, v_routing.pin);
         v_plans := v_plans || v_plan;

@@ -134,46 +134,9 @@ begin
 end
 $$;
 
--- Locks the limits and counts a call that has its hold. Returns a refusal instead if concurrent
--- calls have taken the room; the caller must then roll the hold back. p_least_output: output tokens
--- that a deployment counts even if the reply is shorter. p_likely_output: tokens that a caller's
--- limits count in addition while the call runs, but need no room for.
-drop function if exists devart_private.count_limited_call(uuid[], uuid, bigint, bigint, bigint);
-create or replace function devart_private.count_limited_call(
-    p_ids uuid[], p_call_id uuid, p_tokens bigint, p_sent_tokens bigint, p_least_output bigint,
-    p_likely_output bigint default 0
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
-set max_parallel_workers_per_gather = 0 as $$
-declare
-    v_locked uuid[] := array(
-        select l.id from devart_private.rate_limits l where l.id = any (p_ids)
-        order by l.id for no key update);
-    v_refusal jsonb;
-    v_limit record;
-    v_until timestamptz;
-begin
-    v_refusal := devart_private.rate_refusal(v_locked, p_tokens, p_sent_tokens);
-    if v_refusal is not null then
-        return v_refusal;
-    end if;
-    for v_limit in
-        select l.id,
-            case l.scope when 'deployment' then p_sent_tokens else p_tokens + p_likely_output end
-                as tokens,
-            case l.scope when 'deployment' then 0 else p_likely_output end as likely_output,
-            case l.scope when 'deployment' then p_least_output else 0 end as least_output
-        from devart_private.rate_limits l where l.id = any (v_locked)
-    loop
-        v_until := devart_private.add_rate_usage(v_limit.id, 1, v_limit.tokens);
-        insert into devart_private.rate_limit_calls
-        values (v_limit.id, p_call_id, v_until, v_limit.tokens, v_limit.least_output,
-            v_limit.likely_output);
-    end loop;
-    return null;
-end
-$$;
+drop function if exists
+    devart_private.count_limited_call(uuid[], uuid, bigint, bigint, bigint),
+    devart_private.count_limited_call(uuid[], uuid, bigint, bigint, bigint, bigint);
 
 -- Replaces each call's estimate by its usage, which is null if the provider served nothing. A
 -- caller gets the request back if the provider was at fault, so that a failover counts once. The

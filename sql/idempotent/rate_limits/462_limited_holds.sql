@@ -52,73 +52,82 @@ begin
 end
 $$;
 
--- The output tokens that a deployment counts: the cap that is sent if it has a token limit, and
--- otherwise the client's.
-create or replace function devart_private.output_at_deployment(
-    p_call devart.model_calls, p_sent bigint, p_asked bigint
+-- Adds a call's limits to its plan, and the output tokens that they count. A deployment counts the
+-- cap that is sent if it has a token limit, and otherwise the client's.
+drop function if exists devart_private.output_at_deployment(devart.model_calls, bigint, bigint);
+create or replace function devart_private.with_limits(
+    p_plan devart_private.planned_call, p_model_id uuid, p_client_has_cap boolean
 )
-returns bigint language plpgsql stable
+returns devart_private.planned_call language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_held constant bigint := coalesce(p_plan.held_output::bigint * p_plan.choices, 0);
 begin
-    return case when p_sent <> p_asked and p_call.route <> 'embeddings'
-            and devart_private.default_output_cap(p_call.deployment_id, 0, 1) is not null
-        then p_sent else p_asked end;
+    p_plan.limit_ids := devart_private.limits_of_call(p_plan.call);
+    if p_plan.limit_ids = '{}' then
+        return p_plan;
+    elsif p_client_has_cap then
+        p_plan.asked_output := v_held;
+        p_plan.likely_output := 0;
+        p_plan.sent_output := v_held;
+    else
+        p_plan.asked_output := 0;
+        p_plan.likely_output := p_plan.choices
+            * devart_private.likely_output(p_plan.limit_ids, p_model_id, p_plan.held_output);
+        p_plan.sent_output := case when (p_plan.call).route <> 'embeddings'
+                and devart_private.default_output_cap((p_plan.call).deployment_id, 0, 1) is not null
+            then v_held else 0 end;
+    end if;
+    return p_plan;
 end
 $$;
 
--- hold_model_call, or a refusal of rate_refusal. p_asked_output: the output tokens that the client
--- allows, if it sets a cap. A call that loses a race for the last room gets a verdict to ask again.
+-- hold_model_call, or a refusal of rate_refusal. A call that loses a race for the last room gets a
+-- verdict to ask again.
+drop function if exists devart_private.hold_within_limits(
+    devart.model_calls, devart.models, boolean, jsonb, text, bigint, int, int, int, float8, bigint);
 create or replace function devart_private.hold_within_limits(
     p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
     p_input_unit text, p_input_tokens bigint, p_least int, p_most int, p_choices int,
-    p_hold_seconds float8, p_asked_output bigint
+    p_hold_seconds float8, p_client_has_cap boolean
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_ids uuid[] := devart_private.limits_of_call(p_call);
-    v_tokens bigint := p_input_tokens + coalesce(p_asked_output, 0);
-    v_output bigint;
+    v_plan devart_private.planned_call;
     v_answer jsonb;
-    v_refusal jsonb;
 begin
-    if v_ids = '{}' then
+    v_plan.call := p_call;
+    v_plan.input_tokens := p_input_tokens;
+    v_plan.held_output := p_most;
+    v_plan.choices := p_choices;
+    v_plan := devart_private.with_limits(v_plan, p_model.id, p_client_has_cap);
+    if v_plan.limit_ids = '{}' then
         return devart_private.hold_model_call(
             p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, p_least, p_most,
             p_choices, p_hold_seconds);
     end if;
-    v_output := devart_private.output_at_deployment(
-        p_call, coalesce(p_most::bigint * p_choices, 0), coalesce(p_asked_output, 0));
-    v_refusal := devart_private.rate_refusal(v_ids, v_tokens, p_input_tokens + v_output);
-    if v_refusal is not null then
-        return v_refusal;
+    v_answer := devart_private.rate_refusal(v_plan.limit_ids,
+        p_input_tokens + v_plan.asked_output, p_input_tokens + v_plan.sent_output);
+    if v_answer is not null then
+        return v_answer;
     end if;
     begin
         v_answer := devart_private.hold_model_call(
             p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, p_least, p_most,
             p_choices, p_hold_seconds);
-        if not (v_answer ->> 'admitted')::boolean then
-            return v_answer;
+        if (v_answer ->> 'admitted')::boolean then
+            v_plan.call.id := v_answer ->> 'call_id';
+            v_plan.sent_output :=
+                least(v_plan.sent_output, (v_answer ->> 'output_cap')::bigint * p_choices);
+            perform devart_private.count_planned_calls(array[v_plan]);
         end if;
-        v_output := least(v_output, (v_answer ->> 'output_cap')::bigint * p_choices);
-        -- Azure OpenAI does not refund the unused part of a cap. Anthropic's providers do.
-        v_refusal := devart_private.count_limited_call(
-            v_ids, (v_answer ->> 'call_id')::uuid, v_tokens, p_input_tokens + v_output,
-            case p_call.route when 'messages' then 0 else v_output end,
-            case when p_asked_output is null
-                then devart_private.likely_output(v_ids, p_model.id, p_most) * p_choices
-                else 0 end);
-        if v_refusal is not null then
-            raise sqlstate 'DV429';
-        end if;
+        return v_answer;
     exception when sqlstate 'DV429' then
         -- A session that waited for the undone locks may wait for this whole transaction, ahead of
         -- it in the row's queue. Holding again here, for another deployment, could deadlock.
-        return v_refusal || '{"verdict": "wait_for_holds"}';
+        return '{"verdict": "wait_for_holds", "rate_limit": null}';
     end;
-    perform devart_private.forget_rate_limited(
-        p_call.task_id, p_call.attempt, p_call.request_digest);
-    return v_answer;
 end
 $$;
 
@@ -141,6 +150,7 @@ create or replace function devart_private.hold_within_server_limit(
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_plan devart_private.planned_call;
     v_answer jsonb;
     v_refusal jsonb;
 begin
@@ -156,15 +166,20 @@ begin
         if not (v_answer ->> 'admitted')::boolean then
             return v_answer;
         end if;
-        v_refusal := devart_private.count_limited_call(
-            array[p_server_id], (v_answer ->> 'call_id')::uuid, 0, 0, 0);
+        perform from devart_private.rate_limits l where l.id = p_server_id for no key update;
+        v_refusal := devart_private.rate_refusal(array[p_server_id], 0);
         if v_refusal is not null then
             raise sqlstate 'DV429';
         end if;
     exception when sqlstate 'DV429' then
         return v_refusal;
     end;
-    perform devart_private.forget_rate_limited(p_call.task_id, p_call.attempt, p_call.digest);
+    v_plan := jsonb_populate_record(v_plan, jsonb_build_object(
+        'limit_ids', array[p_server_id], 'input_tokens', 0, 'asked_output', 0, 'likely_output', 0,
+        'call', jsonb_build_object(
+            'id', v_answer -> 'call_id', 'task_id', p_call.task_id, 'attempt', p_call.attempt,
+            'request_digest', p_call.digest)));
+    perform devart_private.count_planned_calls(array[v_plan]);
     return v_answer;
 end
 $$;

@@ -1,7 +1,8 @@
--- Rate limits for a batch of model calls. A limit takes all of its calls or none, and those that it
--- does not take are decided one by one.
+-- Counts calls against their rate limits. A single call is a batch of one. A limit takes all calls
+-- of a batch or none, and those that it does not take are decided one by one.
 
--- What each call counts against each of its limits, as in count_limited_call.
+-- What each call counts against each of its limits. least_output counts even if the reply is
+-- shorter: Azure OpenAI does not refund the unused part of a cap, but Anthropic's providers do.
 drop function if exists devart_private.planned_usage(devart_private.planned_call[]);
 create function devart_private.planned_usage(p_plans devart_private.planned_call[])
 returns table (
@@ -22,7 +23,8 @@ begin
 end
 $$;
 
--- The calls whose limits all have room for the whole batch. Takes no lock.
+-- The calls whose limits all have room for the whole batch. Takes no lock. Likely output
+-- counts while a call runs, but the last call needs no room for its own.
 create or replace function devart_private.plans_within_limits(
     p_plans devart_private.planned_call[]
 )
@@ -33,7 +35,7 @@ declare
         select u.limit_id from devart_private.planned_usage(p_plans) u group by u.limit_id
         having devart_private.refusal_by_limit(
             (select l from devart_private.rate_limits l where l.id = u.limit_id),
-            least(sum(u.tokens), 1e18)::bigint, count(*)) is not null);
+            least(sum(u.tokens) - min(u.likely_output), 1e18)::bigint, count(*)) is not null);
 begin
     if v_full = '{}' then
         return p_plans;
@@ -43,7 +45,7 @@ end
 $$;
 
 -- Locks the limits and counts calls that have their holds.
--- Errors: DV429 if concurrent calls have taken the room. The gateway then asks begin_model_call.
+-- Errors: DV429 if concurrent calls have taken the room.
 create or replace function devart_private.count_planned_calls(
     p_plans devart_private.planned_call[]
 )
