@@ -164,6 +164,11 @@ fn make_template() -> Result<Guarded> {
 /// Migrates a database and sets the passwords of the cluster's logins.
 pub async fn migrate_with_logins(url: &str) -> Result<()> {
     devart_migrate::migrate(url).await?;
+    set_logins(url).await
+}
+
+/// Gives the logins of a migrated database the passwords that tests use.
+pub async fn set_logins(url: &str) -> Result<()> {
     for (login, password) in [
         ("authenticator".to_owned(), AUTHENTICATOR_PASSWORD),
         (bridge_login("rabbitmq"), BRIDGE_PASSWORD),

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use anyhow::{Context, Result, ensure};
 use devart_common::random;
 use devart_stack::cluster::{ClusterOptions, StopMode};
-use devart_tests::cluster::{DATABASE, Guarded, migrate_with_logins};
+use devart_tests::cluster::{DATABASE, Guarded, set_logins};
 
 /// The tables that grow with devart's tasks.
 pub const TASK_TABLES: &str = "devart.tasks, devart.task_dependencies, devart.task_events";
@@ -29,7 +29,15 @@ impl Template {
             password: Some(password.clone()),
             ..ClusterOptions::default()
         })?;
-        migrate_with_logins(&cluster.url(DATABASE)).await?;
+        // The programs beside this one are measured, and they may be of another version.
+        let migrated = Command::new(std::env::current_exe()?.with_file_name("devart"))
+            .arg("migrate")
+            .env("DEVART_ROOT", std::env::temp_dir())
+            .env("DATABASE_URL", cluster.url(DATABASE))
+            .output()?;
+        let problem = String::from_utf8_lossy(&migrated.stderr);
+        ensure!(migrated.status.success(), "devart migrate: {problem}");
+        set_logins(&cluster.url(DATABASE)).await?;
         cluster.psql(DATABASE, include_str!("../sql/bare.sql"))?;
         let copy = format!("create database {PRISTINE} template {DATABASE} strategy file_copy");
         cluster.psql("postgres", &copy)?;

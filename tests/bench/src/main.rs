@@ -36,6 +36,7 @@ enum Scenario {
     Costly,
     Throughput,
     Gateway,
+    Conversations,
     Tools,
     Keys,
     Customers,
@@ -44,6 +45,7 @@ enum Scenario {
     Finished,
     LongTransaction,
     Lists,
+    CallLists,
     Projects,
     Concurrency,
     Pickup,
@@ -72,13 +74,13 @@ struct Arguments {
     /// Length of one measurement, in seconds.
     #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..=3_600))]
     seconds: u32,
-    /// How many tasks `backlog`, `finished`, `lists` and `projects` make, and charges `year`.
+    /// The size of `backlog`, `finished`, `lists`, `call-lists`, `projects` and `year`.
     #[arg(long, default_value_t = 2_000_000, value_parser = clap::value_parser!(u32).range(1_000..))]
     rows: u32,
     /// Compares with an earlier devart in `costly`: the URL of an empty database of it.
     #[arg(long, value_name = "URL")]
     before: Option<String>,
-    /// Compares with LiteLLM in `gateway`: its program `litellm`.
+    /// Compares with LiteLLM in `gateway` and `conversations`: its program `litellm`.
     #[arg(long, value_name = "PROGRAM", env = "LITELLM")]
     litellm: Option<std::path::PathBuf>,
 }
@@ -135,6 +137,9 @@ async fn run(
         Scenario::Costly => scenarios::costly::run(cluster, before, seconds, report).await,
         Scenario::Throughput => scenarios::gateway::throughput::run(cluster, seconds, report).await,
         Scenario::Gateway => scenarios::gateway::run(cluster, seconds, litellm, report).await,
+        Scenario::Conversations => {
+            scenarios::gateway::conversations::run(cluster, seconds, litellm, report).await
+        }
         Scenario::Tools => scenarios::gateway::tools::run(cluster, seconds, report).await,
         Scenario::Customers => scenarios::gateway::customers::run(cluster, seconds, report).await,
         Scenario::Keys => scenarios::gateway::keys::run(cluster, seconds, report).await,
@@ -143,6 +148,7 @@ async fn run(
         Scenario::Finished => scenarios::finished::run(cluster, seconds, rows, report).await,
         Scenario::LongTransaction => scenarios::long_transaction::run(cluster, report).await,
         Scenario::Lists => scenarios::lists::run(cluster, rows, report).await,
+        Scenario::CallLists => scenarios::lists::calls(cluster, rows, report).await,
         Scenario::Projects => scenarios::projects::run(cluster, seconds, rows, report).await,
         Scenario::Concurrency => scenarios::concurrency::run(cluster, seconds, report).await,
         Scenario::Pickup => scenarios::pickup::run(cluster, seconds, report).await,

@@ -1,4 +1,4 @@
-//! Whether a list is as fast with a filter as without one, beside many finished tasks.
+//! Whether a list is as fast with a filter as without one, beside many finished tasks or calls.
 
 use std::time::{Duration, Instant};
 
@@ -54,6 +54,46 @@ pub async fn run(cluster: &BenchCluster, finished: u32, report: &mut Report) -> 
         ),
         "5 times",
         times <= 5.0,
+    );
+    Ok(())
+}
+
+/// The only failed calls are the oldest, so a scan from the newest would read the whole table.
+pub async fn calls(cluster: &BenchCluster, rows: u32, report: &mut Report) -> Result<()> {
+    let insert = "insert into devart.model_calls (
+            agent_id, service_id, model_asked, model_used, route, streamed, outcome)
+        select devart.default_project(), devart.default_project(), 'm', 'm', 'chat', false";
+    cluster.sql(&format!(
+        "{insert}, 'provider_error' from generate_series(1, 60);
+         {insert}, 'succeeded' from generate_series(1, {rows})"
+    ))?;
+    cluster.come_to_rest()?;
+    let token = token_of(&supervisor(cluster)?)?;
+    let api = BenchApi::start(cluster).await?;
+    let (client, all) = (
+        http_client::local().build()?,
+        format!("{}/api/model-calls", api.url),
+    );
+    let failed = format!("{all}?outcome=provider_error");
+    let page = client
+        .get(&failed)
+        .bearer_auth(&token)
+        .send()
+        .await?
+        .text()
+        .await?;
+    ensure!(
+        page.matches("provider_error").count() == 50,
+        "not a full page: {page}"
+    );
+    let without = median(&client, &token, &all).await?;
+    let with = median(&client, &token, &failed).await?;
+    let times = with.div_duration_f64(without);
+    report.judge(
+        &format!("a list of 50 failed calls among {rows}"),
+        format!("{with:.1?}, {times:.1} times the {without:.1?} without a filter"),
+        "10 times",
+        times <= 10.0,
     );
     Ok(())
 }

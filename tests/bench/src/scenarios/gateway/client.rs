@@ -93,14 +93,14 @@ impl Target {
     }
 }
 
-/// A request of this size, in messages of 1 kB. Its first message is new, so that the gateway has
+/// A request of this size, in messages of 1 kB. Each message is new, so that the gateway has
 /// to store all of them: the worst case.
 pub fn request(route: &str, kilobytes: usize, last_words: &str) -> String {
     static NUMBER: AtomicU64 = AtomicU64::new(0);
     let number = NUMBER.fetch_add(1, Ordering::Relaxed);
     let text = "The quick brown fox jumps over the lazy dog. ".repeat(21);
-    let message = format!(r#"{{"role":"user","content":"{number} {text}{last_words}"}}"#);
-    let messages = vec![message; kilobytes].join(",");
+    let message = |at| format!(r#"{{"role":"user","content":"{number}.{at} {text}{last_words}"}}"#);
+    let messages = (0..kilobytes).map(message).collect::<Vec<_>>().join(",");
     match route {
         RESPONSES => {
             format!(r#"{{"model":"bench","max_output_tokens":1000,"input":[{messages}]}}"#)

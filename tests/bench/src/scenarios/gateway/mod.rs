@@ -3,6 +3,7 @@
 
 pub mod client;
 mod contender;
+pub mod conversations;
 pub mod customers;
 pub mod keys;
 pub mod servers;
@@ -102,8 +103,8 @@ async fn against_litellm(
     report: &mut Report,
 ) -> Result<()> {
     let (off, on) = tokio::try_join!(
-        Server::litellm(program, provider, false),
-        Server::litellm(program, provider, true),
+        Server::litellm(program, &provider.url, false),
+        Server::litellm(program, &provider.url, true),
     )?;
     let direct = Target::new(provider, "")?;
     let default = Target::new(&off, servers::LITELLM_KEY)?;

@@ -36,25 +36,33 @@ impl Server {
         provider: &Self,
         mcp_config: Option<&Path>,
     ) -> Result<Self> {
+        Self::gateway_at(cluster, &provider.url, mcp_config).await
+    }
+
+    pub async fn gateway_at(
+        cluster: &BenchCluster,
+        provider_url: &str,
+        mcp_config: Option<&Path>,
+    ) -> Result<Self> {
         let (port, mut command) = (ports::any_free()?, own_program("devart-gateway")?);
         command
             .env("GATEWAY_BIND", format!("127.0.0.1:{port}"))
             .env("GATEWAY_DATABASE_URL", cluster.gateway_url())
             .envs(mcp_config.map(|path| ("GATEWAY_MCP_CONFIG", path)))
-            .env("GATEWAY_PROVIDER_MOCK_URL", &provider.url);
+            .env("GATEWAY_PROVIDER_MOCK_URL", provider_url);
         Self::start(command, port, "/readyz").await
     }
 
     /// Without a database: it enforces no budget and records nothing.
-    pub async fn litellm(program: &Path, provider: &Self, rust_first: bool) -> Result<Self> {
+    pub async fn litellm(program: &Path, provider_url: &str, rust_first: bool) -> Result<Self> {
         let model = |name: &str, model: &str, base: String| {
             let parameters = json!({"model": model, "api_base": base, "api_key": "none"});
             json!({"model_name": name, "litellm_params": parameters})
         };
         let config = json!({
             "model_list": [
-                model("bench", "openai/gpt-4o", format!("{}/v1", provider.url)),
-                model("bench-messages", "anthropic/claude-sonnet-4-5", provider.url.clone()),
+                model("bench", "openai/gpt-4o", format!("{provider_url}/v1")),
+                model("bench-messages", "anthropic/claude-sonnet-4-5", provider_url.to_owned()),
             ],
             "general_settings": {"master_key": LITELLM_KEY},
         });

@@ -14,6 +14,9 @@ use crate::compare::{Compared, turns};
 use crate::pgbench::{Length, Measured, Run};
 use crate::report::Report;
 
+/// In each turn, by all clients together.
+const BASELINE_CALLS: u32 = 1600;
+
 /// As with a network disk or a synchronous standby.
 const SLOW_COMMITS: &str = "
     alter database slow_commits set commit_delay = 2000;
@@ -91,7 +94,12 @@ pub async fn run(cluster: &BenchCluster, seconds: u32, report: &mut Report) -> R
         let gateways: Vec<&Server> = std::iter::once(&site.gateway).chain(replica).collect();
         Contender::new(name, &gateways, &site.keys, &provider, postmaster)
     });
-    let by_sql = race(&mut contenders, &one.database, rounds, length)?;
+    let clients = best_clients(&one.database)?;
+    report.note(
+        "the two SQL calls by pgbench: best number of clients",
+        clients.to_string(),
+    );
+    let by_sql = race(&mut contenders, &one.database, clients, rounds, length)?;
     report_rates(&contenders, &by_sql, report);
 
     let added = latency(&real, &one.database, &provider, rounds, length).await?;
@@ -122,11 +130,24 @@ fn hold_and_settle(database: &BenchCluster, clients: u32, each: u32) -> Result<M
     run.measure(database)
 }
 
+/// The baseline's clients wait for one row, so more of them can be slower.
+fn best_clients(database: &BenchCluster) -> Result<u32> {
+    let mut best = (1, 0.0);
+    for clients in [1, 2, 4, 8, 16, CLIENTS] {
+        let rate = hold_and_settle(database, clients, BASELINE_CALLS / clients)?.steady_tps()?;
+        if rate > best.1 {
+            best = (clients, rate);
+        }
+    }
+    Ok(best.0)
+}
+
 /// Gives the baseline and each contender one turn per round, in reverse order every other round.
 /// Returns the baseline's rates.
 fn race(
     contenders: &mut [Contender],
     baseline: &BenchCluster,
+    clients: u32,
     rounds: usize,
     length: Duration,
 ) -> Result<Vec<f64>> {
@@ -141,7 +162,9 @@ fn race(
             if let Some(contender) = turn {
                 contender.take_turn(length).context(contender.name)?;
             } else {
-                by_sql.push(hold_and_settle(baseline, CLIENTS, 25)?.steady_tps()?);
+                by_sql.push(
+                    hold_and_settle(baseline, clients, BASELINE_CALLS / clients)?.steady_tps()?,
+                );
                 // Its backends must not exit during the next turn.
                 std::thread::sleep(Duration::from_millis(200));
             }

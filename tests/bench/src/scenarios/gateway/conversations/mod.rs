@@ -47,7 +47,12 @@ impl Stage {
         let target = Target::new(server, key)?;
         let (tools, rules) = (self.words.tools().to_string(), self.words.text(1000));
         let message = |role, text: String| json!({"role": role, "content": text}).to_string();
-        let used = || anyhow::Ok([cpu::used_ms(&[self.postmaster])?, cpu::used_ms(&[server.child.id()])?]);
+        let used = || {
+            anyhow::Ok([
+                cpu::used_ms(&[self.postmaster])?,
+                cpu::used_ms(&[server.child.id()])?,
+            ])
+        };
         let (mut messages, mut waited, before) = (Vec::new(), Duration::ZERO, used()?);
         for turn in 0..turns {
             messages.push(message("user", self.words.text(3000)));
@@ -63,7 +68,10 @@ impl Stage {
             let started = Instant::now();
             let events = target.send(CHAT, body).await?.text().await?;
             waited += started.elapsed();
-            ensure!(events.matches("data: ").count() > 500, "a short reply: {events}");
+            ensure!(
+                events.matches("data: ").count() > 500,
+                "a short reply: {events}"
+            );
             messages.push(message("assistant", reply));
         }
         let (after, calls) = (used()?, turns as f64);
@@ -109,7 +117,12 @@ pub async fn run(
             talks.push(stage.talk(&gateway, &token, kind, turns).await?);
         }
         talks.sort_by(|a, b| (a.postgres + a.server).total_cmp(&(b.postgres + b.server)));
-        let Talk { postgres, server, duration, bytes } = talks[rounds / 2];
+        let Talk {
+            postgres,
+            server,
+            duration,
+            bytes,
+        } = talks[rounds / 2];
         report.note(
             &format!("{name}, {turns} turns: a call"),
             format!("{duration:.1} ms; CPU: Postgres {postgres:.1} ms, gateway {server:.1} ms"),
@@ -117,7 +130,12 @@ pub async fn run(
         if kind != Kind::Paced {
             let times = cluster.sql(STORED)?.parse::<f64>()? / (bytes * rounds) as f64;
             let what = format!("{name}, {turns} turns: stored, against its text");
-            report.judge(&what, format!("{times:.2} ×"), "at most 2.5 ×", times <= 2.5);
+            report.judge(
+                &what,
+                format!("{times:.2} ×"),
+                "at most 2.5 ×",
+                times <= 2.5,
+            );
         }
     }
     if let Some(program) = litellm {

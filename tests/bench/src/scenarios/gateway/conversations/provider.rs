@@ -21,7 +21,9 @@ impl Words {
         let mut words = Vec::new();
         for entry in std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/guides"))? {
             let text = std::fs::read_to_string(entry?.path()).unwrap_or_default();
-            let ascii = text.split_inclusive(' ').filter(|it| it.is_ascii() && *it != " ");
+            let ascii = text
+                .split_inclusive(' ')
+                .filter(|it| it.is_ascii() && *it != " ");
             words.extend(ascii.map(str::to_owned));
         }
         Ok(Self(words))
@@ -69,9 +71,14 @@ impl Provider {
                 }
                 Ok::<_, Infallible>(event)
             });
-            ([("content-type", "text/event-stream")], Body::from_stream(events))
+            (
+                [("content-type", "text/event-stream")],
+                Body::from_stream(events),
+            )
         };
-        let routes = Router::new().fallback(reply).layer(DefaultBodyLimit::disable());
+        let routes = Router::new()
+            .fallback(reply)
+            .layer(DefaultBodyLimit::disable());
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await?;
         let url = format!("http://{}", listener.local_addr()?);
         let listener = listener.tap_io(|stream| drop(stream.set_nodelay(true)));
@@ -91,8 +98,9 @@ impl Provider {
             )
         };
         let choice = |delta: Value, reason: &str| {
-            let choice =
-                format!(r#"{{"index":0,"delta":{delta},"logprobs":null,"finish_reason":{reason}}}"#);
+            let choice = format!(
+                r#"{{"index":0,"delta":{delta},"logprobs":null,"finish_reason":{reason}}}"#
+            );
             event(&choice, "null")
         };
         let mut events = vec![choice(json!({"role": "assistant", "content": ""}), "null")];
@@ -100,7 +108,10 @@ impl Provider {
         events.extend(pieces.map(|piece| choice(json!({"content": piece}), "null")));
         events.extend([
             choice(json!({}), "\"stop\""),
-            event("", r#"{"prompt_tokens":70000,"completion_tokens":500,"total_tokens":70500}"#),
+            event(
+                "",
+                r#"{"prompt_tokens":70000,"completion_tokens":500,"total_tokens":70500}"#,
+            ),
             "data: [DONE]\n\n".to_owned(),
         ]);
         *self.next.lock().expect("no panic") = (events, is_paced);
