@@ -19,8 +19,11 @@ mod devart_private {
     #[pg_extern(immutable, parallel_safe)]
     fn inflate_text(deflated: &[u8]) -> Result<String, ErrorReport> {
         let (mut decoder, mut text) = (DeflateDecoder::new(deflated).take(LONGEST), String::new());
-        if decoder.read_to_string(&mut text).is_err() || decoder.limit() == 0 || text.contains('\0') {
-            return Err(Error::invalid("deflated", "must be compressed text of under 64 MiB").into());
+        if decoder.read_to_string(&mut text).is_err() || decoder.limit() == 0 || text.contains('\0')
+        {
+            return Err(
+                Error::invalid("deflated", "must be compressed text of under 64 MiB").into(),
+            );
         }
         Ok(text)
     }

@@ -9,10 +9,10 @@
 
 mod batches;
 mod call;
-mod digest;
 pub mod config;
 mod conversation;
 mod credential;
+mod digest;
 mod ending;
 mod endpoint;
 mod error;

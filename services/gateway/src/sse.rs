@@ -40,11 +40,15 @@ impl Splitter {
 /// The data of an event.
 pub fn data(event: &[u8]) -> Cow<'_, str> {
     let Ok(event) = str::from_utf8(event) else {
-        return data(String::from_utf8_lossy(event).as_bytes()).into_owned().into();
+        return data(String::from_utf8_lossy(event).as_bytes())
+            .into_owned()
+            .into();
     };
     let lines = event.lines().filter_map(|it| it.strip_prefix("data:"));
     let lines = lines.map(|it| Cow::from(it.trim_start()));
-    lines.reduce(|all, line| all + "\n" + line).unwrap_or_default()
+    lines
+        .reduce(|all, line| all + "\n" + line)
+        .unwrap_or_default()
 }
 
 /// An event before and after the random text with which OpenAI hides the length of a token.
@@ -54,10 +58,20 @@ pub fn around_padding(event: &[u8]) -> [&[u8]; 2] {
         return [event, b""];
     };
     let (head, rest) = event.split_at(start);
-    let tail = &rest[rest.iter().take_while(|it| it.is_ascii_alphanumeric()).count()..];
+    let tail = &rest[rest
+        .iter()
+        .take_while(|it| it.is_ascii_alphanumeric())
+        .count()..];
     // Only a member of the event itself is padding. A nested one is the user's data.
     let is_top_level = tail.iter().filter(|it| **it == b'}').count() == 1;
-    [head, if tail.starts_with(b"\"") && is_top_level { tail } else { rest }]
+    [
+        head,
+        if tail.starts_with(b"\"") && is_top_level {
+            tail
+        } else {
+            rest
+        },
+    ]
 }
 
 /// Appends an event that is named after its `type`, if it has one.

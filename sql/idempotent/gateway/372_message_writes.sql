@@ -97,7 +97,7 @@ declare
     v_is_deleting boolean := false;
     v_is_incomplete boolean;
 begin
-    -- An erasure that begins later waits for this transaction (await_message_writers).
+    -- A deletion that begins later waits for this transaction (await_message_writers).
     lock table devart_private.erased_messages in row exclusive mode;
     for n in 1..cardinality(p_calls) loop
         v_places := v_places || array_fill(
@@ -107,11 +107,10 @@ begin
         v_days[n] := v_owner.day;
         v_owners[n] := v_owner.id;
         v_conversations[n] := v_owner.conversation_id;
-        if v_owner.conversation_id is not null then
-            perform pg_advisory_xact_lock_shared(devart_private.sweep_lock(v_owner.id));
-        end if;
         if devart_private.is_deleting_messages(v_owner.day, v_owner.id) then
             v_is_deleting := true;
+            perform from devart_private.message_sweeps s
+            where s.conversation_id = v_owner.id and s.day = v_owner.day for key share;
             v_is_incomplete := v_is_incomplete or array_position(
                 p_parts, null, coalesce(p_ends[2 * n - 2], 0) + 1) <= p_ends[2 * n];
         end if;

@@ -45,39 +45,41 @@ create or replace trigger tasks_forget_model_bodies after delete on devart.tasks
     referencing old table as old_tasks
     for each statement execute function devart_private.forget_bodies_of_tasks();
 
--- The advisory lock that a conversation's writers share, and that its sweep takes alone.
-create or replace function devart_private.sweep_lock(p_conversation_id uuid)
-returns bigint language plpgsql immutable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return hashtextextended('devart messages ' || p_conversation_id::text, 0);
-end
-$$;
-
--- Deletes the messages that only deleted tasks of a conversation used. Returns how many days of
--- conversations it has swept.
+-- Deletes the messages that only deleted tasks of a conversation used. A transaction that stores
+-- messages either locks the conversation's rows of message_sweeps, or began before they existed and
+-- is awaited. Returns the number of those rows that it has tried.
 create or replace function devart_private.sweep_messages(p_limit int)
 returns int language plpgsql
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set lock_timeout = '100ms' as $$
 declare
+    v_rows tid[] := array(
+        select s.ctid from devart_private.message_sweeps s
+        order by s.conversation_id, s.day limit p_limit);
     v_id uuid;
     v_day date;
-    v_swept int := 0;
 begin
+    if v_rows = '{}' then
+        return 0;
+    end if;
+    perform devart_private.await_message_writers();
     for v_id, v_day in
-        select distinct s.conversation_id, s.day from devart_private.message_sweeps s limit p_limit
+        with done as (
+            delete from devart_private.message_sweeps s where s.ctid = any (array(
+                select o.ctid from devart_private.message_sweeps o where o.ctid = any (v_rows)
+                for update skip locked))
+            returning s.conversation_id, s.day
+        )
+        select distinct * from done
     loop
-        continue when not pg_try_advisory_xact_lock(devart_private.sweep_lock(v_id));
-        delete from devart_private.message_sweeps s
-        where s.conversation_id = v_id and s.day = v_day;
         delete from devart_private.model_messages m
         where m.day = v_day and m.owner_id = v_id and m.digest not in (
             select u.digest from devart_private.messages_of_calls(array(
                 select b.call_id from devart_private.model_bodies b
                 where b.conversation_id = v_id and b.day = v_day)) u);
-        v_swept := v_swept + 1;
     end loop;
-    return v_swept;
+    return cardinality(v_rows);
+exception when lock_not_available then
+    return 0;
 end
 $$;
 

@@ -283,6 +283,7 @@ begin
         return devart_private.forget_old_model_calls(1000)
             + devart_private.forget_old_tool_calls(1000);
     when 'erasures_continued' then return devart_private.continue_erasures();
+    when 'messages_swept' then return devart_private.sweep_messages(50);
     when 'streams_forgotten' then return devart_private.forget_old_streams(50000);
     when 'uploads_forgotten' then return devart_private.forget_old_uploads(20);
     when 'vectors_renewed' then return devart_private.renew_vectors(200);
@@ -352,7 +353,7 @@ declare
         'task_costs_closed', 'task_costs_folded', 'task_costs_forgotten', 'outliers_found',
         'ended_tasks_counted', 'months_thinned', 'tasks_forgotten', 'runs_forgotten',
         'holds_forgotten', 'model_calls_forgotten', 'traces_dropped',
-        'streams_forgotten', 'uploads_forgotten', 'erasures_continued',
+        'streams_forgotten', 'uploads_forgotten', 'erasures_continued', 'messages_swept',
         'vectors_renewed', 'embedder_recalled', 'embeddings_forgotten',
         'runs_started', 'promoted', 'deferrals_ended', 'deferred', 'unblocked', 'set_aside',
         'woken_by_events', 'waits_ended', 'parents_woken', 'events_forgotten', 'timed_out',

@@ -663,6 +663,7 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "gateway_tool_servers",
         "gateway_tools",
         "is_ready",
+        "missing_request_parts",
         "note_client_left",
         "readiness",
         "record_refused_call",

@@ -58,7 +58,8 @@ impl Opened {
             deadline = deadline.min(Instant::now() + KEEP_ALIVE_TIMEOUT);
             read.extend_from_slice(&chunk);
             splitter.push(&chunk);
-            let mut data = std::iter::from_fn(|| splitter.next_event()).map(|it| sse::data(&it).into_owned());
+            let mut data =
+                std::iter::from_fn(|| splitter.next_event()).map(|it| sse::data(&it).into_owned());
             let data = data.find(|it| !it.is_empty());
             if data.is_some() || read.len() >= LARGEST_STORED {
                 break data;
@@ -155,7 +156,7 @@ impl Stream {
         let (mut ending, last) = match end {
             End::Complete(event) => {
                 let mut ending = billed(SUCCEEDED);
-ending.stream = self.events.as_deref().and_then(deflate);
+                ending.stream = self.events.as_deref().and_then(deflate);
                 (ending, Some(Ok(event)))
             }
             End::Abandoned => (billed(DISCONNECTED), None),
@@ -240,7 +241,9 @@ ending.stream = self.events.as_deref().and_then(deflate);
         self.events
             .take_if(|it| it.len() + event.len() > LARGEST_STORED);
         if let Some(events) = &mut self.events {
-for piece in sse::around_padding(event) { events.extend_from_slice(piece); }
+            for piece in sse::around_padding(event) {
+                events.extend_from_slice(piece);
+            }
         }
     }
 
@@ -257,7 +260,9 @@ for piece in sse::around_padding(event) { events.extend_from_slice(piece); }
 
 /// `None` if Postgres could not read the events as text.
 fn deflate(events: &[u8]) -> Option<Vec<u8>> {
-    str::from_utf8(events).ok().filter(|it| !it.contains('\0'))?;
+    str::from_utf8(events)
+        .ok()
+        .filter(|it| !it.contains('\0'))?;
     let mut encoder = DeflateEncoder::new(Vec::new(), Compression::new(3));
     encoder.write_all(events).ok()?;
     encoder.finish().ok()

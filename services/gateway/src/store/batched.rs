@@ -9,8 +9,8 @@ use sqlx::PgPool;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use crate::batches::Statement;
 use super::parts::Sent;
+use crate::batches::Statement;
 use crate::conversation::Conversation;
 use crate::ending::Ending;
 use crate::incoming::Call;
@@ -113,8 +113,12 @@ impl Statement for Finish {
             }))
             .bind(column(calls, |it| Json(&*it.ending)))
             .bind(ends)
-            .bind(column(&parts, |it| it.digest)).bind(column(&parts, |it| it.text.as_deref()))
-            .bind(column(calls, |it| it.ending.response.as_deref())).bind(column(&parts, |it| it.group.as_deref())).bind(column(&parts, |it| it.is_nested)).bind(column(&parts, |it| it.count))
+            .bind(column(&parts, |it| it.digest))
+            .bind(column(&parts, |it| it.text.as_deref()))
+            .bind(column(calls, |it| it.ending.response.as_deref()))
+            .bind(column(&parts, |it| it.group.as_deref()))
+            .bind(column(&parts, |it| it.is_nested))
+            .bind(column(&parts, |it| it.count))
             .bind(column(calls, |it| it.ending.stream.as_deref()))
             .fetch_one(OneTrip::Alone(&self.0))
             .await
@@ -122,5 +126,5 @@ impl Statement for Finish {
 }
 
 fn column<'a, R, T>(rows: &'a [R], of: impl Fn(&'a R) -> T) -> Vec<T> {
- rows.iter().map(of).collect()
+    rows.iter().map(of).collect()
 }

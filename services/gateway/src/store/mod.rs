@@ -229,7 +229,10 @@ impl Store {
 
     async fn missing(&self, call_id: Uuid, parts: &Parts<'_>) -> sqlx::Result<Vec<i32>> {
         let (digests, spans) = parts.outline();
-        let query = sqlx::query_scalar(MISSING).bind(call_id).bind(digests).bind(spans);
+        let query = sqlx::query_scalar(MISSING)
+            .bind(call_id)
+            .bind(digests)
+            .bind(spans);
         query.fetch_one(OneTrip::Alone(&self.pool)).await
     }
 

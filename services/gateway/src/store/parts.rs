@@ -92,7 +92,12 @@ fn texts<'a>(texts: impl IntoIterator<Item: Into<Cow<'a, str>>>) -> Vec<Part<'a>
         span: 1,
         count,
     };
-    texts.into_iter().map(Into::into).zip(1..).map(part).collect()
+    texts
+        .into_iter()
+        .map(Into::into)
+        .zip(1..)
+        .map(part)
+        .collect()
 }
 
 fn group(children: Vec<Part>) -> Part {

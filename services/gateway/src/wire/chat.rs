@@ -31,7 +31,9 @@ impl Assembler for Completion {
         let tail = sse::around_padding(tail.as_bytes()).concat();
         if self.frame == [head.as_bytes(), &tail]
             && let Some(choice) = self.text_choice.and_then(|it| self.choices.get_mut(&it))
-            && let Some(Value::String(content)) = choice.get_mut("message").and_then(|it| it.get_mut("content"))
+            && let Some(Value::String(content)) = choice
+                .get_mut("message")
+                .and_then(|it| it.get_mut("content"))
         {
             content.push_str(&text);
             output.count(&text.into());
@@ -45,7 +47,10 @@ impl Assembler for Completion {
         let choices = take_objects(&mut chunk, "choices");
         let has_usage = chunk.get("usage").is_some_and(Value::is_object);
         let is_only_usage = has_usage && choices.is_empty();
-self.text_choice = match &choices[..] { [choice] => index_if_only_text(choice), _ => None };
+        self.text_choice = match &choices[..] {
+            [choice] => index_if_only_text(choice),
+            _ => None,
+        };
         raise(&mut self.usage, take_object(&mut chunk, "usage"));
         overwrite(&mut self.head, chunk);
         for mut choice in choices {
@@ -99,12 +104,16 @@ fn split_at_content(data: &str) -> Option<(&str, String, &str)> {
     let mut values = serde_json::Deserializer::from_str(rest).into_iter();
     let text = values.next()?.ok()?;
     let tail = &rest[values.byte_offset()..];
-    NAME.find(tail.as_bytes()).is_none().then_some((head, text, tail))
+    NAME.find(tail.as_bytes())
+        .is_none()
+        .then_some((head, text, tail))
 }
 
 fn index_if_only_text(choice: &Object) -> Option<u64> {
     let delta = choice.get("delta")?.as_object()?;
-    let mut others = delta.iter().filter(|it| it.0 != "content" && it.0 != "role");
+    let mut others = delta
+        .iter()
+        .filter(|it| it.0 != "content" && it.0 != "role");
     let is_only_text = delta.get("content")?.is_string()
         && others.all(|it| it.1.is_null())
         && choice.get("logprobs").is_none_or(Value::is_null);

@@ -106,8 +106,8 @@ impl Reply {
             return Event::End;
         }
         if self.assembler.push_text(data, &mut self.output) {
- return Event::Other;
- }
+            return Event::Other;
+        }
         match serde_json::from_str::<Object>(data) {
             Ok(event) if event.get("error").is_some_and(|it| !it.is_null()) => Event::Error,
             Ok(event) if event.get("type").is_some_and(|it| it == "error") => Event::Error,
