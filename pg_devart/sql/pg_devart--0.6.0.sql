@@ -456,6 +456,13 @@ VOLATILE PARALLEL UNSAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'hold_for_task_wrapper';
 
+CREATE  FUNCTION devart_private."inflate_text"(
+	"deflated" bytea /* & [u8] */
+) RETURNS TEXT /* Result < String, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'inflate_text_wrapper';
+
 CREATE  FUNCTION devart_private."is_api_caller"() RETURNS bool /* bool */
 STRICT STABLE PARALLEL SAFE
 LANGUAGE c /* Rust */
