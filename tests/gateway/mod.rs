@@ -21,6 +21,7 @@ mod record;
 mod replay;
 mod requests;
 mod search;
+mod stored_messages;
 mod unfinished;
 
 use anyhow::{Context, Result, ensure};

@@ -87,6 +87,17 @@ mod tests {
     use super::*;
 
     #[test]
+    fn only_the_padding_of_the_event_itself_is_left_out() {
+        let event = br#"{"a":"b","obfuscation":"xY1","c":2}"#;
+        assert_eq!(
+            around_padding(event).concat(),
+            br#"{"a":"b","obfuscation":"","c":2}"#
+        );
+        let nested = br#"{"metadata":{"a":"b","obfuscation":"on"}}"#;
+        assert_eq!(around_padding(nested).concat(), nested);
+    }
+
+    #[test]
     fn events_are_the_same_however_the_stream_is_chunked() {
         let stream = "data: é\n\n: ping\r\n\r\nevent: x\r\ndata:a\r\ndata: b\r\n\r\ndata: last";
         for size in 1..=stream.len() {

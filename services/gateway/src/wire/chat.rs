@@ -151,3 +151,37 @@ pub fn as_stream(mut completion: Object, wants_usage: bool) -> String {
     }
     stream + "data: [DONE]\n\n"
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::endpoint::Endpoint;
+    use crate::wire::Reply;
+
+    #[test]
+    fn chunks_that_are_not_parsed_give_the_same_response() {
+        let choices = [
+            r#""index":0,"delta":{"content":TEXT}"#,
+            r#""index":1,"delta":{"role":"assistant","content": TEXT},"logprobs":null"#,
+            r#""index":0,"delta":{"content":TEXT,"reasoning":"hm"}"#,
+            r#""index":0,"delta":{"content":TEXT},"logprobs":{"tokens":["a"]}"#,
+            r#""index":0,"content":TEXT,"delta":{"content":"same"}"#,
+            r#""index":0,"delta":{"content":TEXT}},{"index":1,"delta":{"refusal":"no"}"#,
+        ];
+        let mut reply = Reply::new(Endpoint::Chat);
+        let (mut parsed, mut output) = (Box::<Completion>::default(), Output::default());
+        for choice in choices {
+            for (at, text) in [r#""a""#, r#""\u00e9\n\"""#, r#""""#, "null", r#""b""#]
+                .iter()
+                .enumerate()
+            {
+                let chunk = format!(r#"{{"choices":[{{{choice}}}],"obfuscation":"{at}"}}"#);
+                let chunk = chunk.replace("TEXT", text);
+                reply.push(&chunk);
+                parsed.push(serde_json::from_str(&chunk).expect("JSON"), &mut output);
+            }
+        }
+        assert_eq!(reply.output.tokens(), output.tokens());
+        assert_eq!(reply.finish(), parsed.finish());
+    }
+}
