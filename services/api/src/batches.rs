@@ -7,11 +7,15 @@ use std::time::Duration;
 
 use sqlx::PgPool;
 use tokio::sync::{mpsc, oneshot};
+use tokio::task::JoinSet;
 
 use crate::error::{ApiError, ApiResult};
 
 /// An item may take a subtransaction, and Postgres tracks 64 of them cheaply.
 const LARGEST_BATCH: usize = 60;
+
+/// Leaves most connections to other requests.
+const BATCHES_AT_ONCE: usize = 3;
 
 /// The pause after a batch that was not full.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -32,12 +36,20 @@ impl<Item: Send + 'static, Answer: Send + 'static> Batches<Item, Answer> {
     {
         let (queue, mut queued) = mpsc::unbounded_channel::<Queued<Item, Answer>>();
         tokio::spawn(async move {
-            let mut batch = Vec::new();
+            let (mut batch, mut under_way) = (Vec::new(), JoinSet::new());
             while queued.recv_many(&mut batch, LARGEST_BATCH).await > 0 {
                 let size = batch.len();
+                // Without those whose clients gave up, the queue cannot grow without end.
+                batch.retain(|(_, sender)| !sender.is_closed());
+                if batch.is_empty() {
+                    continue;
+                }
                 let (items, senders): (Vec<_>, Vec<_>) = batch.drain(..).unzip();
                 let running = run(pool.clone(), items);
-                tokio::spawn(async move { answer(senders, running.await) });
+                under_way.spawn(async move { answer(senders, running.await) });
+                if under_way.len() == BATCHES_AT_ONCE {
+                    under_way.join_next().await;
+                }
                 match size {
                     1 => tokio::time::sleep(QUIET_PAUSE).await,
                     LARGEST_BATCH => {}

@@ -35,6 +35,7 @@ impl Claim<'_> {
     /// The database's refusal, or 429 when the agent has too many waiting claims.
     pub async fn run(&mut self, patience: Duration) -> ApiResult<Vec<ClaimedTask>> {
         if patience.is_zero() {
+            let _slot = self.state.claim_slots.acquire().await;
             return self.attempt().await;
         }
         let deadline = Instant::now() + patience;
@@ -110,6 +111,7 @@ impl Claim<'_> {
     }
 
     async fn claim(&self) -> ApiResult<Step> {
+        let _slot = self.state.claim_slots.acquire().await;
         let tasks = self.attempt().await?;
         if !tasks.is_empty() {
             return Ok(Step::Claimed(tasks));
@@ -122,8 +124,6 @@ impl Claim<'_> {
     /// A claim is committed only if the client is still there: when it goes away, hyper drops this
     /// future, and with it the transaction and the seat.
     async fn attempt(&self) -> ApiResult<Vec<ClaimedTask>> {
-        let slot = self.state.claim_slots.acquire().await;
-        let _slot = slot.map_err(|_| ApiError::internal())?;
         let mut transaction = self.session.begin().await?;
         let tasks = data::claims::claim(&mut transaction, self.max_tasks, self.key).await?;
         transaction.commit().await?;

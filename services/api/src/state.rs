@@ -77,6 +77,9 @@ pub struct Shared {
     pub sandbox_changed: Notify,
     /// Bounds how many claims are tried in the database at once.
     pub claim_slots: Semaphore,
+    /// Keeps a crowd of agents out of the pool's queue. At the end of a long one, no request has
+    /// time left to open a connection, and so the pool would never recover.
+    pub key_slots: Semaphore,
     /// Bounds the connections that uploads and downloads use.
     pub file_slots: Semaphore,
     pub task_watch: TaskWatch,
@@ -147,6 +150,7 @@ impl AppState {
             embedded: Notify::new(),
             sandbox_changed: Notify::new(),
             claim_slots: Semaphore::new(config.concurrent_claims.max(1)),
+            key_slots: Semaphore::new(config.pool.max_connections.max(1) as usize),
             file_slots: Semaphore::new(config.pool.max_connections.div_ceil(4).max(1) as usize),
             task_watch: TaskWatch::default(),
             maintenance: Maintenance::new(config.maintain_interval),

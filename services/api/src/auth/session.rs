@@ -8,6 +8,7 @@ use devart_kit::auth::{AUDIENCE, Identity, PresentedKey};
 use devart_kit::db::{self, Caller, Role, Transaction};
 use serde_json::json;
 use sqlx::PgPool;
+use tokio::time::timeout;
 
 use super::task_token::{self, LeaseBoundToken};
 use crate::data;
@@ -227,7 +228,15 @@ async fn by_agent_key(key: &str, is_checked_later: bool, state: &AppState) -> Ap
     let owner = is_checked_later.then(|| state.key_owners.take(&key.sha256()));
     let id = match owner.flatten() {
         Some(id) => id,
-        None => key.authenticate(&state.pools.agents).await?,
+        None => {
+            let pool = &state.pools.agents;
+            let slot = timeout(
+                pool.options().get_acquire_timeout(),
+                state.key_slots.acquire(),
+            );
+            let _slot = slot.await.map_err(|_| ApiError::unavailable())?;
+            key.authenticate(pool).await?
+        }
     };
     Ok(Session {
         identity: Identity::Agent { id },
