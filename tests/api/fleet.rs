@@ -79,6 +79,67 @@ async fn a_locked_task_a_bad_detail_and_a_revoked_key_fail_alone_in_a_batch() ->
 }
 
 #[tokio::test]
+async fn a_repeated_heartbeat_does_what_agent_heartbeat_does() -> Result<()> {
+    let db = Database::create().await?;
+    let agent = db.agent(&["a"]).await?;
+    create_many(&db.owner, 1).await?;
+    let task = claim(&db.owner, agent.id).await?.context("a task")?;
+    sqlx::query("select devart.pause('agent', $1)")
+        .bind(agent.id)
+        .execute(&db.owner)
+        .await?;
+    let detail = json!({"pid": 1, "lease_tokens": [task.lease_token]});
+    let beat = async |sql: &'static str, detail: &Value| -> sqlx::Result<Option<Value>> {
+        sqlx::query_scalar(sql)
+            .bind(agent.id)
+            .bind(detail)
+            .fetch_one(&db.owner)
+            .await
+    };
+    let times = async || -> sqlx::Result<(String, String)> {
+        let sql =
+            "select a.last_heartbeat_at::text, (t.lease_expires_at - a.last_heartbeat_at)::text
+                   from devart.agents a, devart.tasks t";
+        sqlx::query_as(sql).fetch_one(&db.owner).await
+    };
+    let repeat = "select (devart_private.repeat_heartbeats(array[$1], array[$2]))[1]";
+    let first = beat("select devart.agent_heartbeat($1, $2)", &detail).await?;
+    let before = times().await?;
+    for other in [
+        json!({"pid": 2, "lease_tokens": [task.lease_token]}),
+        json!({"pid": 1, "lease_tokens": [agent.id]}),
+        json!({"pid": 1, "lease_tokens": []}),
+        json!({"pid": 1, "lease_tokens": 1}),
+        json!(1),
+    ] {
+        assert_eq!(beat(repeat, &other).await?, None, "{other}");
+    }
+    for sql in [
+        "select from devart.tasks for update",
+        "select from devart.agents for update",
+    ] {
+        let mut lock = db.owner.begin().await?;
+        sqlx::query(sql).execute(&mut *lock).await?;
+        assert_eq!(beat(repeat, &detail).await?, None, "{sql}");
+        lock.rollback().await?;
+    }
+    assert_eq!(times().await?, before);
+    assert_eq!(beat(repeat, &detail).await?, first);
+    let after = times().await?;
+    assert!(after.0 != before.0 && after.1 == before.1, "{after:?}");
+
+    let api = Api::start(&db).await?;
+    let (http, body) = (api.agent(&agent), json!({"detail": detail}));
+    http.put(HEARTBEAT, body.clone()).await?.expect(200);
+    sqlx::query(REVOKE)
+        .bind(agent.id)
+        .execute(&db.owner)
+        .await?;
+    http.put(HEARTBEAT, body).await?.problem(401);
+    Ok(())
+}
+
+#[tokio::test]
 async fn an_idle_agents_next_poll_is_still_served_replayed_or_refused() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;

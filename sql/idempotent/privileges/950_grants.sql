@@ -268,7 +268,7 @@ grant execute on function
     devart_private.extend_charge_as, devart_private.repeated_completion,
     devart_private.attempt_under, devart_private.is_passed_over(uuid),
     devart_private.agent_heartbeats_as, devart_private.claimants_as,
-    devart_private.agent_states, devart_private.ready_lanes
+    devart_private.agent_states, devart_private.ready_lanes, devart_private.repeat_heartbeats
     to authenticator;
 
 -- Supabase Auth, where it keeps the accounts: what it asks before it signs a token

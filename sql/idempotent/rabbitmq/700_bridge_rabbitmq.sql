@@ -47,7 +47,7 @@ $$;
 -- The queues of the lanes that an agent can serve, as a JSON array.
 create or replace function devart_private.queues_of(p_project_id uuid, p_capabilities text[])
 returns jsonb language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
 begin
     return (
         select jsonb_agg(

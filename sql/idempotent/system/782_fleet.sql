@@ -1,5 +1,4 @@
--- What the API asks for many agents at once (docs/design/fleet.md). Tasks are still handed out only
--- by claim_tasks, and leases extended only by agent_heartbeat, each as the calling agent.
+-- What the API asks for many agents at once (docs/design/fleet.md).
 
 -- The lanes in which tasks wait. Reads the newest 8 tasks of each priority. The fingerprint changes
 -- with those, and with the stops.
@@ -86,6 +85,65 @@ begin
 end
 $$;
 
+-- Records, in one statement, the heartbeats that only repeat the last one: the detail is the same,
+-- and lists exactly the leases that the agent holds. There is then nothing for agent_heartbeat to
+-- check or decide. Returns its answer for each of those, and null for the others. Skips locks.
+create or replace function devart_private.repeat_heartbeats(p_agent_ids uuid[], p_details jsonb[])
+returns jsonb[] language plpgsql security definer
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_bitmapscan = off set enable_hashjoin = off
+set enable_mergejoin = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_until timestamptz :=
+        now() + make_interval(secs => devart_private.setting_number('lease_seconds'));
+    v_answers jsonb[];
+begin
+    with repeated as materialized (
+        select i.n, a.*, held.task_ids
+        from unnest(p_agent_ids, p_details) with ordinality i (id, detail, n)
+        cross join lateral (
+            select o.id, o.status, o.active_task_count, o.project_id, o.capabilities
+            from devart.agents o
+            where o.id = i.id and o.status not in ('OFFLINE', 'DEACTIVATED')
+              and case when jsonb_typeof(i.detail -> 'lease_tokens') = 'array' then
+                  o.detail = i.detail - 'lease_tokens'
+                  and o.active_task_count = jsonb_array_length(i.detail -> 'lease_tokens') end
+            for no key update skip locked) a
+        cross join lateral (
+            select array_agg(l.id) as task_ids, count(*) as tasks
+            from (
+                select t.id from devart.tasks t
+                where t.agent_id = a.id and t.status = 'IN_PROGRESS'
+                  and i.detail -> 'lease_tokens'
+                      ? devart_private.unseal_lease_token(t.lease_token)::text
+                for no key update skip locked) l
+        ) held
+        where held.tasks = a.active_task_count and held.tasks = (
+            select count(*) from devart.tasks t
+            where t.agent_id = a.id and t.status = 'IN_PROGRESS')
+    ), extended as (
+        update devart.tasks t set lease_expires_at = v_until
+        where t.id = any (array(select unnest(r.task_ids) from repeated r))
+    ), heard as (
+        update devart.agents a set last_heartbeat_at = now()
+        where a.id = any (array(select r.id from repeated r))
+    ), queues as materialized (
+        select k.*, devart_private.queues_of(k.project_id, k.capabilities) as names
+        from (select distinct r.project_id, r.capabilities from repeated r) k
+    )
+    select array_agg((
+        select jsonb_build_object(
+            'status', r.status, 'leases_extended', r.active_task_count,
+            'active_task_count', r.active_task_count, 'stop', false,
+            'stops', devart_private.stops_of_agent(r.id), 'queues', q.names)
+        from repeated r join queues q using (project_id, capabilities)
+        where r.n = item) order by item)
+    into v_answers
+    from generate_subscripts(p_agent_ids, 1) item;
+    return v_answers;
+end
+$$;
+
 -- Returns agent_heartbeat's answer for each item, in order. Null means that the item changed
 -- nothing and must be sent alone: it failed, met a lock, or has enough tasks to delay the others.
 -- Tasks are locked agent by agent and not by id, so no wait may last.
@@ -93,21 +151,32 @@ create or replace function devart_private.agent_heartbeats_as(
     agent_ids uuid[], caller_claims text[], details text[]
 )
 returns table (answer jsonb) language plpgsql
-set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
-set lock_timeout = '1ms' as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
 declare
-    v_agent record;
-    v_set text;
+    v_task_counts int[] := array(
+        select s.active_task_count from devart_private.agent_states(agent_ids, null) s);
+    v_set text := set_config('role', 'devart_agent', true);
+    v_accepted uuid[];
+    v_answers jsonb[];
 begin
-    for v_agent in select * from devart_private.agent_states(agent_ids, null) loop
-        v_set := set_config('request.jwt.claims', caller_claims[v_agent.item], true);
-        v_set := set_config('role', 'devart_agent', true);
-        begin
-            answer := case when v_agent.active_task_count <= 500 then
-                devart.agent_heartbeat(detail => details[v_agent.item]::jsonb) end;
-        exception when others then
-            answer := null;
-        end;
+    for i in 1 .. cardinality(agent_ids) loop
+        v_set := set_config('request.jwt.claims', caller_claims[i], true);
+        v_accepted[i] := devart.my_agent_id();
+    end loop;
+    v_set := set_config('role', 'none', true);
+    v_answers := devart_private.repeat_heartbeats(v_accepted, details::jsonb[]);
+    v_set := set_config('role', 'devart_agent', true);
+    v_set := set_config('lock_timeout', '1ms', true);
+    for i in 1 .. cardinality(agent_ids) loop
+        answer := v_answers[i];
+        if answer is null and v_task_counts[i] <= 500 then
+            v_set := set_config('request.jwt.claims', caller_claims[i], true);
+            begin
+                answer := devart.agent_heartbeat(detail => details[i]::jsonb);
+            exception when others then
+                answer := null;
+            end;
+        end if;
         return next;
     end loop;
 end

@@ -169,7 +169,7 @@ $$;
 create or replace function devart_private.changed_agents()
 returns table (id uuid, tasks int, status devart.agent_status) language plpgsql stable
 set search_path = pg_catalog, pg_temp
-set enable_seqscan = off set enable_nestloop = off set jit = off
+set enable_seqscan = off set enable_nestloop = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 begin
     return query

@@ -517,6 +517,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticator", "select devart_private.can_grow()"),
     ("authenticator", "select devart_private.ready_lanes()"),
     ("authenticator", "select devart_private.agent_states(array['{agent}'::pg_catalog.uuid], null)"),
+    ("authenticator", "select devart_private.repeat_heartbeats(array['{agent}'::pg_catalog.uuid], null)"),
     ("authenticator", "select devart_private.is_passed_over('{agent}')"),
     ("authenticated", "select devart.find_tasks('task')"),
     ("authenticated", "select devart.search_tasks('task', array(select devart.find_tasks())), devart.gateway_key_owner('{agent}')"),

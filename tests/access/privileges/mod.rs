@@ -538,6 +538,7 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "refresh_session",
         "release_charge_as",
         "release_task_as",
+        "repeat_heartbeats",
         "repeated_completion",
         "report_task_failure_as",
         "return_from_github",
