@@ -11,6 +11,7 @@ use crate::providers::Providers;
 #[tokio::main]
 pub async fn main() -> anyhow::Result<()> {
     memory::give_big_blocks_back();
+    memory::keep_spare_memory();
     install_ring();
     let mut config = Config::parse();
     // rmcp logs the URLs and messages of tool servers, which may hold credentials.

@@ -209,13 +209,13 @@ impl ModelRequest {
         let is_kept =
             |name: &str| !dropped.contains(&name) && changed.iter().all(|it| it.0 != name);
         let mut body = String::with_capacity(self.body.len() + 256);
+        body.push('{');
         for (name, raw) in self.all().filter(|it| is_kept(it.0)) {
             push_member(&mut body, name, raw);
         }
         for (name, value) in changed {
             push_member(&mut body, name, &value.to_string());
         }
-        body.insert(0, '{');
         body.push('}');
         body.into_bytes()
     }
@@ -227,16 +227,12 @@ impl ModelRequest {
         let mut parsed = Value::Null;
         for (name, raw) in members {
             if !NOT_IDENTIFYING.contains(&name) {
-                // A `Value` is written with sorted keys and no spaces.
                 let value = serde_json::from_str::<Value>(raw).ok();
                 hash.update(format!("{name:?}:"));
-                hash.update(
-                    value
-                        .as_ref()
-                        .map(Value::to_string)
-                        .as_deref()
-                        .unwrap_or(raw),
-                );
+                match &value {
+                    Some(value) => digest::add_json(&mut hash, value),
+                    None => hash.update(raw),
+                }
                 parsed[name] = value.unwrap_or_default();
             }
         }
@@ -305,7 +301,7 @@ fn members(body: &str) -> serde_json::Result<Vec<(String, Range<usize>)>> {
 }
 
 fn push_member(members: &mut String, name: &str, raw: &str) {
-    if !members.is_empty() {
+    if !matches!(members.as_str(), "" | "{") {
         members.push(',');
     }
     members.push_str(&Value::from(name).to_string());

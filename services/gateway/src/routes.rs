@@ -140,7 +140,8 @@ pub async fn read_body(mut body: Body) -> Result<Vec<u8>, GatewayError> {
     if axum::body::HttpBody::size_hint(&body).lower() > MOST_DISCARDED as u64 {
         return Err(too_large());
     }
-    let (mut bytes, mut length) = (Vec::new(), 0);
+    let expected = axum::body::HttpBody::size_hint(&body).lower().min(1 << 20);
+    let (mut bytes, mut length) = (Vec::with_capacity(expected as usize), 0);
     while length <= MOST_DISCARDED
         && let Some(frame) = body.frame().await
     {

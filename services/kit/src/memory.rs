@@ -15,6 +15,15 @@ pub fn give_big_blocks_back() {
     }
 }
 
+/// Keeps some freed memory for reuse. With glibc's 128 KiB, each large request faults its pages in.
+pub fn keep_spare_memory() {
+    #[cfg(target_env = "gnu")]
+    // SAFETY: mallopt takes two integers and no pointers.
+    unsafe {
+        libc::mallopt(libc::M_TRIM_THRESHOLD, 8 * OWN_MAPPING_BYTES);
+    }
+}
+
 /// Gives back what is free in the arenas of threads, where glibc keeps what a burst has left.
 pub fn give_free_memory_back() {
     #[cfg(target_env = "gnu")]

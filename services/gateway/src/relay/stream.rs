@@ -1,6 +1,7 @@
 //! Passing a streamed response on, event by event, while assembling it.
 
 use std::io::{self, Write};
+use std::pin::pin;
 use std::time::Duration;
 
 use axum::body::Body;
@@ -20,6 +21,9 @@ use crate::wire::{self, Event, Reply};
 
 /// How many chunks may wait for a slow client before the provider has to.
 const BUFFERED_CHUNKS: usize = 8;
+
+/// Events that follow each other more closely reach the client in one write.
+const WRITE_INTERVAL: Duration = Duration::from_millis(2);
 
 /// How long a provider may take to end its body after the last event.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
@@ -112,6 +116,8 @@ pub struct Stream {
     reply: Reply,
     /// What was read before the stream was passed on.
     peeked: Option<Bytes>,
+    /// The events for the next write to the client.
+    unsent: Vec<u8>,
     /// The events so far, if the call can be replayed.
     events: Option<Vec<u8>>,
 }
@@ -128,6 +134,7 @@ impl Stream {
         let stream = Self {
             reply: Reply::new(held.request.route),
             peeked: Some(opened.read.into()),
+            unsent: Vec::new(),
             events: unwanted.as_ref().map(|_| Vec::new()),
             held,
             upstream: opened.upstream,
@@ -197,11 +204,36 @@ impl Stream {
     }
 
     async fn read(&mut self) -> End {
+        let end = self.read_events().await;
+        self.flush().await;
+        end
+    }
+
+    async fn flush(&mut self) {
+        if !self.unsent.is_empty() {
+            let events = std::mem::take(&mut self.unsent);
+            // A client that has left is for `abandoned` to judge.
+            let _ = self.client.send(Ok(events.into())).await;
+        }
+    }
+
+    async fn read_events(&mut self) -> End {
         let (mut splitter, mut bytes) = (Splitter::default(), 0);
+        let mut next_write = Instant::now();
+        let mut timer = pin!(tokio::time::sleep_until(next_write));
         loop {
+            if !self.unsent.is_empty() && Instant::now() >= next_write {
+                self.flush().await;
+                next_write = Instant::now() + WRITE_INTERVAL;
+            } else if !self.unsent.is_empty() && timer.deadline() != next_write {
+                timer.as_mut().reset(next_write);
+            }
             let chunk = match self.peeked.take().filter(|it| !it.is_empty()) {
                 Some(peeked) => Ok(Some(peeked)),
-                None => self.upstream.chunk().await,
+                None => tokio::select! {
+                    chunk = self.upstream.chunk() => chunk,
+                    () = &mut timer, if !self.unsent.is_empty() => continue,
+                },
             };
             let chunk = match chunk {
                 Ok(Some(chunk)) => chunk,
@@ -214,25 +246,15 @@ impl Stream {
                 return End::Cut("it is too large".to_owned());
             }
             splitter.push(&chunk);
-            let (mut passed, mut end) = (Vec::new(), None);
-            while end.is_none()
-                && let Some(event) = splitter.next_event()
-            {
+            while let Some(event) = splitter.next_event() {
                 self.keep(&event);
                 match self.reply.push(&sse::data(&event)) {
-                    Event::End => end = Some(End::Complete(event)),
-                    Event::Error => end = Some(End::Failed(event)),
+                    Event::End => return End::Complete(event),
+                    Event::Error => return End::Failed(event),
                     // The gateway asked for it; clients that did not expect a choice in each chunk.
                     Event::OnlyUsage if !self.held.request.wants_usage => (),
-                    Event::OnlyUsage | Event::Other => passed.extend_from_slice(&event),
+                    Event::OnlyUsage | Event::Other => self.unsent.extend_from_slice(&event),
                 }
-            }
-            if !passed.is_empty() {
-                // A client that has left is for `abandoned` to judge.
-                let _ = self.client.send(Ok(passed.into())).await;
-            }
-            if let Some(end) = end {
-                return end;
             }
         }
     }
@@ -263,7 +285,7 @@ fn deflate(events: &[u8]) -> Option<Vec<u8>> {
     str::from_utf8(events)
         .ok()
         .filter(|it| !it.contains('\0'))?;
-    let mut encoder = DeflateEncoder::new(Vec::new(), Compression::new(3));
+    let mut encoder = DeflateEncoder::new(Vec::new(), Compression::new(5));
     encoder.write_all(events).ok()?;
     encoder.finish().ok()
 }
