@@ -12,9 +12,12 @@ alter table devart_private.model_bodies
     add column message_parts uuid[],
     -- The owner of the parts, if the call's task belongs to a conversation.
     add column conversation_id uuid,
-    -- Replaces stream. The format is raw DEFLATE.
+    -- These two replace response and stream for a task's streamed call. The format is raw DEFLATE.
+    add column deflated_response bytea,
     add column deflated_stream bytea;
-alter table devart_private.model_bodies alter column deflated_stream set storage external;
+alter table devart_private.model_bodies
+    alter column deflated_response set storage external,
+    alter column deflated_stream set storage external;
 create index model_bodies_conversation_idx on devart_private.model_bodies (conversation_id, day)
     where conversation_id is not null;
 

@@ -151,7 +151,8 @@ create function probe.multiply_call(total int) returns void language sql as $$
         select m.day, m.owner_id, ids.id, m.previous, m.content
         from devart_private.model_messages m, ids where m.content like '%Zorblat%')
     insert into devart_private.model_bodies select n.* from devart_private.model_bodies b, ids,
-        jsonb_populate_record(b, jsonb_build_object('call_id', ids.id, 'messages', ids.id)) n
+        jsonb_populate_record(b, jsonb_build_object(
+            'call_id', ids.id, 'message_parts', array[b.message_parts[1], ids.id])) n
 $$;
 
 -- Tasks that ended ten days ago or today. The first model call becomes ten days old too.

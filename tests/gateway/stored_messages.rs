@@ -129,7 +129,7 @@ async fn erasing_a_short_message_spares_other_conversations_that_have_it() -> Re
         world.client.post(CHAT, request).await?.expect(200);
     }
     world
-        .sql("select devart.erase(call => (select id from devart.model_calls order by id limit 1))")
+        .sql("select devart.erase(call => min(id::text)) from devart.model_calls")
         .await?;
     world.finish_erasures().await?;
     assert_eq!(world.requests().await?, [other]);

@@ -5,6 +5,7 @@ use rust_decimal::Decimal;
 use serde::Serialize;
 use uuid::Uuid;
 
+use crate::deflated::Deflated;
 use crate::turn::Reply;
 use crate::usage::{OtherModel, Usage};
 
@@ -23,9 +24,9 @@ pub struct Ending {
     /// JSON, in the route's non-streamed format.
     #[serde(skip)]
     pub response: Option<String>,
-    /// The provider's events, deflated, for a replay.
+    /// For a stream that can be replayed, in place of `response`.
     #[serde(skip)]
-    pub stream: Option<Vec<u8>>,
+    pub deflated: Option<Deflated>,
     /// The service tiers that the provider has applied.
     pub tiers: Vec<&'static str>,
     /// The cost, if the provider states it.

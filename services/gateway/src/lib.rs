@@ -12,6 +12,7 @@ mod call;
 pub mod config;
 mod conversation;
 mod credential;
+mod deflated;
 mod digest;
 mod ending;
 mod endpoint;

@@ -83,7 +83,7 @@ drop function if exists
 create or replace function devart_private.store_model_bodies(
     p_calls devart.model_calls[], p_ends int[], p_digests uuid[], p_parts text[], p_groups text[],
     p_nested boolean[], p_counts int[], p_responses text[], p_streams text[],
-    p_deflated_streams bytea[]
+    p_deflated_responses bytea[], p_deflated_streams bytea[]
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -142,10 +142,11 @@ begin
     bodies as (
         insert into devart_private.model_bodies (
             call_id, day, conversation_id, member_parts, message_parts, known_messages, response,
-            stream, deflated_stream)
+            stream, deflated_response, deflated_stream)
         select (p_calls[c.place]).id, v_days[c.place], v_conversations[c.place],
             p_digests[coalesce(p_ends[2 * c.place - 2], 0) + 1:p_ends[2 * c.place - 1]], l.*,
-            p_responses[c.place], p_streams[c.place], p_deflated_streams[c.place]
+            p_responses[c.place], p_streams[c.place], p_deflated_responses[c.place],
+            p_deflated_streams[c.place]
         from generate_subscripts(v_owners, 1) as c (place)
         cross join lateral (
             select array_agg(p.digest order by p.n) filter (where p_nested[p.n] is not true),

@@ -93,6 +93,12 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.stored_requests r where r.call_id = p_call_id
 $$;
 
+create or replace function devart_private.read_response(p_body devart_private.model_bodies)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(p_body.response, devart_private.inflate_text(p_body.deflated_response))
+$$;
+
 create or replace function devart_private.read_stream(p_body devart_private.model_bodies)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -112,7 +118,8 @@ declare
 begin
     select r.* into v_request from devart_private.stored_requests r where r.call_id = p_call_id;
     return query
-    select null::uuid, b.response from devart_private.model_bodies b where b.call_id = p_call_id;
+    select null::uuid, devart_private.read_response(b)
+    from devart_private.model_bodies b where b.call_id = p_call_id;
     v_stack := v_request.members || v_request.messages;
     while v_stack <> '{}' loop
         v_next := v_stack[cardinality(v_stack)];
@@ -143,7 +150,7 @@ begin
     select
         devart_private.read_request(b.call_id,
             case when c.route in ('responses', 'compact') then 'input' else 'messages' end)::json,
-        b.response::json, b.known_messages
+        devart_private.read_response(b)::json, b.known_messages
     from devart.model_calls c
     join devart_private.model_bodies b on b.call_id = coalesce(c.replay_of, c.id)
     where c.id = model_call_bodies.call_id

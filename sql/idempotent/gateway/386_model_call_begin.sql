@@ -179,7 +179,7 @@ begin
         v_answer := devart_private.hold_within_limits(
             p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens,
             devart_private.longest_reply(p_model), devart_private.longest_reply(p_model),
-            p_choices, p_hold_seconds, false);
+            p_choices, p_hold_seconds, null);
         if (v_answer ->> 'admitted')::boolean or v_answer ? 'rate_limit' then
             return v_answer - 'output_cap';
         end if;
@@ -188,7 +188,7 @@ begin
     loop
         v_answer := devart_private.hold_within_limits(
             p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, v_least, v_most,
-            p_choices, p_hold_seconds, p_most_output is not null);
+            p_choices, p_hold_seconds, p_most_output);
         if (v_answer ->> 'admitted')::boolean or v_answer ? 'rate_limit' then
             return v_answer;
         elsif p_may_wait and (v_least = p_least_output or v_answer ->> 'code' = 'budget_exceeded')

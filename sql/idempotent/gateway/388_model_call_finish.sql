@@ -154,7 +154,7 @@ create or replace function devart_private.finish_model_calls(
     p_ids uuid[], p_usages jsonb[], p_results jsonb[], p_ends int[], p_digests uuid[],
     p_parts text[], p_responses text[], p_streams text[], p_groups text[] default null,
     p_nested boolean[] default null, p_counts int[] default null,
-    p_deflated_streams bytea[] default null
+    p_deflated_responses bytea[] default null, p_deflated_streams bytea[] default null
 )
 returns numeric[] language plpgsql security definer
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -240,7 +240,7 @@ begin
     if v_is_recording then
         perform devart_private.store_model_bodies(
             v_stored, p_ends, p_digests, p_parts, p_groups, p_nested, p_counts, p_responses,
-            p_streams, p_deflated_streams);
+            p_streams, p_deflated_responses, p_deflated_streams);
     end if;
 
     if v_release_ids is not null then

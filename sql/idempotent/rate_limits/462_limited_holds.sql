@@ -89,7 +89,7 @@ drop function if exists devart_private.hold_within_limits(
 create or replace function devart_private.hold_within_limits(
     p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
     p_input_unit text, p_input_tokens bigint, p_least int, p_most int, p_choices int,
-    p_hold_seconds float8, p_client_has_cap boolean
+    p_hold_seconds float8, p_client_cap bigint
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -101,7 +101,7 @@ begin
     v_plan.input_tokens := p_input_tokens;
     v_plan.held_output := p_most;
     v_plan.choices := p_choices;
-    v_plan := devart_private.with_limits(v_plan, p_model.id, p_client_has_cap);
+    v_plan := devart_private.with_limits(v_plan, p_model.id, p_client_cap is not null);
     if v_plan.limit_ids = '{}' then
         return devart_private.hold_model_call(
             p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, p_least, p_most,

@@ -68,7 +68,8 @@ begin
     return exists (
         select from devart.model_calls c left join devart_private.model_bodies b on b.call_id = c.id
         where c.id = p_id
-          and (c.outcome = 'running' or c.outcome = 'succeeded' and b.response is not null)
+          and (c.outcome = 'running' or c.outcome = 'succeeded'
+              and (b.response is not null or b.deflated_response is not null))
     ) and not exists (
         select from devart.model_calls r
         where r.task_id = p_call.task_id and r.attempt = p_call.attempt and r.replay_of = p_id);
@@ -235,14 +236,16 @@ declare
         devart_private.corresponding_call(p_call, p_offered));
     v_original devart.model_calls;
     v_body devart_private.model_bodies;
+    v_response text;
 begin
     select c.* into v_original from devart.model_calls c where c.id = v_id;
     if not found then
         return null;
     end if;
     select b.* into v_body from devart_private.model_bodies b where b.call_id = v_id;
+    v_response := devart_private.read_response(v_body);
     -- Also if it has ended since it was chosen: the next request chooses again.
-    if v_original.outcome <> 'succeeded' or v_body.response is null
+    if v_original.outcome <> 'succeeded' or v_response is null
        or v_original.request_digest <> p_call.request_digest
           and not p_offered @> (v_original.turn -> 'calls') then
         return '{"verdict": "wait_for_response"}';
@@ -264,7 +267,7 @@ begin
     returning c.id into v_id;
     return jsonb_build_object(
         'verdict', 'replay', 'call_id', v_id, 'model', v_original.model_used,
-        'response', v_body.response,
+        'response', v_response,
         'stream', case when p_call.streamed then devart_private.read_stream(v_body) end);
 end
 $$;

@@ -36,7 +36,8 @@ begin
         select r.id from unnest(p_ids) with ordinality as r (id, n)
         left join devart_private.model_bodies b on b.call_id = r.id
         left join lateral jsonb_path_query(
-            b.response::jsonb, 'strict $.** ? (exists (@.name))') as c (call) on true
+            devart_private.read_response(b)::jsonb,
+            'strict $.** ? (exists (@.name))') as c (call) on true
         order by devart_private.equal_arguments(
             coalesce(c.call ->> 'arguments', c.call ->> 'input'), p_arguments) desc, r.n
         limit 1);

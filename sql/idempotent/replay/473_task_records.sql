@@ -97,7 +97,8 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     if not exists (
         select from devart_private.model_bodies b
-        where b.call_id = coalesce(p_call.replay_of, p_call.id) and b.response is not null
+        where b.call_id = coalesce(p_call.replay_of, p_call.id)
+          and (b.response is not null or b.deflated_response is not null)
     ) then
         perform devart_private.refuse_argument('task_id', format(
             'The prompt and response of call %s are not stored. They have expired (the setting '

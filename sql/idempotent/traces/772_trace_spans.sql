@@ -55,7 +55,7 @@ $$;
 create or replace function devart_private.traced_bodies(p_call_id uuid)
 returns table (request text, response text) language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.read_request(b.call_id, 'messages'), b.response
+    select devart_private.read_request(b.call_id, 'messages'), devart_private.read_response(b)
     from devart.model_calls c
     join devart_private.model_bodies b on b.call_id = coalesce(c.replay_of, c.id)
     where c.id = p_call_id

@@ -1,18 +1,17 @@
 //! Passing a streamed response on, event by event, while assembling it.
 
-use std::io::{self, Write};
+use std::io;
 use std::pin::pin;
 use std::time::Duration;
 
 use axum::body::Body;
 use bytes::Bytes;
-use flate2::Compression;
-use flate2::write::DeflateEncoder;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::{LARGEST_RESPONSE, abandoned, error_message};
+use crate::deflated::Deflated;
 use crate::ending::{DISCONNECTED, Ending, INTERRUPTED, PROVIDER_ERROR, SUCCEEDED};
 use crate::providers::{self, Provider};
 use crate::settlement::Held;
@@ -163,7 +162,7 @@ impl Stream {
         let (mut ending, last) = match end {
             End::Complete(event) => {
                 let mut ending = billed(SUCCEEDED);
-                ending.stream = self.events.as_deref().and_then(deflate);
+                ending.deflated = self.events.and_then(|it| Deflated::of(&response, &it));
                 (ending, Some(Ok(event)))
             }
             End::Abandoned => (billed(DISCONNECTED), None),
@@ -191,7 +190,9 @@ impl Stream {
             }
         };
         ending.status_code = Some(200);
-        ending.response.get_or_insert(response);
+        if ending.deflated.is_none() {
+            ending.response.get_or_insert(response);
+        }
         held.finish(ending).await;
         if let Some(last) = last {
             let _ = client.send(last).await;
@@ -278,14 +279,4 @@ impl Stream {
             _ => End::Cut("it ended before its last event".to_owned()),
         }
     }
-}
-
-/// `None` if Postgres could not read the events as text.
-fn deflate(events: &[u8]) -> Option<Vec<u8>> {
-    str::from_utf8(events)
-        .ok()
-        .filter(|it| !it.contains('\0'))?;
-    let mut encoder = DeflateEncoder::new(Vec::new(), Compression::new(5));
-    encoder.write_all(events).ok()?;
-    encoder.finish().ok()
 }

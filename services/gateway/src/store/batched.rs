@@ -18,7 +18,7 @@ use crate::request::Identity;
 
 const BEGIN: &str = "select devart_private.begin_model_calls($1, $2, $3)";
 const FINISH: &str = "select devart_private.finish_model_calls(
-    $1, $2, $3, $4, $5, $6, $7, null, $8, $9, $10, $11)";
+    $1, $2, $3, $4, $5, $6, $7, null, $8, $9, $10, $11, $12)";
 
 /// The SQLSTATE when other calls took the room of a rate limit first.
 const LOST_RACE: &str = "DV429";
@@ -90,7 +90,12 @@ impl Ended {
     pub fn size(&self) -> usize {
         let texts = self.lists.iter().flatten().flat_map(|it| &it.text);
         let bytes: usize = texts.chain(&self.ending.response).map(String::len).sum();
-        bytes + self.ending.stream.as_ref().map_or(0, Vec::len)
+        bytes
+            + self
+                .ending
+                .deflated
+                .as_ref()
+                .map_or(0, |it| it.response.len() + it.events.len())
     }
 }
 
@@ -119,7 +124,12 @@ impl Statement for Finish {
             .bind(column(&parts, |it| it.group.as_deref()))
             .bind(column(&parts, |it| it.is_nested))
             .bind(column(&parts, |it| it.count))
-            .bind(column(calls, |it| it.ending.stream.as_deref()))
+            .bind(column(calls, |it| {
+                Some(&it.ending.deflated.as_ref()?.response[..])
+            }))
+            .bind(column(calls, |it| {
+                Some(&it.ending.deflated.as_ref()?.events[..])
+            }))
             .fetch_one(OneTrip::Alone(&self.0))
             .await
     }

@@ -9,8 +9,9 @@ use uuid::Uuid;
 use crate::digest;
 use crate::request::ModelRequest;
 
-/// A longer list is divided into groups, none of which is longer.
-const LONGEST_LIST: usize = 16;
+/// A longer list is divided into groups.
+const LONGEST_LIST: usize = 4;
+const LARGEST_GROUP: usize = 8;
 
 /// A request's members other than its conversation, and its messages.
 pub struct Parts<'a>([Vec<Part<'a>>; 2]);
@@ -41,7 +42,7 @@ impl<'a> Parts<'a> {
         let messages = request.messages();
         let members = request.stored_members(!messages.is_empty());
         let messages = messages.into_iter().map(|it| it.get());
-        Self([texts(members), grouped(texts(messages))])
+        Self([texts(members), conversation(texts(messages))])
     }
 
     /// The digest and span of every part, with each group before its parts.
@@ -112,8 +113,15 @@ fn group(children: Vec<Part>) -> Part {
     }
 }
 
+/// The first message is usually the system prompt, which may change while the others do not.
+fn conversation(mut messages: Vec<Part>) -> Vec<Part> {
+    let others = messages.split_off(messages.len().min(1));
+    messages.extend(grouped(others));
+    messages
+}
+
 /// Digests decide where a group ends, so the same messages form the same groups at any position.
-/// The two ends of a list change from call to call, and stay outside of groups.
+/// The last run is still growing, and stays outside of groups.
 fn grouped(parts: Vec<Part>) -> Vec<Part> {
     if parts.len() <= LONGEST_LIST {
         return parts;
@@ -122,12 +130,11 @@ fn grouped(parts: Vec<Part>) -> Vec<Part> {
     for part in parts {
         let ends_run = part.digest.as_bytes()[0] < 64 && !tail.is_empty();
         tail.push(part);
-        if ends_run || tail.len() == LONGEST_LIST {
+        if ends_run || tail.len() == LARGEST_GROUP {
             runs.push(std::mem::take(&mut tail));
         }
     }
-    let mut list = runs.remove(0);
-    list.extend(grouped(runs.into_iter().map(group).collect()));
+    let mut list = grouped(runs.into_iter().map(group).collect());
     list.extend(tail);
     list
 }
@@ -140,16 +147,17 @@ mod tests {
 
     #[test]
     fn a_turn_adds_few_parts_however_long_the_conversation_is() {
-        for window in [40, usize::MAX] {
+        for (window, most) in [(40, 2200), (usize::MAX, 1200)] {
             let (mut stored, mut listed) = (HashSet::new(), 0);
             for turn in 1..=500usize {
                 let history = (turn.saturating_sub(window)..turn).map(|it| it.to_string());
-                let list = grouped(texts([format!("It is {turn}")].into_iter().chain(history)));
+                let list =
+                    conversation(texts([format!("It is {turn}")].into_iter().chain(history)));
                 listed += list.len();
                 stored.extend(Parts([Vec::new(), list]).outline().0);
             }
-            assert!((1000..1200).contains(&stored.len()), "{}", stored.len());
-            assert!(listed < 500 * 40, "{listed}");
+            assert!((1000..most).contains(&stored.len()), "{}", stored.len());
+            assert!(listed < 500 * 15, "{listed}");
         }
     }
 }
