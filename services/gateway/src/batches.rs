@@ -6,12 +6,19 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::{mpsc, oneshot};
+use tokio::time::Instant;
 
 /// Bounds how long a batch keeps its budgets locked.
 const LARGEST_BATCH: usize = 64;
 
 /// A batch that takes longer may be waiting for a lock, so the next one starts beside it.
 const SLOW_BATCH: Duration = Duration::from_millis(100);
+
+/// Each call in flight beyond this number lengthens the pause after a batch that is not full. So
+/// many calls are long ones, and would each take a transaction of their own without the pause.
+const CALLS_WITHOUT_PAUSE: usize = 500;
+const PAUSE_PER_CALL: Duration = Duration::from_micros(100);
+const LONGEST_PAUSE: Duration = Duration::from_millis(100);
 
 /// The error of a statement, which all calls of its batch may share.
 pub type SharedError = Arc<sqlx::Error>;
@@ -48,15 +55,19 @@ pub struct Batches<S: Statement> {
 
 impl<S: Statement> Batches<S> {
     /// Runs batches until the queue is dropped.
-    pub fn start(statement: S) -> Self {
+    pub fn start(statement: S, in_flight: impl Fn() -> usize + Send + 'static) -> Self {
         let statement = Arc::new(statement);
         let (queue, mut queued) = mpsc::unbounded_channel();
         let shared = Arc::clone(&statement);
         tokio::spawn(async move {
             let mut batch = Vec::new();
             while queued.recv_many(&mut batch, LARGEST_BATCH).await > 0 {
+                let (pause, started) = (pause(batch.len(), in_flight()), Instant::now());
                 let running = tokio::spawn(run(Arc::clone(&shared), std::mem::take(&mut batch)));
                 let _ = tokio::time::timeout(SLOW_BATCH, running).await;
+                if started.elapsed() < pause {
+                    tokio::time::sleep_until(started + pause).await;
+                }
             }
         });
         Self { statement, queue }
@@ -77,6 +88,14 @@ impl<S: Statement> Batches<S> {
     pub async fn alone(&self, call: S::Call) -> Result<S::Answer, SharedError> {
         let mut answers = self.statement.run(slice::from_ref(&call)).await?;
         Ok(answers.pop().ok_or(sqlx::Error::RowNotFound)?)
+    }
+}
+
+fn pause(batch: usize, in_flight: usize) -> Duration {
+    let calls = in_flight.saturating_sub(CALLS_WITHOUT_PAUSE) as u32;
+    match batch {
+        LARGEST_BATCH => Duration::ZERO,
+        _ => LONGEST_PAUSE.min(PAUSE_PER_CALL * calls),
     }
 }
 
@@ -143,9 +162,18 @@ mod tests {
         batches.statement.0.lock().expect("no panic").clone()
     }
 
+    #[test]
+    fn only_a_crowded_gateway_without_a_backlog_pauses() {
+        let pauses = [(1, 500), (1, 600), (63, 4000), (64, 4000)];
+        assert_eq!(
+            pauses.map(|(batch, calls)| pause(batch, calls).as_millis()),
+            [0, 10, 100, 0]
+        );
+    }
+
     #[tokio::test]
     async fn waiting_calls_share_batches_and_get_their_own_answers() {
-        let batches = Batches::start(Double::default());
+        let batches = Batches::start(Double::default(), || 0);
         let answers = join_all((0..70).map(|it| batches.together(it))).await;
         assert!(answers.into_iter().flatten().eq((0..140).step_by(2)));
         assert_eq!(sizes(&batches), [64, 6]);
@@ -153,7 +181,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_batch_that_may_have_committed_is_not_repeated() {
-        let batches = Batches::start(Double::default());
+        let batches = Batches::start(Double::default(), || 0);
         let answers = join_all([LOSES_THE_CONNECTION, 1].map(|it| batches.together(it))).await;
         assert!(answers.iter().all(Result::is_err));
         assert_eq!(sizes(&batches), [2]);
@@ -161,7 +189,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_blocked_batch_does_not_block_the_next() {
-        let batches = Batches::start(Double::default());
+        let batches = Batches::start(Double::default(), || 0);
         let next = async {
             while sizes(&batches).is_empty() {
                 tokio::task::yield_now().await;

@@ -18,7 +18,7 @@ impl Deflated {
         str::from_utf8(events)
             .ok()
             .filter(|it| !it.contains('\0'))?;
-        let mut encoder = DeflateEncoder::new(Vec::new(), Compression::new(3));
+        let mut encoder = DeflateEncoder::new(Vec::new(), Compression::new(2));
         encoder.write_all(response.as_bytes()).ok()?;
         let response = encoder.reset(Vec::new()).ok()?;
         encoder.write_all(events).ok()?;

@@ -37,6 +37,10 @@ impl InFlight {
         }
     }
 
+    pub fn count(&self) -> usize {
+        self.lock().len()
+    }
+
     /// Renews all holds in one statement, forever.
     pub async fn renew(self, store: Store) {
         let interval = RENEW_INTERVAL.min(Duration::from_secs_f64(store.hold_seconds / 4.0));

@@ -90,11 +90,14 @@ pub async fn serve(
     let pool = db::lazy_pool(options, &config.pool);
     providers.read_key_files().await;
     let (lost_tickets, lost) = tokio::sync::mpsc::channel(unsent::MOST_TICKETS);
+    let in_flight = InFlight::default();
     let gateway = Arc::new(Gateway {
         lost_tickets,
-        store: Store::new(pool.clone(), &providers, config.hold_seconds),
+        in_flight: in_flight.clone(),
+        store: Store::new(pool.clone(), &providers, config.hold_seconds, move || {
+            in_flight.count()
+        }),
         providers,
-        in_flight: InFlight::default(),
         hold_wait: Duration::from_secs(config.wait_seconds),
         tasks: TaskTracker::new(),
     });

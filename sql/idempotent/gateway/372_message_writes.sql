@@ -123,6 +123,13 @@ begin
                 on (o.day, o.owner_id, o.digest) = (v_days[p.place], v_owners[p.place], p.digest)
             order by o.digest, o.day, o.owner_id, o.erasure_id for update of o));
     end if;
+    begin
+        -- pglz is several times slower, and usually gives up on prose.
+        set local default_toast_compression = lz4;
+    exception when invalid_parameter_value then
+        -- This server was built without lz4.
+        null;
+    end;
     with parts as (
         select p.*, p.n > p_ends[2 * p.place - 1] as is_message, (
             select true from devart_private.model_messages m

@@ -87,7 +87,8 @@ $$;
 -- messages, of calls older than retention_days_tasks, and of expired pins. Returns how many.
 create or replace function devart_private.forget_old_model_calls(p_limit int)
 returns int language plpgsql
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
 declare
     v_calls_from timestamptz;
     v_day date;

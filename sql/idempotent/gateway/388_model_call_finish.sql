@@ -5,7 +5,8 @@
 -- or all work is stopped.
 create or replace function devart_private.renew_model_calls(p_ids uuid[], p_hold_seconds float8)
 returns uuid[] language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
 declare
     v_ttl interval := make_interval(secs => p_hold_seconds);
 begin

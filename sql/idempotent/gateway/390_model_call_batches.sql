@@ -11,6 +11,22 @@ begin
 end
 $$;
 
+-- For pg_devart/src/money/batch/payers.sql. The order forces holds_task_idx: with statistics from a
+-- moment without open holds, the planner would read all of them through another partial index.
+create or replace function devart_private.services_with_unused_holds(p_task_id uuid)
+returns uuid[] language plpgsql stable strict
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_sort = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+begin
+    return array(
+        select unnest(array[h.service_id, coalesce(h.delegated_from, h.service_id)])
+        from devart.holds h
+        where h.task_id between p_task_id and p_task_id and h.status = 'HELD'
+          and h.follows_lease and h.dispatched is not true
+        order by h.task_id);
+end
+$$;
+
 -- Holds money for the calls that every budget affords, records them, and returns their places.
 create or replace function devart_private.hold_planned_calls(
     p_plans devart_private.planned_call[], p_hold_seconds float8

@@ -4,9 +4,5 @@ select p.payer_id, p.task_id,
     array(
         select b.id
         from devart_private.applicable_budgets(p.project_id, p.payer_id, p.task_id) as b (id)),
-    array(
-        select unnest(array[h.service_id, coalesce(h.delegated_from, h.service_id)])
-        from devart.holds h
-        where p.task_id is not null and h.task_id = p.task_id and h.status = 'HELD'
-          and h.follows_lease and h.dispatched is not true)
+    coalesce(devart_private.services_with_unused_holds(p.task_id), '{}')
 from (select distinct * from unnest($1, $2, $3)) as p (project_id, payer_id, task_id)

@@ -126,7 +126,12 @@ pub struct Store {
 }
 
 impl Store {
-    pub fn new(pool: PgPool, providers: &Providers, hold_seconds: u32) -> Self {
+    pub fn new(
+        pool: PgPool,
+        providers: &Providers,
+        hold_seconds: u32,
+        in_flight: impl Fn() -> usize + Clone + Send + 'static,
+    ) -> Self {
         let (kinds, hold_seconds) = (Arc::new(providers.kinds()), hold_seconds.into());
         let begin = Begin {
             pool: pool.clone(),
@@ -134,8 +139,8 @@ impl Store {
             hold_seconds,
         };
         Self {
-            admissions: Arc::new(Batches::start(begin)),
-            settlements: Arc::new(Batches::start(Finish(pool.clone()))),
+            admissions: Arc::new(Batches::start(begin, in_flight.clone())),
+            settlements: Arc::new(Batches::start(Finish(pool.clone()), in_flight)),
             pool,
             kinds,
             hold_seconds,
