@@ -136,3 +136,44 @@ async fn erasing_a_short_message_spares_other_conversations_that_have_it() -> Re
     assert_eq!(world.number(TEXTS).await?, 40);
     Ok(())
 }
+
+#[tokio::test]
+async fn an_erasure_waits_for_the_messages_of_a_deleted_task() -> Result<()> {
+    let world = World::start().await?;
+    world
+        .sql("select devart.create_task('turn', conversation => 'c')")
+        .await?;
+    let (claim, client) = world.claim().await?;
+    chat(&client, "Number 1").await?.expect(200);
+    queue::complete(&world.db.owner, &claim).await?;
+    world
+        .sql("select devart.delete_task(id) from devart.tasks")
+        .await?;
+    world
+        .sql("select devart.erase(task => task_id::text) from devart.model_calls")
+        .await?;
+    world.finish_erasures().await?;
+    let finished = "select count(finished_at) from devart_private.erasures";
+    assert_eq!(world.number(finished).await?, 0);
+    eventually("the erasure ends", async || {
+        world.db.maintain().await.ok()?;
+        world.number(finished).await.ok().filter(|it| *it == 1)
+    })
+    .await;
+    assert_eq!(world.number(TEXTS).await?, 0);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_call_whose_task_was_deleted_meanwhile_stores_nothing() -> Result<()> {
+    let world = World::start().await?;
+    let (_, client) = world.task().await?;
+    let stream = open_stream(&client, CHAT, "Number 1 mock:tokens=1000 mock:delay=200").await?;
+    world
+        .sql("select devart.cancel_task(id), devart.delete_task(id) from devart.tasks")
+        .await?;
+    drop(stream);
+    assert_eq!(world.last_call().await["outcome"], "disconnected");
+    assert_eq!(world.number(TEXTS).await?, 0);
+    Ok(())
+}

@@ -23,7 +23,9 @@ returns uuid[] language sql stable
 set search_path = pg_catalog, pg_temp set jit = off as $$
     with recursive erased as materialized (
         select l.digests, devart_private.read_parts(r, l.digests) as whole,
-            devart_private.read_parts(r, l.digests[cardinality(l.digests):]) as last
+            -- Only calls with this message are compared. The reply before a short one is rarer.
+            devart_private.read_parts(r, array[
+                l.digests[cardinality(l.digests) - (cardinality(l.digests) > 2)::int]]) as sample
         from devart_private.stored_requests r,
             devart_private.expand_parts(r, r.messages) as l (digests)
         where r.call_id = p_erasure.subject_id and p_erasure.quotes is null
@@ -37,7 +39,7 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
     ), messages as materialized (
         -- Each message is read once, although every later turn has it too.
         select m.digest, unnest(m.parts || m.previous) as part,
-            m.content = (select e.last from erased e)
+            m.content = (select e.sample from erased e)
             or (select bool_and(strpos(m.content, q) > 0) from unnest(p_erasure.quotes) q) as is_hit
         from devart_private.messages_of_calls(array(select c.id from calls c)) p
         join devart_private.model_messages m using (day, owner_id, digest)

@@ -140,6 +140,12 @@ begin
         exit when v_ids is not null;
     end loop;
     if v_ids is null then
+        if exists (
+            select from devart_private.message_sweeps s
+            where devart_private.is_erased(p_erasure.id, s.task_id)
+        ) then
+            raise exception 'Messages of a deleted task are being removed.' using errcode = '55006';
+        end if;
         return true;
     elsif exists (
         select from devart.holds h where h.id = any (v_ids) and h.for_gateway and h.status = 'HELD'

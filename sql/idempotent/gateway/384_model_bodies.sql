@@ -105,34 +105,39 @@ set search_path = pg_catalog, pg_temp as $$
     select coalesce(p_body.stream, devart_private.inflate_text(p_body.deflated_stream))
 $$;
 
--- The stored texts of a call for a search: its response, its messages from last to first, and the
--- rest of its request. p_known has ids from calls that were read whole; those parts are left out.
-create or replace function devart_private.model_call_parts(p_call_id uuid, p_known uuid[])
-returns table (part_id uuid, content text) language plpgsql stable
+-- Searches a call's response, its messages from last to first, and the rest of its request, up to
+-- the first match. Returns the ids of the parts that it has read, and skips those in p_known.
+drop function if exists devart_private.model_call_parts(uuid, uuid[]);
+create or replace function devart_private.search_model_body(
+    p_call_id uuid, p_phrase text, p_known uuid[], out excerpt text, out part_ids uuid[]
+)
+language plpgsql stable
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
 set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 declare
     v_request devart_private.stored_requests;
     v_stack uuid[];
     v_next uuid;
+    v_part devart_private.model_messages;
 begin
     select r.* into v_request from devart_private.stored_requests r where r.call_id = p_call_id;
-    return query
-    select null::uuid, devart_private.read_response(b)
+    select devart_private.excerpt(devart_private.read_response(b), p_phrase) into excerpt
     from devart_private.model_bodies b where b.call_id = p_call_id;
     v_stack := v_request.members || v_request.messages;
-    while v_stack <> '{}' loop
+    while v_stack <> '{}' and excerpt is null loop
         v_next := v_stack[cardinality(v_stack)];
         v_stack := trim_array(v_stack, 1);
         continue when v_next is null or v_next = any (p_known);
-        -- The id of a group stands for the messages in it.
-        select case when v_request.is_chained or m.parts is not null
-                or v_next = any (v_request.members || v_request.messages) then v_next end,
-            m.content, v_stack || m.parts || case when v_request.is_chained then m.previous end
-        into part_id, content, v_stack
-        from devart_private.model_messages m
+        select m.* into v_part from devart_private.model_messages m
         where m.day = v_request.day and m.owner_id = v_request.owner_id and m.digest = v_next;
-        return next;
+        excerpt := devart_private.excerpt(v_part.content, p_phrase);
+        v_stack := v_stack
+            || case when v_request.is_chained then array[v_part.previous] else v_part.parts end;
+        -- The id of a group stands for the messages in it.
+        if v_request.is_chained or v_part.parts is not null
+           or v_next = any (v_request.members || v_request.messages) then
+            part_ids := part_ids || v_next;
+        end if;
     end loop;
 end
 $$;

@@ -187,7 +187,9 @@ begin
     for v_row in
         select c as call, exists (
             select from devart.model_deployments d
-            where d.model_id = c.service_id and d.id <> c.deployment_id) as has_several
+            where d.model_id = c.service_id and d.id <> c.deployment_id) as has_several,
+            c.task_id is not null and (
+                select true from devart.tasks t where t.id = c.task_id) is null as is_deleted
         from devart.model_calls c where c.id = any (p_ids)
         -- The order in which pins are locked.
         order by p_results[array_position(p_ids, c.id)] ->> 'pin', c.id
@@ -201,7 +203,7 @@ begin
         v_costs[v_at] := 0;
         v_ending[v_at] := v_call.id;
         v_result := p_results[v_at];
-        if v_is_recording and v_call.erased_at is null
+        if v_is_recording and v_call.erased_at is null and not v_row.is_deleted
            and devart_private.key_stores_prompts(v_call.key_id) then
             v_stored[v_at] := v_call;
         end if;

@@ -69,7 +69,6 @@ declare
     v_searched uuid[] := '{}';
     v_parts uuid[];
     v_call record;
-    v_part record;
 begin
     perform devart_private.check_max_rows(max_rows);
     for v_call in
@@ -85,16 +84,11 @@ begin
         v_parts := '{}';
         -- The rule of model_call_bodies.
         if excerpt is null and (v_reads_prompts or v_call.user_id = v_user_id) then
-            for v_part in
-                select * from devart_private.model_call_parts(v_call.original_id, v_searched)
-            loop
-                excerpt := devart_private.excerpt(v_part.content, v_phrase);
-                exit when excerpt is not null;
-                v_parts := v_parts || v_part.part_id;
-            end loop;
+            select b.excerpt, b.part_ids into excerpt, v_parts
+            from devart_private.search_model_body(v_call.original_id, v_phrase, v_searched) b;
         end if;
         if excerpt is null then
-            v_searched := (array_remove(v_parts, null) || v_searched)[:1000];
+            v_searched := (v_parts || v_searched)[:1000];
         else
             return next;
             max_rows := max_rows - 1;

@@ -470,7 +470,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticated", "select devart.add_model('gpt-4o'), devart.model_call_bodies('{agent}')"),
     ("service_role", "select devart.create_task('calls a model')"),
     ("service_role", "select devart.start_task(t.id, '{agent}') from devart.tasks t where t.title = 'calls a model'"),
-    ("devart_owner", "select devart_private.missing_request_parts(c.id, array[c.id], array[1]) from devart.model_calls c"),
+    ("devart_owner", "select devart_private.missing_request_parts('{agent}', array['{agent}'::uuid], array[1])"),
     ("devart_owner", "select devart_private.finish_model_call(c.id, '{\"input_token\": 1, \"other\": 1}',
             '{\"outcome\": \"succeeded\", \"estimated\": false, \"cut_by_cap\": false}',
             array[c.id], '{1}', '{}', '{}', '{}'), devart_private.renew_model_calls(array[c.id], 60),
