@@ -27,8 +27,8 @@ impl World {
         Ok(sqlx::query_scalar(all).fetch_all(&self.db.owner).await?)
     }
 
-    async fn finish_erasures(&self) -> Result<()> {
-        self.sql("do $$ begin while devart_private.continue_erasures() > 0 loop end loop; end $$")
+    async fn continue_erasures(&self) -> Result<()> {
+        self.sql("select devart_private.continue_erasures() from generate_series(1, 100)")
             .await
     }
 }
@@ -131,7 +131,7 @@ async fn erasing_a_short_message_spares_other_conversations_that_have_it() -> Re
     world
         .sql("select devart.erase(call => min(id::text)) from devart.model_calls")
         .await?;
-    world.finish_erasures().await?;
+    world.continue_erasures().await?;
     assert_eq!(world.requests().await?, [other]);
     assert_eq!(world.number(TEXTS).await?, 40);
     Ok(())
@@ -152,7 +152,7 @@ async fn an_erasure_waits_for_the_messages_of_a_deleted_task() -> Result<()> {
     world
         .sql("select devart.erase(task => task_id::text) from devart.model_calls")
         .await?;
-    world.finish_erasures().await?;
+    world.continue_erasures().await?;
     let finished = "select count(finished_at) from devart_private.erasures";
     assert_eq!(world.number(finished).await?, 0);
     eventually("the erasure ends", async || {
