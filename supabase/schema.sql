@@ -7175,6 +7175,60 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0775_call_filters.sql', '2ce3e0509e91d00b9f540519e822dad55e28ed1e93bf07d181c742e8eb9eed08');
 commit;
 
+-- ---- sql/incremental/0780_message_groups.sql ----
+
+begin;
+-- Messages that are named by their content alone, and compressed streams
+-- (docs/design/stored-messages.md). Existing rows keep their format.
+
+set local role devart_owner;
+
+-- A row with parts is a group of other rows, and its content is empty.
+alter table devart_private.model_messages add column parts uuid[];
+
+alter table devart_private.model_bodies
+    -- These two replace the chains in members and messages.
+    add column member_parts uuid[],
+    add column message_parts uuid[],
+    -- The owner of the parts, if the call's task belongs to a conversation.
+    add column conversation_id uuid,
+    -- These two replace response and stream for a task's streamed call. The format is raw DEFLATE.
+    add column deflated_response bytea,
+    add column deflated_stream bytea;
+alter table devart_private.model_bodies
+    alter column deflated_response set storage external,
+    alter column deflated_stream set storage external;
+create index model_bodies_conversation_idx on devart_private.model_bodies (conversation_id, day)
+    where conversation_id is not null;
+
+-- Conversations that have lost a task, until maintenance has deleted their unused messages.
+create table devart_private.message_sweeps (
+    conversation_id uuid not null,
+    day date not null,
+    task_id uuid not null,
+    primary key (conversation_id, day, task_id)
+);
+
+-- Writers look for their owner first.
+alter table devart_private.erased_messages
+    drop constraint erased_messages_pkey,
+    add primary key (day, owner_id, digest, erasure_id);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0780_message_groups.sql', 'c82c3ef048d34f4edc6a6730a01d9ff84143a9465bf811e4ce3e5fb06df41bfa');
+commit;
+
+-- ---- sql/incremental/0785_cheaper_heartbeats.sql ----
+
+begin;
+-- With an index on last_heartbeat_at, every heartbeat wrote to every index of agents.
+
+set local role devart_owner;
+
+drop index devart.agents_online_idx;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0785_cheaper_heartbeats.sql', 'af3d94c5c9bd8aec6ecc191109fd5678ea357eb21d25e0a94da7d8291a012d0f');
+commit;
+
 -- ---- sql/idempotent/090_current_project.sql ----
 
 begin;
@@ -12532,9 +12586,11 @@ $$;
 -- The lanes in which tasks wait: one probe of the index for each, however many tasks there are.
 -- An id is negated for tasks that wait for a slot of their concurrency key.
 create or replace function devart_private.lanes_with_waiting_tasks()
-returns setof int language sql stable
+returns setof int language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set enable_bitmapscan = off
 set jit = off set max_parallel_workers_per_gather = 0 as $$
+begin
+    return query
     with recursive waiting (lane_id) as (
         (select t.lane_id from devart.tasks t where t.status = 'TODO' order by t.lane_id limit 1)
         union all
@@ -12542,7 +12598,8 @@ set jit = off set max_parallel_workers_per_gather = 0 as $$
                 where t.status = 'TODO' and t.lane_id > w.lane_id order by t.lane_id limit 1)
         from waiting w where w.lane_id is not null
     )
-    select w.lane_id from waiting w where w.lane_id is not null
+    select w.lane_id from waiting w where w.lane_id is not null;
+end
 $$;
 
 -- Gives these tasks, which the caller has locked, a lane: theirs was deleted while they were
@@ -21796,6 +21853,316 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/372_message_writes.sql ----
+
+begin;
+-- Stores the requests of model calls as parts that they share (docs/design/stored-messages.md).
+
+-- The part of a message's key that comes from a call.
+create or replace function devart_private.message_owner(
+    p_call devart.model_calls, out day date, out id uuid, out conversation_id uuid
+)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_call.task_id is not null then
+        select t.key_id into conversation_id from devart_private.conversation_turns t
+        where t.task_id = p_call.task_id;
+    end if;
+    day := p_call.created_at at time zone 'UTC';
+    id := coalesce(
+        conversation_id, p_call.task_id, p_call.agent_id, p_call.key_id, p_call.service_id);
+end
+$$;
+
+-- While this is false, a stored group has all of its parts.
+create or replace function devart_private.is_deleting_messages(p_day date, p_owner_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart_private.message_sweeps s
+        where s.conversation_id = p_owner_id and s.day = p_day
+    ) or exists (
+        select from devart_private.erased_messages e
+        where e.day = p_day and e.owner_id = p_owner_id);
+end
+$$;
+
+-- The positions of the parts that the gateway must send with a call. p_digests has each group
+-- before its parts, and p_spans says how many elements each takes up, including itself.
+create or replace function devart_private.missing_request_parts(
+    p_call_id uuid, p_digests uuid[], p_spans int[]
+)
+returns int[] language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_call devart.model_calls;
+    v_owner record;
+begin
+    select c.* into v_call from devart.model_calls c where c.id = p_call_id;
+    if devart_private.setting('record_model_bodies') <> 'true'
+       or not devart_private.key_stores_prompts(v_call.key_id) then
+        return '{}';
+    end if;
+    v_owner := devart_private.message_owner(v_call);
+    if devart_private.is_deleting_messages(v_owner.day, v_owner.id) then
+        return array(select generate_subscripts(p_digests, 1));
+    end if;
+    return array(
+        with recursive walk (place, stored_span) as (
+            select 0, 1
+            union all
+            select w.place + coalesce(w.stored_span, 1), (
+                select p_spans[w.place + coalesce(w.stored_span, 1)]
+                from devart_private.model_messages m
+                where m.day = v_owner.day and m.owner_id = v_owner.id
+                  and m.digest = p_digests[w.place + coalesce(w.stored_span, 1)])
+            from walk w where w.place + coalesce(w.stored_span, 1) <= cardinality(p_digests)
+        )
+        select w.place from walk w where w.stored_span is null order by w.place);
+end
+$$;
+
+-- Stores the requests and responses of calls, except those whose element of p_calls is null. Each
+-- request is two lists of parts: its other members, and its messages. These arrays have all lists
+-- in a row, and p_ends the position at which each list ends:
+--   p_digests  the part's name
+--   p_parts    its text, or null if it is stored already
+--   p_groups   for a group, its parts as an array literal
+--   p_nested   whether it is inside a group
+--   p_counts   the number of messages from the start of the list to the end of the part
+-- Gateways before 0.6.0 send only the first two.
+-- Errors: DV412 a part that was left out may be gone. The gateway then sends all of them.
+drop function if exists
+    devart_private.store_chain(date, uuid, uuid[], text[]),
+    devart_private.store_model_bodies(devart.model_calls[], int[], uuid[], text[], text[], text[]);
+create or replace function devart_private.store_model_bodies(
+    p_calls devart.model_calls[], p_ends int[], p_digests uuid[], p_parts text[], p_groups text[],
+    p_nested boolean[], p_counts int[], p_responses text[], p_streams text[],
+    p_deflated_responses bytea[], p_deflated_streams bytea[]
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_owner record;
+    -- These three have an element for each call, and v_places has the call of each part.
+    v_days date[];
+    v_owners uuid[];
+    v_conversations uuid[];
+    v_places int[] := '{}';
+    v_is_deleting boolean;
+    v_is_incomplete boolean;
+begin
+    -- A deletion that begins later waits for this transaction (await_message_writers).
+    lock table devart_private.erased_messages in row exclusive mode;
+    v_is_deleting := exists (select from devart_private.message_sweeps)
+        or exists (select from devart_private.erased_messages);
+    for n in 1..cardinality(p_calls) loop
+        v_places := v_places || array_fill(
+            n, array[coalesce(p_ends[2 * n] - cardinality(v_places), 0)]);
+        continue when (p_calls[n]).id is null;
+        v_owner := devart_private.message_owner(p_calls[n]);
+        v_days[n] := v_owner.day;
+        v_owners[n] := v_owner.id;
+        v_conversations[n] := v_owner.conversation_id;
+        if v_is_deleting and devart_private.is_deleting_messages(v_owner.day, v_owner.id) then
+            perform from devart_private.message_sweeps s
+            where s.conversation_id = v_owner.id and s.day = v_owner.day for key share;
+            v_is_incomplete := v_is_incomplete or array_position(
+                p_parts, null, coalesce(p_ends[2 * n - 2], 0) + 1) <= p_ends[2 * n];
+        end if;
+    end loop;
+    if v_is_deleting then
+        -- Takes back the parts that an erasure is about to delete.
+        delete from devart_private.erased_messages e where e.ctid = any (array(
+            select o.ctid from unnest(v_places, p_digests) as p (place, digest)
+            join devart_private.erased_messages o
+                on (o.day, o.owner_id, o.digest) = (v_days[p.place], v_owners[p.place], p.digest)
+            order by o.digest, o.day, o.owner_id, o.erasure_id for update of o));
+    end if;
+    begin
+        -- pglz is several times slower, and usually gives up on prose.
+        set local default_toast_compression = lz4;
+    exception when invalid_parameter_value then
+        -- This server was built without lz4.
+        null;
+    end;
+    with parts as (
+        select p.*, p.n > p_ends[2 * p.place - 1] as is_message, (
+            select true from devart_private.model_messages m
+            where (m.day, m.owner_id, m.digest) = (v_days[p.place], v_owners[p.place], p.digest)
+        ) is null as is_new,
+            coalesce(p_counts[p.n], p.n - p_ends[2 * p.place - 1]) as count
+        from unnest(v_places, p_digests) with ordinality as p (place, digest, n)
+        where v_owners[p.place] is not null
+    ),
+    -- Always in the same order, so that transactions that share parts cannot deadlock.
+    messages as (
+        insert into devart_private.model_messages (day, owner_id, digest, content, parts)
+        select v_days[p.place], v_owners[p.place], p.digest, p_parts[p.n], p_groups[p.n]::uuid[]
+        from parts p where p.is_new and p_parts[p.n] is not null order by 1, 2, 3
+        on conflict do nothing
+    ),
+    bodies as (
+        insert into devart_private.model_bodies (
+            call_id, day, conversation_id, member_parts, message_parts, known_messages, response,
+            stream, deflated_response, deflated_stream)
+        select (p_calls[c.place]).id, v_days[c.place], v_conversations[c.place],
+            p_digests[coalesce(p_ends[2 * c.place - 2], 0) + 1:p_ends[2 * c.place - 1]],
+            c.digests, c.known, p_responses[c.place], p_streams[c.place],
+            p_deflated_responses[c.place], p_deflated_streams[c.place]
+        from (
+            select p.place, array_agg(p.digest order by p.n)
+                    filter (where p.is_message and p_nested[p.n] is not true) as digests,
+                coalesce(
+                    min(p.count - 1)
+                        filter (where p.is_message and p.is_new and p_groups[p.n] is null),
+                    max(p.count) filter (where p.is_message), 0) as known
+            from parts p group by p.place) c
+    )
+    select v_is_incomplete or exists (select from parts p where p.is_new and p_parts[p.n] is null)
+    into v_is_incomplete;
+    if v_is_incomplete then
+        raise exception 'stored messages were deleted during a call' using errcode = 'DV412';
+    end if;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/373_message_deletion.sql ----
+
+begin;
+-- Deletes the stored requests and responses of deleted tasks and of old calls.
+
+-- Every part that these calls use, including groups.
+create or replace function devart_private.messages_of_calls(p_call_ids uuid[])
+returns table (day date, owner_id uuid, digest uuid) language plpgsql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+begin
+    return query
+    with recursive used (day, owner_id, digest) as (
+        select r.day, r.owner_id, unnest(r.members || r.messages)
+        from devart_private.stored_requests r where r.call_id = any (p_call_ids)
+        union
+        select u.day, u.owner_id, unnest((
+            select m.parts || m.previous from devart_private.model_messages m
+            where m.day = u.day and m.owner_id = u.owner_id and m.digest = u.digest))
+        from used u where u.digest is not null
+    )
+    select u.day, u.owner_id, u.digest from used u where u.digest is not null;
+end
+$$;
+
+-- A deleted task takes its requests and responses along. Its calls stay, as its charges do.
+create or replace function devart_private.forget_bodies_of_tasks()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    with gone as (
+        delete from devart_private.model_bodies b
+        using devart.model_calls c
+        where c.task_id = any (array(select o.id from old_tasks o)) and b.call_id = c.id
+        returning b.day, c.task_id, b.conversation_id
+    ),
+    shared as (
+        insert into devart_private.message_sweeps
+        select g.conversation_id, g.day, g.task_id from gone g where g.conversation_id is not null
+        on conflict do nothing
+    )
+    delete from devart_private.model_messages m
+    where (m.day, m.owner_id) in (select g.day, g.task_id from gone g);
+    return null;
+end
+$$;
+
+create or replace trigger tasks_forget_model_bodies after delete on devart.tasks
+    referencing old table as old_tasks
+    for each statement execute function devart_private.forget_bodies_of_tasks();
+
+-- Deletes the messages that only deleted tasks of a conversation used. A transaction that stores
+-- messages either locks the conversation's rows of message_sweeps, or began before they existed and
+-- is awaited. Returns the number of those rows that it has tried.
+create or replace function devart_private.sweep_messages(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp set lock_timeout = '100ms' as $$
+declare
+    v_rows tid[] := array(
+        select s.ctid from devart_private.message_sweeps s
+        order by s.conversation_id, s.day limit p_limit);
+    v_id uuid;
+    v_day date;
+begin
+    if v_rows = '{}' then
+        return 0;
+    end if;
+    perform devart_private.await_message_writers();
+    for v_id, v_day in
+        with done as (
+            delete from devart_private.message_sweeps s where s.ctid = any (array(
+                select o.ctid from devart_private.message_sweeps o where o.ctid = any (v_rows)
+                for update skip locked))
+            returning s.conversation_id, s.day
+        )
+        select distinct * from done
+    loop
+        delete from devart_private.model_messages m
+        where m.day = v_day and m.owner_id = v_id and m.digest not in (
+            select u.digest from devart_private.messages_of_calls(array(
+                select b.call_id from devart_private.model_bodies b
+                where b.conversation_id = v_id and b.day = v_day)) u);
+    end loop;
+    return cardinality(v_rows);
+exception when lock_not_available then
+    return 0;
+end
+$$;
+
+-- Deletes up to p_limit rows each of bodies older than retention_days_model_bodies, of their
+-- messages, of calls older than retention_days_tasks, and of expired pins. Returns how many.
+create or replace function devart_private.forget_old_model_calls(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_calls_from timestamptz;
+    v_day date;
+    v_bodies int;
+    v_messages int := 0;
+    v_calls int;
+begin
+    if not devart_private.clock_is_steady() then
+        return 0;
+    end if;
+    v_calls_from := devart_private.retention_begin('retention_days_tasks');
+    v_day := (greatest(v_calls_from, devart_private.retention_begin('retention_days_model_bodies'),
+        'epoch') at time zone 'UTC')::date;
+    delete from devart_private.model_bodies b where b.call_id = any (array(
+        select o.call_id from devart_private.model_bodies o
+        where o.call_id < devart_private.first_id_at(v_day::timestamp at time zone 'UTC')
+        order by o.call_id limit p_limit));
+    get diagnostics v_bodies = row_count;
+    -- Only when no body refers to them any more.
+    if v_bodies < p_limit then
+        delete from devart_private.model_messages m where m.ctid = any (array(
+            select o.ctid from devart_private.model_messages o
+            where o.day < v_day order by o.day limit p_limit));
+        get diagnostics v_messages = row_count;
+    end if;
+    delete from devart.model_calls c where c.id = any (array(
+        select o.id from devart.model_calls o
+        where o.id < devart_private.first_id_at(greatest(v_calls_from, 'epoch'))
+        order by o.id limit p_limit));
+    get diagnostics v_calls = row_count;
+    return v_bodies + v_messages + v_calls + devart_private.forget_deployment_pins(p_limit)
+        + devart_private.forget_provider_objects(p_limit);
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/374_unfinished_calls.sql ----
 
 begin;
@@ -24870,8 +25237,7 @@ commit;
 -- ---- sql/idempotent/384_model_bodies.sql ----
 
 begin;
--- Requests and responses of model calls: storing them without repeating messages, reading them, and
--- their retention.
+-- Reads the stored requests and responses of model calls (docs/design/stored-messages.md).
 
 -- Whether the prompts, arguments and results of a gateway key are stored. True without a key.
 create or replace function devart_private.key_stores_prompts(p_key_id uuid)
@@ -24896,113 +25262,121 @@ set search_path = pg_catalog, pg_temp as $$
         then 'The provider rejected the request as invalid.' else p_error end
 $$;
 
--- Stores the requests and responses of calls, except those whose element of p_calls is null. Each
--- request is two chains of parts: its other members, and its messages. p_digests and p_parts have
--- all chains in a row, and p_ends the position at which each ends. Only new parts are inserted, and
--- always in the same order, so that transactions that share some cannot deadlock.
-drop function if exists devart_private.store_chain(date, uuid, uuid[], text[]);
-create or replace function devart_private.store_model_bodies(
-    p_calls devart.model_calls[], p_ends int[], p_digests uuid[], p_parts text[],
-    p_responses text[], p_streams text[]
+-- The stored parts of a call's request. A body from before 0.6.0 has only the last part of each of
+-- two chains, and model_messages.previous leads to the others.
+create or replace view devart_private.stored_requests with (security_invoker) as
+select b.call_id, b.day,
+    coalesce(b.conversation_id, c.task_id, c.agent_id, c.key_id, c.service_id) as owner_id,
+    coalesce(b.member_parts, array[b.members]) as members,
+    coalesce(b.message_parts, array[b.messages]) as messages, b.member_parts is null as is_chained
+from devart_private.model_bodies b join devart.model_calls c on c.id = b.call_id;
+
+-- The parts with a text that a list stands for, first to last.
+create or replace function devart_private.expand_parts(
+    p_request devart_private.stored_requests, p_list uuid[]
 )
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
 declare
-    v_is_being_erased boolean;
+    v_before uuid[];
 begin
-    -- Takes back the parts that an erasure is about to delete. It may have deleted earlier parts of
-    -- their chains already, so all parts are then inserted.
-    delete from devart_private.erased_messages e where e.ctid = any (array(
-        select o.ctid from devart_private.erased_messages o
-        where o.digest = any (p_digests) and (o.day, o.owner_id) in (
-            select (c.created_at at time zone 'UTC')::date,
-                coalesce(c.task_id, c.agent_id, c.key_id, c.service_id)
-            from unnest(p_calls) with ordinality c
-            where o.digest = any (
-                p_digests[coalesce(p_ends[2 * c.ordinality - 2], 0) + 1:p_ends[2 * c.ordinality]]))
-        order by o.digest, o.day, o.owner_id, o.erasure_id for update));
-    v_is_being_erased := found;
-    with chains as (
-        select c.id, c.ordinality as place, k.is_messages, o.*, coalesce((
-            select n.n from generate_series(o.last, o.before + 1, -1) as n (n)
-            where (select true from devart_private.model_messages m
-                   where m.day = o.day and m.owner_id = o.owner_id and m.digest = p_digests[n.n])
-            limit 1), o.before) as known
-        from unnest(p_calls) with ordinality c
-        cross join (values (false, 1), (true, 0)) as k (is_messages, back)
-        cross join lateral (
-            select (c.created_at at time zone 'UTC')::date as day,
-                coalesce(c.task_id, c.agent_id, c.key_id, c.service_id) as owner_id,
-                coalesce(p_ends[2 * c.ordinality - k.back - 1], 0) as before,
-                p_ends[2 * c.ordinality - k.back] as last
-            offset 0) o
-        where c.id is not null
-    ),
-    parts as (
-        insert into devart_private.model_messages (day, owner_id, digest, previous, content)
-        select p.day, p.owner_id, p_digests[p.n],
-            case when p.n > p.before + 1 then p_digests[p.n - 1] end, p_parts[p.n]
-        from (
-            select c.day, c.owner_id, c.before, n.n
-            from chains c, generate_series(
-                case when v_is_being_erased then c.before else c.known end + 1, c.last) as n (n)
-            order by c.day, c.owner_id, c.is_messages, n.n - c.before, p_digests[n.n]) p
-        on conflict do nothing
-    )
-    insert into devart_private.model_bodies (
-        call_id, day, members, messages, known_messages, response, stream)
-    select c.id, c.day,
-        case when c.before > coalesce(p_ends[2 * c.place - 2], 0) then p_digests[c.before] end,
-        case when c.last > c.before then p_digests[c.last] end, c.known - c.before,
-        p_responses[c.place], p_streams[c.place]
-    from chains c where c.is_messages;
+    if p_request.is_chained then
+        return array(
+            with recursive chain (digest, depth) as (
+                select p_list[1], 0
+                union all
+                select (
+                    select m.previous from devart_private.model_messages m
+                    where m.day = p_request.day and m.owner_id = p_request.owner_id
+                      and m.digest = c.digest), c.depth + 1
+                from chain c where c.digest is not null
+            )
+            select c.digest from chain c where c.digest is not null order by c.depth desc);
+    end if;
+    while p_list is distinct from v_before loop
+        v_before := p_list;
+        p_list := array(
+            select p.digest from unnest(v_before) with ordinality as l (digest, n), unnest(coalesce(
+                (select m.parts from devart_private.model_messages m
+                 where m.day = p_request.day and m.owner_id = p_request.owner_id
+                   and m.digest = l.digest), array[l.digest])) with ordinality as p (digest, n)
+            where p.digest is not null order by l.n, p.n);
+    end loop;
+    return p_list;
 end
 $$;
 
--- The parts of a chain, first to last, separated by commas.
-create or replace function devart_private.read_chain(p_day date, p_owner_id uuid, p_last uuid)
+-- The texts of expanded parts, separated by commas.
+drop function if exists devart_private.read_chain(date, uuid, uuid);
+create or replace function devart_private.read_parts(
+    p_request devart_private.stored_requests, p_digests uuid[]
+)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    with recursive chain (previous, content, depth) as (
-        select p_last, null::text, 0
-        union all
-        select p.previous, p.content, c.depth + 1 from chain c
-        -- With a limit, so that each part is looked up by its key.
-        cross join lateral (
-            select m.previous, m.content from devart_private.model_messages m
-            where m.day = p_day and m.owner_id = p_owner_id and m.digest = c.previous limit 1) p
-    )
-    select string_agg(c.content, ',' order by c.depth desc) from chain c
+    select string_agg((
+        select m.content from devart_private.model_messages m
+        where m.day = p_request.day and m.owner_id = p_request.owner_id and m.digest = p.digest
+    ), ',' order by p.n)
+    from unnest(p_digests) with ordinality as p (digest, n)
 $$;
 
--- The stored texts of a call for a search: its response, its messages from last to first, and the
--- rest of its request. p_known has ids from calls that were read whole; those parts are left out.
-create or replace function devart_private.model_call_parts(p_call_id uuid, p_known uuid[])
-returns table (part_id uuid, content text) language plpgsql stable
+-- A call's request as JSON, with its conversation in the member p_list_name.
+create or replace function devart_private.read_request(p_call_id uuid, p_list_name text)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select '{' || concat_ws(',',
+        devart_private.read_parts(r, devart_private.expand_parts(r, r.members)),
+        '"' || p_list_name || '":['
+            || devart_private.read_parts(r, devart_private.expand_parts(r, r.messages)) || ']'
+    ) || '}'
+    from devart_private.stored_requests r where r.call_id = p_call_id
+$$;
+
+create or replace function devart_private.read_response(p_body devart_private.model_bodies)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(p_body.response, devart_private.inflate_text(p_body.deflated_response))
+$$;
+
+create or replace function devart_private.read_stream(p_body devart_private.model_bodies)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(p_body.stream, devart_private.inflate_text(p_body.deflated_stream))
+$$;
+
+-- Searches a call's response, its messages from last to first, and the rest of its request, up to
+-- the first match. Returns the ids of the parts that it has read, and skips those in p_known.
+drop function if exists devart_private.model_call_parts(uuid, uuid[]);
+create or replace function devart_private.search_model_body(
+    p_call_id uuid, p_phrase text, p_known uuid[], out excerpt text, out part_ids uuid[]
+)
+language plpgsql stable
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
 set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 declare
-    v_day date;
-    v_owner_id uuid;
-    v_chains uuid[];
+    v_request devart_private.stored_requests;
+    v_stack uuid[];
     v_next uuid;
+    v_part devart_private.model_messages;
 begin
-    select b.day, coalesce(c.task_id, c.agent_id, c.key_id, c.service_id),
-        array[b.messages, b.members], b.response
-    into v_day, v_owner_id, v_chains, content
-    from devart_private.model_bodies b join devart.model_calls c on c.id = b.call_id
-    where b.call_id = p_call_id;
-    if not found then
-        return;
-    end if;
-    return next;
-    foreach v_next in array v_chains loop
-        while v_next is not null and v_next <> all (p_known) loop
-            select m.digest, m.content, m.previous into part_id, content, v_next
-            from devart_private.model_messages m
-            where m.day = v_day and m.owner_id = v_owner_id and m.digest = v_next;
-            return next;
-        end loop;
+    select r.* into v_request from devart_private.stored_requests r where r.call_id = p_call_id;
+    select devart_private.excerpt(devart_private.read_response(b), p_phrase) into excerpt
+    from devart_private.model_bodies b where b.call_id = p_call_id;
+    v_stack := v_request.members || v_request.messages;
+    while v_stack <> '{}' and excerpt is null loop
+        v_next := v_stack[cardinality(v_stack)];
+        v_stack := trim_array(v_stack, 1);
+        continue when v_next is null or v_next = any (p_known);
+        select m.* into v_part from devart_private.model_messages m
+        where m.day = v_request.day and m.owner_id = v_request.owner_id and m.digest = v_next;
+        excerpt := devart_private.excerpt(v_part.content, p_phrase);
+        v_stack := v_stack
+            || case when v_request.is_chained then array[v_part.previous] else v_part.parts end;
+        -- The id of a group stands for the messages in it.
+        if v_request.is_chained or v_part.parts is not null
+           or v_next = any (v_request.members || v_request.messages) then
+            part_ids := part_ids || v_next;
+        end if;
     end loop;
 end
 $$;
@@ -25018,81 +25392,15 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     return query
     select
-        ('{' || concat_ws(',',
-            devart_private.read_chain(b.day, o.id, b.members),
-            case when c.route in ('responses', 'compact') then '"input":[' else '"messages":[' end
-                || devart_private.read_chain(b.day, o.id, b.messages) || ']'
-        ) || '}')::json,
-        b.response::json, b.known_messages
+        devart_private.read_request(b.call_id,
+            case when c.route in ('responses', 'compact') then 'input' else 'messages' end)::json,
+        devart_private.read_response(b)::json, b.known_messages
     from devart.model_calls c
     join devart_private.model_bodies b on b.call_id = coalesce(c.replay_of, c.id)
-    join devart.model_calls p on p.id = b.call_id
-    cross join lateral coalesce(p.task_id, p.agent_id, p.key_id, p.service_id) as o (id)
     where c.id = model_call_bodies.call_id
       and (devart.reads_prompts() or c.user_id = devart.my_user_id())
       and (devart_private.sees_project(c.project_id)
            or c.agent_id = devart.my_agent_id() or devart.is_my_task(c.task_id));
-end
-$$;
-
--- A deleted task takes its requests and responses along. Its calls stay, as its charges do.
-create or replace function devart_private.forget_bodies_of_tasks()
-returns trigger language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
-begin
-    with gone as (
-        delete from devart_private.model_bodies b
-        using devart.model_calls c
-        where c.task_id = any (array(select o.id from old_tasks o)) and b.call_id = c.id
-        returning b.day, c.task_id
-    )
-    delete from devart_private.model_messages m
-    where (m.day, m.owner_id) in (select g.day, g.task_id from gone g);
-    return null;
-end
-$$;
-
-create or replace trigger tasks_forget_model_bodies after delete on devart.tasks
-    referencing old table as old_tasks
-    for each statement execute function devart_private.forget_bodies_of_tasks();
-
--- Deletes up to p_limit rows each of bodies older than retention_days_model_bodies, of their
--- messages, of calls older than retention_days_tasks, and of expired pins. Returns how many.
-create or replace function devart_private.forget_old_model_calls(p_limit int)
-returns int language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_calls_from timestamptz;
-    v_day date;
-    v_bodies int;
-    v_messages int := 0;
-    v_calls int;
-begin
-    if not devart_private.clock_is_steady() then
-        return 0;
-    end if;
-    v_calls_from := devart_private.retention_begin('retention_days_tasks');
-    v_day := (greatest(v_calls_from, devart_private.retention_begin('retention_days_model_bodies'),
-        'epoch') at time zone 'UTC')::date;
-    delete from devart_private.model_bodies b where b.call_id = any (array(
-        select o.call_id from devart_private.model_bodies o
-        where o.call_id < devart_private.first_id_at(v_day::timestamp at time zone 'UTC')
-        order by o.call_id limit p_limit));
-    get diagnostics v_bodies = row_count;
-    -- Only when no body refers to them any more.
-    if v_bodies < p_limit then
-        delete from devart_private.model_messages m where m.ctid = any (array(
-            select o.ctid from devart_private.model_messages o
-            where o.day < v_day order by o.day limit p_limit));
-        get diagnostics v_messages = row_count;
-    end if;
-    delete from devart.model_calls c where c.id = any (array(
-        select o.id from devart.model_calls o
-        where o.id < devart_private.first_id_at(greatest(v_calls_from, 'epoch'))
-        order by o.id limit p_limit));
-    get diagnostics v_calls = row_count;
-    return v_bodies + v_messages + v_calls + devart_private.forget_deployment_pins(p_limit)
-        + devart_private.forget_provider_objects(p_limit);
 end
 $$;
 reset role;
@@ -25420,6 +25728,24 @@ begin
 end
 $$;
 
+-- The cap of a call whose budgets are ample, or null if it needs none. p_most is the client's.
+create or replace function devart_private.first_output_cap(
+    p_model devart.models, p_route text, p_deployment_id uuid, p_input_tokens bigint, p_least int,
+    p_most int, p_choices int
+)
+returns int language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_most is null and p_deployment_id is not null then
+        p_most := devart_private.default_output_cap(p_deployment_id, p_input_tokens, p_choices);
+    end if;
+    return case
+        when p_most is not null or p_model.enforces_max_output
+            then least(p_most, p_model.max_output_tokens)
+        when p_route = 'messages' then devart_private.modest_output_cap(p_model, p_least) end;
+end
+$$;
+
 -- Holds money for a call to p_call.deployment_id, with the highest output cap that is affordable.
 -- Answers as hold_within_limits, or with the verdict wait_for_holds.
 create or replace function devart_private.hold_affordable_call(
@@ -25432,32 +25758,27 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     -- A call waits for open holds rather than let them lower its cap below this.
     v_ample_output constant int := 8192;
-    v_cap constant int := coalesce(
-        p_most_output,
-        devart_private.default_output_cap(p_call.deployment_id, p_input_tokens, p_choices));
-    v_most int := least(v_cap, p_model.max_output_tokens);
+    v_most int := devart_private.first_output_cap(
+        p_model, p_call.route, p_call.deployment_id, p_input_tokens, p_least_output, p_most_output,
+        p_choices);
     v_least int := greatest(p_least_output, case when p_may_wait then v_ample_output end);
-    v_output constant bigint :=
-        case when p_most_output is not null then v_most::bigint * p_choices end;
     v_answer jsonb;
 begin
-    if v_cap is null and not p_model.enforces_max_output then
-        -- No cap is needed if the budget affords the longest reply, and the API allows it.
-        if p_call.route <> 'messages' then
-            v_answer := devart_private.hold_within_limits(
-                p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens,
-                devart_private.longest_reply(p_model), devart_private.longest_reply(p_model),
-                p_choices, p_hold_seconds, v_output);
-            if (v_answer ->> 'admitted')::boolean or v_answer ? 'rate_limit' then
-                return v_answer - 'output_cap';
-            end if;
+    if v_most is null then
+        -- No cap is needed if the budget affords the longest reply.
+        v_answer := devart_private.hold_within_limits(
+            p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens,
+            devart_private.longest_reply(p_model), devart_private.longest_reply(p_model),
+            p_choices, p_hold_seconds, null);
+        if (v_answer ->> 'admitted')::boolean or v_answer ? 'rate_limit' then
+            return v_answer - 'output_cap';
         end if;
         v_most := devart_private.modest_output_cap(p_model, p_least_output);
     end if;
     loop
         v_answer := devart_private.hold_within_limits(
             p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, v_least, v_most,
-            p_choices, p_hold_seconds, v_output);
+            p_choices, p_hold_seconds, p_most_output);
         if (v_answer ->> 'admitted')::boolean or v_answer ? 'rate_limit' then
             return v_answer;
         elsif p_may_wait and (v_least = p_least_output or v_answer ->> 'code' = 'budget_exceeded')
@@ -25750,7 +26071,8 @@ begin;
 -- or all work is stopped.
 create or replace function devart_private.renew_model_calls(p_ids uuid[], p_hold_seconds float8)
 returns uuid[] language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
 declare
     v_ttl interval := make_interval(secs => p_hold_seconds);
 begin
@@ -25893,9 +26215,13 @@ $$;
 -- requests and responses (see store_model_bodies). A result is an Ending
 -- (services/gateway/src/ending.rs). Returns the costs in US dollars, in the order of p_ids. Calling
 -- it again changes nothing; a call that was presumed spent is corrected.
+drop function if exists devart_private.finish_model_calls(
+    uuid[], jsonb[], jsonb[], int[], uuid[], text[], text[], text[]);
 create or replace function devart_private.finish_model_calls(
     p_ids uuid[], p_usages jsonb[], p_results jsonb[], p_ends int[], p_digests uuid[],
-    p_parts text[], p_responses text[], p_streams text[]
+    p_parts text[], p_responses text[], p_streams text[], p_groups text[] default null,
+    p_nested boolean[] default null, p_counts int[] default null,
+    p_deflated_responses bytea[] default null, p_deflated_streams bytea[] default null
 )
 returns numeric[] language plpgsql security definer
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -25927,7 +26253,9 @@ begin
     for v_row in
         select c as call, exists (
             select from devart.model_deployments d
-            where d.model_id = c.service_id and d.id <> c.deployment_id) as has_several
+            where d.model_id = c.service_id and d.id <> c.deployment_id) as has_several,
+            c.task_id is not null and (
+                select true from devart.tasks t where t.id = c.task_id) is null as is_deleted
         from devart.model_calls c where c.id = any (p_ids)
         -- The order in which pins are locked.
         order by p_results[array_position(p_ids, c.id)] ->> 'pin', c.id
@@ -25941,7 +26269,7 @@ begin
         v_costs[v_at] := 0;
         v_ending[v_at] := v_call.id;
         v_result := p_results[v_at];
-        if v_is_recording and v_call.erased_at is null
+        if v_is_recording and v_call.erased_at is null and not v_row.is_deleted
            and devart_private.key_stores_prompts(v_call.key_id) then
             v_stored[v_at] := v_call;
         end if;
@@ -25980,7 +26308,8 @@ begin
     -- Before the settlement, which locks budgets that other calls wait for.
     if v_is_recording then
         perform devart_private.store_model_bodies(
-            v_stored, p_ends, p_digests, p_parts, p_responses, p_streams);
+            v_stored, p_ends, p_digests, p_parts, p_groups, p_nested, p_counts, p_responses,
+            p_streams, p_deflated_responses, p_deflated_streams);
     end if;
 
     if v_release_ids is not null then
@@ -26211,6 +26540,22 @@ begin
 end
 $$;
 
+-- For pg_devart/src/money/batch/payers.sql. The order forces holds_task_idx: with statistics from a
+-- moment without open holds, the planner would read all of them through another partial index.
+create or replace function devart_private.services_with_unused_holds(p_task_id uuid)
+returns uuid[] language plpgsql stable strict
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_sort = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+begin
+    return array(
+        select unnest(array[h.service_id, coalesce(h.delegated_from, h.service_id)])
+        from devart.holds h
+        where h.task_id between p_task_id and p_task_id and h.status = 'HELD'
+          and h.follows_lease and h.dispatched is not true
+        order by h.task_id);
+end
+$$;
+
 -- Holds money for the calls that every budget affords, records them, and returns their places.
 create or replace function devart_private.hold_planned_calls(
     p_plans devart_private.planned_call[], p_hold_seconds float8
@@ -26299,7 +26644,6 @@ declare
     v_is_route_fixed boolean;
     v_deployment devart.model_deployments;
     v_call devart.model_calls;
-    v_cap int;
     v_plan devart_private.planned_call;
     v_plans devart_private.planned_call[] := '{}';
     v_places int[];
@@ -26387,20 +26731,12 @@ begin
         end if;
         continue when v_deployment.id is null;
 
-        -- The first cap that hold_affordable_call tries.
-        v_cap := coalesce(v_request.most_output, case when v_has_limits then
-            devart_private.default_output_cap(
-                v_deployment.id, v_request.input_tokens, v_request.choices) end);
-        if v_cap is not null or v_model.enforces_max_output then
-            v_plan.held_output := least(v_cap, v_model.max_output_tokens);
-            v_call.output_cap := nullif(v_plan.held_output, 0);
-        elsif v_call.route = 'messages' then
-            v_plan.held_output := devart_private.modest_output_cap(v_model, v_request.least_output);
-            v_call.output_cap := v_plan.held_output;
-        else
-            v_plan.held_output := devart_private.longest_reply(v_model);
-            v_call.output_cap := null;
-        end if;
+        v_plan.held_output := devart_private.first_output_cap(
+            v_model, v_call.route, case when v_has_limits then v_deployment.id end,
+            v_request.input_tokens, v_request.least_output, v_request.most_output,
+            v_request.choices);
+        v_call.output_cap := nullif(v_plan.held_output, 0);
+        v_plan.held_output := coalesce(v_plan.held_output, devart_private.longest_reply(v_model));
 
         v_plan.pinned_prices := null;
         if strpos(v_call.model_used, '*') > 0 or v_request.tiers <> '[]' then
@@ -26414,18 +26750,12 @@ begin
         v_plan.input_unit := v_request.input_unit;
         v_plan.input_tokens := v_request.input_tokens;
         v_plan.choices := v_request.choices;
-        if v_has_limits then
-            v_plan.limit_ids := devart_private.limits_of_call(v_call);
-            v_plan.asked_output := case when v_request.most_output is null then 0
-                else v_plan.held_output::bigint * v_plan.choices end;
-            v_plan.likely_output := case when v_request.most_output is not null then 0
-                else devart_private.likely_output(v_plan.limit_ids, v_model.id, v_plan.held_output)
-                    * v_plan.choices end;
-            v_plan.sent_output := devart_private.output_at_deployment(
-                v_call, v_plan.held_output::bigint * v_plan.choices, v_plan.asked_output);
-        end if;
         v_call.id := devart.uuid_v7();
         v_plan.call := v_call;
+        if v_has_limits then
+            v_plan :=
+                devart_private.with_limits(v_plan, v_model.id, v_request.most_output is not null);
+        end if;
         v_plan.verdict := devart_private.admission(
             v_call, v_model, v_deployment, cardinality(v_routing.deployments) > 1, v_routing.pin);
         v_plans := v_plans || v_plan;
@@ -26612,7 +26942,8 @@ begin
     return exists (
         select from devart.model_calls c left join devart_private.model_bodies b on b.call_id = c.id
         where c.id = p_id
-          and (c.outcome = 'running' or c.outcome = 'succeeded' and b.response is not null)
+          and (c.outcome = 'running' or c.outcome = 'succeeded'
+              and (b.response is not null or b.deflated_response is not null))
     ) and not exists (
         select from devart.model_calls r
         where r.task_id = p_call.task_id and r.attempt = p_call.attempt and r.replay_of = p_id);
@@ -26779,14 +27110,16 @@ declare
         devart_private.corresponding_call(p_call, p_offered));
     v_original devart.model_calls;
     v_body devart_private.model_bodies;
+    v_response text;
 begin
     select c.* into v_original from devart.model_calls c where c.id = v_id;
     if not found then
         return null;
     end if;
     select b.* into v_body from devart_private.model_bodies b where b.call_id = v_id;
+    v_response := devart_private.read_response(v_body);
     -- Also if it has ended since it was chosen: the next request chooses again.
-    if v_original.outcome <> 'succeeded' or v_body.response is null
+    if v_original.outcome <> 'succeeded' or v_response is null
        or v_original.request_digest <> p_call.request_digest
           and not p_offered @> (v_original.turn -> 'calls') then
         return '{"verdict": "wait_for_response"}';
@@ -26808,7 +27141,8 @@ begin
     returning c.id into v_id;
     return jsonb_build_object(
         'verdict', 'replay', 'call_id', v_id, 'model', v_original.model_used,
-        'response', v_body.response, 'stream', case when p_call.streamed then v_body.stream end);
+        'response', v_response,
+        'stream', case when p_call.streamed then devart_private.read_stream(v_body) end);
 end
 $$;
 reset role;
@@ -34429,46 +34763,9 @@ begin
 end
 $$;
 
--- Locks the limits and counts a call that has its hold. Returns a refusal instead if concurrent
--- calls have taken the room; the caller must then roll the hold back. p_least_output: output tokens
--- that a deployment counts even if the reply is shorter. p_likely_output: tokens that a caller's
--- limits count in addition while the call runs, but need no room for.
-drop function if exists devart_private.count_limited_call(uuid[], uuid, bigint, bigint, bigint);
-create or replace function devart_private.count_limited_call(
-    p_ids uuid[], p_call_id uuid, p_tokens bigint, p_sent_tokens bigint, p_least_output bigint,
-    p_likely_output bigint default 0
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
-set max_parallel_workers_per_gather = 0 as $$
-declare
-    v_locked uuid[] := array(
-        select l.id from devart_private.rate_limits l where l.id = any (p_ids)
-        order by l.id for no key update);
-    v_refusal jsonb;
-    v_limit record;
-    v_until timestamptz;
-begin
-    v_refusal := devart_private.rate_refusal(v_locked, p_tokens, p_sent_tokens);
-    if v_refusal is not null then
-        return v_refusal;
-    end if;
-    for v_limit in
-        select l.id,
-            case l.scope when 'deployment' then p_sent_tokens else p_tokens + p_likely_output end
-                as tokens,
-            case l.scope when 'deployment' then 0 else p_likely_output end as likely_output,
-            case l.scope when 'deployment' then p_least_output else 0 end as least_output
-        from devart_private.rate_limits l where l.id = any (v_locked)
-    loop
-        v_until := devart_private.add_rate_usage(v_limit.id, 1, v_limit.tokens);
-        insert into devart_private.rate_limit_calls
-        values (v_limit.id, p_call_id, v_until, v_limit.tokens, v_limit.least_output,
-            v_limit.likely_output);
-    end loop;
-    return null;
-end
-$$;
+drop function if exists
+    devart_private.count_limited_call(uuid[], uuid, bigint, bigint, bigint),
+    devart_private.count_limited_call(uuid[], uuid, bigint, bigint, bigint, bigint);
 
 -- Replaces each call's estimate by its usage, which is null if the provider served nothing. A
 -- caller gets the request back if the provider was at fault, so that a failover counts once. The
@@ -34582,73 +34879,82 @@ begin
 end
 $$;
 
--- The output tokens that a deployment counts: the cap that is sent if it has a token limit, and
--- otherwise the client's.
-create or replace function devart_private.output_at_deployment(
-    p_call devart.model_calls, p_sent bigint, p_asked bigint
+-- Adds a call's limits to its plan, and the output tokens that they count. A deployment counts the
+-- cap that is sent if it has a token limit, and otherwise the client's.
+drop function if exists devart_private.output_at_deployment(devart.model_calls, bigint, bigint);
+create or replace function devart_private.with_limits(
+    p_plan devart_private.planned_call, p_model_id uuid, p_client_has_cap boolean
 )
-returns bigint language plpgsql stable
+returns devart_private.planned_call language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_held constant bigint := coalesce(p_plan.held_output::bigint * p_plan.choices, 0);
 begin
-    return case when p_sent <> p_asked and p_call.route <> 'embeddings'
-            and devart_private.default_output_cap(p_call.deployment_id, 0, 1) is not null
-        then p_sent else p_asked end;
+    p_plan.limit_ids := devart_private.limits_of_call(p_plan.call);
+    if p_plan.limit_ids = '{}' then
+        return p_plan;
+    elsif p_client_has_cap then
+        p_plan.asked_output := v_held;
+        p_plan.likely_output := 0;
+        p_plan.sent_output := v_held;
+    else
+        p_plan.asked_output := 0;
+        p_plan.likely_output := p_plan.choices
+            * devart_private.likely_output(p_plan.limit_ids, p_model_id, p_plan.held_output);
+        p_plan.sent_output := case when (p_plan.call).route <> 'embeddings'
+                and devart_private.default_output_cap((p_plan.call).deployment_id, 0, 1) is not null
+            then v_held else 0 end;
+    end if;
+    return p_plan;
 end
 $$;
 
--- hold_model_call, or a refusal of rate_refusal. p_asked_output: the output tokens that the client
--- allows, if it sets a cap. A call that loses a race for the last room gets a verdict to ask again.
+-- hold_model_call, or a refusal of rate_refusal. A call that loses a race for the last room gets a
+-- verdict to ask again.
+drop function if exists devart_private.hold_within_limits(
+    devart.model_calls, devart.models, boolean, jsonb, text, bigint, int, int, int, float8, bigint);
 create or replace function devart_private.hold_within_limits(
     p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
     p_input_unit text, p_input_tokens bigint, p_least int, p_most int, p_choices int,
-    p_hold_seconds float8, p_asked_output bigint
+    p_hold_seconds float8, p_client_cap bigint
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_ids uuid[] := devart_private.limits_of_call(p_call);
-    v_tokens bigint := p_input_tokens + coalesce(p_asked_output, 0);
-    v_output bigint;
+    v_plan devart_private.planned_call;
     v_answer jsonb;
-    v_refusal jsonb;
 begin
-    if v_ids = '{}' then
+    v_plan.call := p_call;
+    v_plan.input_tokens := p_input_tokens;
+    v_plan.held_output := p_most;
+    v_plan.choices := p_choices;
+    v_plan := devart_private.with_limits(v_plan, p_model.id, p_client_cap is not null);
+    if v_plan.limit_ids = '{}' then
         return devart_private.hold_model_call(
             p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, p_least, p_most,
             p_choices, p_hold_seconds);
     end if;
-    v_output := devart_private.output_at_deployment(
-        p_call, coalesce(p_most::bigint * p_choices, 0), coalesce(p_asked_output, 0));
-    v_refusal := devart_private.rate_refusal(v_ids, v_tokens, p_input_tokens + v_output);
-    if v_refusal is not null then
-        return v_refusal;
+    v_answer := devart_private.rate_refusal(v_plan.limit_ids,
+        p_input_tokens + v_plan.asked_output, p_input_tokens + v_plan.sent_output);
+    if v_answer is not null then
+        return v_answer;
     end if;
     begin
         v_answer := devart_private.hold_model_call(
             p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, p_least, p_most,
             p_choices, p_hold_seconds);
-        if not (v_answer ->> 'admitted')::boolean then
-            return v_answer;
+        if (v_answer ->> 'admitted')::boolean then
+            v_plan.call.id := v_answer ->> 'call_id';
+            v_plan.sent_output :=
+                least(v_plan.sent_output, (v_answer ->> 'output_cap')::bigint * p_choices);
+            perform devart_private.count_planned_calls(array[v_plan]);
         end if;
-        v_output := least(v_output, (v_answer ->> 'output_cap')::bigint * p_choices);
-        -- Azure OpenAI does not refund the unused part of a cap. Anthropic's providers do.
-        v_refusal := devart_private.count_limited_call(
-            v_ids, (v_answer ->> 'call_id')::uuid, v_tokens, p_input_tokens + v_output,
-            case p_call.route when 'messages' then 0 else v_output end,
-            case when p_asked_output is null
-                then devart_private.likely_output(v_ids, p_model.id, p_most) * p_choices
-                else 0 end);
-        if v_refusal is not null then
-            raise sqlstate 'DV429';
-        end if;
+        return v_answer;
     exception when sqlstate 'DV429' then
         -- A session that waited for the undone locks may wait for this whole transaction, ahead of
         -- it in the row's queue. Holding again here, for another deployment, could deadlock.
-        return v_refusal || '{"verdict": "wait_for_holds"}';
+        return '{"verdict": "wait_for_holds", "rate_limit": null}';
     end;
-    perform devart_private.forget_rate_limited(
-        p_call.task_id, p_call.attempt, p_call.request_digest);
-    return v_answer;
 end
 $$;
 
@@ -34671,6 +34977,7 @@ create or replace function devart_private.hold_within_server_limit(
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_plan devart_private.planned_call;
     v_answer jsonb;
     v_refusal jsonb;
 begin
@@ -34686,15 +34993,20 @@ begin
         if not (v_answer ->> 'admitted')::boolean then
             return v_answer;
         end if;
-        v_refusal := devart_private.count_limited_call(
-            array[p_server_id], (v_answer ->> 'call_id')::uuid, 0, 0, 0);
+        perform from devart_private.rate_limits l where l.id = p_server_id for no key update;
+        v_refusal := devart_private.rate_refusal(array[p_server_id], 0);
         if v_refusal is not null then
             raise sqlstate 'DV429';
         end if;
     exception when sqlstate 'DV429' then
         return v_refusal;
     end;
-    perform devart_private.forget_rate_limited(p_call.task_id, p_call.attempt, p_call.digest);
+    v_plan := jsonb_populate_record(v_plan, jsonb_build_object(
+        'limit_ids', array[p_server_id], 'input_tokens', 0, 'asked_output', 0, 'likely_output', 0,
+        'call', jsonb_build_object(
+            'id', v_answer -> 'call_id', 'task_id', p_call.task_id, 'attempt', p_call.attempt,
+            'request_digest', p_call.digest)));
+    perform devart_private.count_planned_calls(array[v_plan]);
     return v_answer;
 end
 $$;
@@ -34805,10 +35117,11 @@ commit;
 -- ---- sql/idempotent/464_limited_batches.sql ----
 
 begin;
--- Rate limits for a batch of model calls. A limit takes all of its calls or none, and those that it
--- does not take are decided one by one.
+-- Counts calls against their rate limits. A single call is a batch of one. A limit takes all calls
+-- of a batch or none, and those that it does not take are decided one by one.
 
--- What each call counts against each of its limits, as in count_limited_call.
+-- What each call counts against each of its limits. least_output counts even if the reply is
+-- shorter: Azure OpenAI does not refund the unused part of a cap, but Anthropic's providers do.
 drop function if exists devart_private.planned_usage(devart_private.planned_call[]);
 create function devart_private.planned_usage(p_plans devart_private.planned_call[])
 returns table (
@@ -34829,7 +35142,8 @@ begin
 end
 $$;
 
--- The calls whose limits all have room for the whole batch. Takes no lock.
+-- The calls whose limits all have room for the whole batch. Takes no lock. Likely output
+-- counts while a call runs, but the last call needs no room for its own.
 create or replace function devart_private.plans_within_limits(
     p_plans devart_private.planned_call[]
 )
@@ -34840,7 +35154,7 @@ declare
         select u.limit_id from devart_private.planned_usage(p_plans) u group by u.limit_id
         having devart_private.refusal_by_limit(
             (select l from devart_private.rate_limits l where l.id = u.limit_id),
-            least(sum(u.tokens), 1e18)::bigint, count(*)) is not null);
+            least(sum(u.tokens) - min(u.likely_output), 1e18)::bigint, count(*)) is not null);
 begin
     if v_full = '{}' then
         return p_plans;
@@ -34850,7 +35164,7 @@ end
 $$;
 
 -- Locks the limits and counts calls that have their holds.
--- Errors: DV429 if concurrent calls have taken the room. The gateway then asks begin_model_call.
+-- Errors: DV429 if concurrent calls have taken the room.
 create or replace function devart_private.count_planned_calls(
     p_plans devart_private.planned_call[]
 )
@@ -34928,7 +35242,8 @@ begin
         select r.id from unnest(p_ids) with ordinality as r (id, n)
         left join devart_private.model_bodies b on b.call_id = r.id
         left join lateral jsonb_path_query(
-            b.response::jsonb, 'strict $.** ? (exists (@.name))') as c (call) on true
+            devart_private.read_response(b)::jsonb,
+            'strict $.** ? (exists (@.name))') as c (call) on true
         order by devart_private.equal_arguments(
             coalesce(c.call ->> 'arguments', c.call ->> 'input'), p_arguments) desc, r.n
         limit 1);
@@ -35596,7 +35911,8 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     if not exists (
         select from devart_private.model_bodies b
-        where b.call_id = coalesce(p_call.replay_of, p_call.id) and b.response is not null
+        where b.call_id = coalesce(p_call.replay_of, p_call.id)
+          and (b.response is not null or b.deflated_response is not null)
     ) then
         perform devart_private.refuse_argument('task_id', format(
             'The prompt and response of call %s are not stored. They have expired (the setting '
@@ -35625,7 +35941,7 @@ begin
         perform devart_private.require_bodies(v_row.call, v_row.number);
         select json_build_object(
             'number', v_row.number, 'attempt', c.attempt, 'route', c.route, 'streamed', c.streamed,
-            'request', b.request, 'response', b.response, 'stream', s.stream)
+            'request', b.request, 'response', b.response, 'stream', devart_private.read_stream(s))
         into v_json
         from (select (v_row.call).*) c cross join lateral devart.model_call_bodies(c.id) b
         join devart_private.model_bodies s on s.call_id = coalesce(c.replay_of, c.id);
@@ -37452,7 +37768,6 @@ declare
     v_searched uuid[] := '{}';
     v_parts uuid[];
     v_call record;
-    v_part record;
 begin
     perform devart_private.check_max_rows(max_rows);
     for v_call in
@@ -37468,16 +37783,11 @@ begin
         v_parts := '{}';
         -- The rule of model_call_bodies.
         if excerpt is null and (v_reads_prompts or v_call.user_id = v_user_id) then
-            for v_part in
-                select * from devart_private.model_call_parts(v_call.original_id, v_searched)
-            loop
-                excerpt := devart_private.excerpt(v_part.content, v_phrase);
-                exit when excerpt is not null;
-                v_parts := v_parts || v_part.part_id;
-            end loop;
+            select b.excerpt, b.part_ids into excerpt, v_parts
+            from devart_private.search_model_body(v_call.original_id, v_phrase, v_searched) b;
         end if;
         if excerpt is null then
-            v_searched := (array_remove(v_parts, null) || v_searched)[:1000];
+            v_searched := (v_parts || v_searched)[:1000];
         else
             return next;
             max_rows := max_rows - 1;
@@ -42322,68 +42632,61 @@ begin;
 -- Removes the content of model calls. Calls of one key share stored messages, so a message is first
 -- listed in erased_messages, and deleted only if no other call turns out to use it.
 
-create or replace function devart_private.messages_of_calls(p_call_ids uuid[])
-returns table (day date, owner_id uuid, digest uuid) language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return query
-    with recursive chain (day, owner_id, digest) as (
-        select b.day, coalesce(c.task_id, c.agent_id, c.key_id, c.service_id), e.digest
-        from devart.model_calls c join devart_private.model_bodies b on b.call_id = c.id
-        cross join lateral (values (b.members), (b.messages)) e (digest)
-        where c.id = any (p_call_ids)
-        union
-        select c.day, c.owner_id, (
-            select m.previous from devart_private.model_messages m
-            where m.day = c.day and m.owner_id = c.owner_id and m.digest = c.digest)
-        from chain c where c.digest is not null
-    )
-    select c.day, c.owner_id, c.digest from chain c where c.digest is not null;
-end
-$$;
-
 -- The JSON strings of a call's last message, by which it is recognized after a client has reshaped
 -- it. Null if the message is so short that unrelated conversations could have it too.
 create or replace function devart_private.quotes_of_call(p_call_id uuid)
 returns text[] language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select array_agg(q[1])
-    from devart.model_calls c
-    join devart_private.model_bodies b on b.call_id = c.id
-    join devart_private.model_messages m on m.day = b.day and m.digest = b.messages
-        and m.owner_id = coalesce(c.task_id, c.agent_id, c.key_id, c.service_id)
-    cross join regexp_matches(m.content, e'"(?:[^"\\\\]|\\\\.)*"', 'g') q
-    where c.id = p_call_id and length(q[1]) >= 22
+    from devart_private.stored_requests r,
+        devart_private.expand_parts(r, r.messages) as l (digests),
+        regexp_matches(devart_private.read_parts(r, l.digests[cardinality(l.digests):]),
+            e'"(?:[^"\\\\]|\\\\.)*"', 'g') q
+    where r.call_id = p_call_id and length(q[1]) >= 22
 $$;
 
--- Those of the calls that sent the erased call's last message again, for the same caller.
+-- Those of the calls that sent the erased call's last message again, for the same caller. A short
+-- message counts only after the same earlier messages.
 create or replace function devart_private.calls_repeating(
     p_erasure devart_private.erasures, p_call_ids uuid[]
 )
 returns uuid[] language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    with recursive calls as materialized (
-        select c.id, b.members, b.messages
+set search_path = pg_catalog, pg_temp set jit = off as $$
+    with recursive erased as materialized (
+        select l.digests, devart_private.read_parts(r, l.digests) as whole,
+            -- Only calls with this message are compared. The reply before a short one is rarer.
+            devart_private.read_parts(r, array[
+                l.digests[cardinality(l.digests) - (cardinality(l.digests) > 2)::int]]) as sample
+        from devart_private.stored_requests r,
+            devart_private.expand_parts(r, r.messages) as l (digests)
+        where r.call_id = p_erasure.subject_id and p_erasure.quotes is null
+    ), calls as materialized (
+        select c.id, r as request
         from devart.model_calls o
         join devart.model_calls c on (c.task_id, c.agent_id, c.key_id, c.customer)
             is not distinct from (o.task_id, o.agent_id, o.key_id, o.customer)
-        join devart_private.model_bodies b on b.call_id = c.id
+        join devart_private.stored_requests r on r.call_id = c.id
         where o.id = p_erasure.subject_id and c.id = any (p_call_ids)
     ), messages as materialized (
         -- Each message is read once, although every later turn has it too.
-        select m.digest, m.previous, m.digest = (
-                select b.messages from devart_private.model_bodies b
-                where b.call_id = p_erasure.subject_id)
+        select m.digest, unnest(m.parts || m.previous) as part,
+            m.content = (select e.sample from erased e)
             or (select bool_and(strpos(m.content, q) > 0) from unnest(p_erasure.quotes) q) as is_hit
         from devart_private.messages_of_calls(array(select c.id from calls c)) p
         join devart_private.model_messages m using (day, owner_id, digest)
-    ), later (digest) as (
+    ), hits (digest) as (
         select m.digest from messages m where m.is_hit
         union
-        select m.digest from later l join messages m on m.previous = l.digest
+        select m.digest from hits h join messages m on m.part = h.digest
     )
     select array_agg(c.id) from calls c
-    where c.messages in (table later) or c.members in (table later)
+    where case when (
+        select bool_or(d in (table hits)) from unnest((c.request).members || (c.request).messages) d
+    ) then p_erasure.quotes is not null or (
+        select l.digests[:cardinality(e.digests)] = e.digests
+            or devart_private.read_parts(c.request, l.digests[:cardinality(e.digests)]) = e.whole
+        from erased e, devart_private.expand_parts(c.request, (c.request).messages) as l (digests)
+    ) end
 $$;
 
 create or replace function devart_private.erase_model_calls(
@@ -42440,11 +42743,10 @@ returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     delete from devart_private.erased_messages e
     using devart_private.messages_of_calls(array(
-        select c.id from devart.model_calls c
-        where c.id = any (p_call_ids) and (
+        select r.call_id from devart_private.stored_requests r
+        where r.call_id = any (p_call_ids) and (
             select true from devart_private.erased_messages o
-            where o.erasure_id = p_erasure_id and o.day = (c.created_at at time zone 'UTC')::date
-              and o.owner_id = coalesce(c.task_id, c.agent_id, c.key_id, c.service_id) limit 1))) m
+            where (o.erasure_id, o.day, o.owner_id) = (p_erasure_id, r.day, r.owner_id) limit 1))) m
     where (e.digest, e.day, e.owner_id, e.erasure_id) = (m.digest, m.day, m.owner_id, p_erasure_id)
 $$;
 
@@ -42675,6 +42977,12 @@ begin
         exit when v_ids is not null;
     end loop;
     if v_ids is null then
+        if exists (
+            select from devart_private.message_sweeps s
+            where devart_private.is_erased(p_erasure.id, s.task_id)
+        ) then
+            raise exception 'Messages of a deleted task are being removed.' using errcode = '55006';
+        end if;
         return true;
     elsif exists (
         select from devart.holds h where h.id = any (v_ids) and h.for_gateway and h.status = 'HELD'
@@ -43543,9 +43851,10 @@ begin;
 -- lane. What could be mistaken for another lane, or does not fit into a name, is told apart by its
 -- digest.
 create or replace function devart_private.task_routing_key(p_capabilities text[])
-returns text language sql immutable parallel safe
+returns text language plpgsql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
-    select case
+begin
+    return case
         when p_capabilities = '{}' then 'todo'
         when exists (select from unnest(p_capabilities) c
                      where c !~ '^[A-Za-z0-9._-]+$' or c ^@ 'sha256-')
@@ -43553,7 +43862,8 @@ set search_path = pg_catalog, pg_temp as $$
             then 'todo.sha256-' || left(encode(
                 sha256(convert_to(to_jsonb(p_capabilities)::text, 'UTF8')), 'hex'), 32)
         else 'todo.' || array_to_string(p_capabilities, '+')
-    end
+    end;
+end
 $$;
 
 -- What the routing keys of a project begin with. With the longest project name and capabilities, a
@@ -43579,7 +43889,7 @@ $$;
 -- The queues of the lanes that an agent can serve, as a JSON array.
 create or replace function devart_private.queues_of(p_project_id uuid, p_capabilities text[])
 returns jsonb language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
 begin
     return (
         select jsonb_agg(
@@ -49884,12 +50194,9 @@ $$;
 create or replace function devart_private.traced_bodies(p_call_id uuid)
 returns table (request text, response text) language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select '{' || concat_ws(',', devart_private.read_chain(b.day, o.id, b.members),
-        '"messages":[' || devart_private.read_chain(b.day, o.id, b.messages) || ']') || '}',
-        b.response
+    select devart_private.read_request(b.call_id, 'messages'), devart_private.read_response(b)
     from devart.model_calls c
     join devart_private.model_bodies b on b.call_id = coalesce(c.replay_of, c.id)
-    cross join lateral coalesce(c.task_id, c.agent_id, c.key_id, c.service_id) as o (id)
     where c.id = p_call_id
 $$;
 
@@ -50619,6 +50926,195 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/782_fleet.sql ----
+
+begin;
+-- What the API asks for many agents at once (docs/design/fleet.md).
+
+-- The lanes in which tasks wait. Reads the newest 8 tasks of each priority. The fingerprint changes
+-- with those, and with the stops.
+create or replace function devart_private.ready_lanes()
+returns table (id int, project_id uuid, required_capabilities text[], tasks int, fingerprint bigint)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set enable_bitmapscan = off
+set enable_sort = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+begin
+    return query
+    select l.id, l.project_id, l.required_capabilities, n.tasks,
+           n.fingerprint + (select coalesce(sum(uuid_hash(s.id)), 0) from devart.stops s)
+    from devart_private.lanes_with_waiting_tasks() w (id)
+    cross join lateral (select o.* from devart_private.lanes o where o.id = w.id limit 1) l
+    cross join lateral (
+        select count(*)::int as tasks, sum(uuid_hash(q.id) # q.attempt) as fingerprint
+        from unnest(enum_range(null::devart.task_priority)) p
+        cross join lateral (
+            select t.id, t.attempt from devart.tasks t
+            where t.status = 'TODO' and t.lane_id = l.id and t.priority = p
+            order by t.ready_at desc limit 8) q
+    ) n;
+end
+$$;
+
+-- One row for each id, in order. has_claimed: the agent holds a task that it claimed under this key
+-- (pg_devart/src/tasks/claim_replay.sql).
+create or replace function devart_private.agent_states(p_ids uuid[], p_claim_keys uuid[])
+returns table (
+    item bigint, project_id uuid, capabilities text[], active_task_count int, has_claimed boolean,
+    is_paused boolean, is_passed_over boolean
+) language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_bitmapscan = off set enable_hashjoin = off
+set enable_mergejoin = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+begin
+    return query
+    select i.n, coalesce(a.project_id, devart.default_project()),
+           coalesce(a.capabilities::text[], '{}'), a.active_task_count::int,
+           i.key is not null and exists (
+               select from devart.tasks t
+               where t.agent_id = i.id and t.status = 'IN_PROGRESS'
+                 and t.lease_token = md5(i.key::text || t.id::text || t.attempt::text)::uuid),
+           exists (select from devart.stops s where s.scope = 'agent' and s.scope_id = i.id),
+           exists (
+               select from devart_private.declined_tasks d
+               where d.agent_id = i.id and d.until > now())
+           and devart_private.is_passed_over(i.id)
+    from unnest(p_ids, p_claim_keys) with ordinality i (id, key, n)
+    left join devart.agents a on a.id = i.id
+    order by i.n;
+end
+$$;
+
+-- For each waiting claim, in order: what its agent can do, and whether it should wait. must_claim:
+-- claim_tasks would refuse it or replay it.
+create or replace function devart_private.claimants_as(
+    agent_ids uuid[], caller_claims text[], claim_keys uuid[]
+)
+returns table (
+    project_id uuid, capabilities text[], must_claim boolean, is_blocked boolean,
+    is_passed_over boolean
+) language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+declare
+    v_agent record;
+    v_set text;
+begin
+    for v_agent in select * from devart_private.agent_states(agent_ids, claim_keys) loop
+        v_set := set_config('request.jwt.claims', caller_claims[v_agent.item], true);
+        v_set := set_config('role', 'devart_agent', true);
+        project_id := v_agent.project_id;
+        capabilities := v_agent.capabilities;
+        is_passed_over := v_agent.is_passed_over;
+        begin
+            is_blocked := devart.room_for_tasks() = 0 or v_agent.is_paused;
+            must_claim := v_agent.has_claimed;
+        exception when insufficient_privilege or no_data_found then
+            is_blocked := true;
+            must_claim := true;
+        end;
+        return next;
+    end loop;
+end
+$$;
+
+-- Records, in one statement, the heartbeats that only repeat the last one: the detail is the same,
+-- and lists exactly the leases that the agent holds. There is then nothing for agent_heartbeat to
+-- check or decide. Returns its answer for each of those, and null for the others. Skips locks.
+create or replace function devart_private.repeat_heartbeats(p_agent_ids uuid[], p_details jsonb[])
+returns jsonb[] language plpgsql security definer
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_bitmapscan = off set enable_hashjoin = off
+set enable_mergejoin = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_until timestamptz :=
+        now() + make_interval(secs => devart_private.setting_number('lease_seconds'));
+    v_answers jsonb[];
+begin
+    with repeated as materialized (
+        select i.n, a.*, held.task_ids
+        from unnest(p_agent_ids, p_details) with ordinality i (id, detail, n)
+        cross join lateral (
+            select o.id, o.status, o.active_task_count, o.project_id, o.capabilities
+            from devart.agents o
+            where o.id = i.id and o.status not in ('OFFLINE', 'DEACTIVATED')
+              and case when jsonb_typeof(i.detail -> 'lease_tokens') = 'array' then
+                  o.detail = i.detail - 'lease_tokens'
+                  and o.active_task_count = jsonb_array_length(i.detail -> 'lease_tokens') end
+            for no key update skip locked) a
+        cross join lateral (
+            select array_agg(l.id) as task_ids, count(*) as tasks
+            from (
+                select t.id from devart.tasks t
+                where t.agent_id = a.id and t.status = 'IN_PROGRESS'
+                  and i.detail -> 'lease_tokens'
+                      ? devart_private.unseal_lease_token(t.lease_token)::text
+                for no key update skip locked) l
+        ) held
+        where held.tasks = a.active_task_count and held.tasks = (
+            select count(*) from devart.tasks t
+            where t.agent_id = a.id and t.status = 'IN_PROGRESS')
+    ), extended as (
+        update devart.tasks t set lease_expires_at = v_until
+        where t.id = any (array(select unnest(r.task_ids) from repeated r))
+    ), heard as (
+        update devart.agents a set last_heartbeat_at = now()
+        where a.id = any (array(select r.id from repeated r))
+    ), queues as materialized (
+        select k.*, devart_private.queues_of(k.project_id, k.capabilities) as names
+        from (select distinct r.project_id, r.capabilities from repeated r) k
+    )
+    select array_agg((
+        select jsonb_build_object(
+            'status', r.status, 'leases_extended', r.active_task_count,
+            'active_task_count', r.active_task_count, 'stop', false,
+            'stops', devart_private.stops_of_agent(r.id), 'queues', q.names)
+        from repeated r join queues q using (project_id, capabilities)
+        where r.n = item) order by item)
+    into v_answers
+    from generate_subscripts(p_agent_ids, 1) item;
+    return v_answers;
+end
+$$;
+
+-- Returns agent_heartbeat's answer for each item, in order. Null means that the item changed
+-- nothing and must be sent alone: it failed, met a lock, or has enough tasks to delay the others.
+-- Tasks are locked agent by agent and not by id, so no wait may last.
+create or replace function devart_private.agent_heartbeats_as(
+    agent_ids uuid[], caller_claims text[], details text[]
+)
+returns table (answer jsonb) language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+declare
+    v_task_counts int[] := array(
+        select s.active_task_count from devart_private.agent_states(agent_ids, null) s);
+    v_set text := set_config('role', 'devart_agent', true);
+    v_accepted uuid[];
+    v_answers jsonb[];
+begin
+    for i in 1 .. cardinality(agent_ids) loop
+        v_set := set_config('request.jwt.claims', caller_claims[i], true);
+        v_accepted[i] := devart.my_agent_id();
+    end loop;
+    v_set := set_config('role', 'none', true);
+    v_answers := devart_private.repeat_heartbeats(v_accepted, details::jsonb[]);
+    v_set := set_config('role', 'devart_agent', true);
+    v_set := set_config('lock_timeout', '1ms', true);
+    for i in 1 .. cardinality(agent_ids) loop
+        answer := v_answers[i];
+        if answer is null and v_task_counts[i] <= 500 then
+            v_set := set_config('request.jwt.claims', caller_claims[i], true);
+            begin
+                answer := devart.agent_heartbeat(detail => details[i]::jsonb);
+            exception when others then
+                answer := null;
+            end;
+        end if;
+        return next;
+    end loop;
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/785_row_by_row.sql ----
 
 begin;
@@ -50918,7 +51414,7 @@ $$;
 create or replace function devart_private.changed_agents()
 returns table (id uuid, tasks int, status devart.agent_status) language plpgsql stable
 set search_path = pg_catalog, pg_temp
-set enable_seqscan = off set enable_nestloop = off set jit = off
+set enable_seqscan = off set enable_nestloop = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 begin
     return query
@@ -51032,6 +51528,7 @@ begin
         return devart_private.forget_old_model_calls(1000)
             + devart_private.forget_old_tool_calls(1000);
     when 'erasures_continued' then return devart_private.continue_erasures();
+    when 'messages_swept' then return devart_private.sweep_messages(50);
     when 'streams_forgotten' then return devart_private.forget_old_streams(50000);
     when 'uploads_forgotten' then return devart_private.forget_old_uploads(20);
     when 'vectors_renewed' then return devart_private.renew_vectors(200);
@@ -51101,7 +51598,7 @@ declare
         'task_costs_closed', 'task_costs_folded', 'task_costs_forgotten', 'outliers_found',
         'ended_tasks_counted', 'months_thinned', 'tasks_forgotten', 'runs_forgotten',
         'holds_forgotten', 'model_calls_forgotten', 'traces_dropped',
-        'streams_forgotten', 'uploads_forgotten', 'erasures_continued',
+        'streams_forgotten', 'uploads_forgotten', 'erasures_continued', 'messages_swept',
         'vectors_renewed', 'embedder_recalled', 'embeddings_forgotten',
         'runs_started', 'promoted', 'deferrals_ended', 'deferred', 'unblocked', 'set_aside',
         'woken_by_events', 'waits_ended', 'parents_woken', 'events_forgotten', 'timed_out',
@@ -54664,7 +55161,9 @@ grant execute on function
     devart_private.dispatch_task_as, devart_private.settle_charge_as,
     devart_private.release_charge_as, devart_private.mark_dispatched_as,
     devart_private.extend_charge_as, devart_private.repeated_completion,
-    devart_private.attempt_under, devart_private.is_passed_over(uuid)
+    devart_private.attempt_under, devart_private.is_passed_over(uuid),
+    devart_private.agent_heartbeats_as, devart_private.claimants_as,
+    devart_private.agent_states, devart_private.ready_lanes, devart_private.repeat_heartbeats
     to authenticator;
 
 -- Supabase Auth, where it keeps the accounts: what it asks before it signs a token
@@ -54845,6 +55344,7 @@ grant execute on function
     devart_private.record_refused_call, devart_private.note_client_left,
     devart_private.release_unsent_calls,
     devart_private.begin_model_calls, devart_private.finish_model_calls,
+    devart_private.missing_request_parts,
     devart_private.begin_model_call, devart_private.renew_model_calls,
     devart_private.finish_model_call, devart_private.gateway_models, devart_private.is_ready(),
     devart_private.readiness(text[])

@@ -94,11 +94,13 @@ declare
     v_owners uuid[];
     v_conversations uuid[];
     v_places int[] := '{}';
-    v_is_deleting boolean := false;
+    v_is_deleting boolean;
     v_is_incomplete boolean;
 begin
     -- A deletion that begins later waits for this transaction (await_message_writers).
     lock table devart_private.erased_messages in row exclusive mode;
+    v_is_deleting := exists (select from devart_private.message_sweeps)
+        or exists (select from devart_private.erased_messages);
     for n in 1..cardinality(p_calls) loop
         v_places := v_places || array_fill(
             n, array[coalesce(p_ends[2 * n] - cardinality(v_places), 0)]);
@@ -107,8 +109,7 @@ begin
         v_days[n] := v_owner.day;
         v_owners[n] := v_owner.id;
         v_conversations[n] := v_owner.conversation_id;
-        if devart_private.is_deleting_messages(v_owner.day, v_owner.id) then
-            v_is_deleting := true;
+        if v_is_deleting and devart_private.is_deleting_messages(v_owner.day, v_owner.id) then
             perform from devart_private.message_sweeps s
             where s.conversation_id = v_owner.id and s.day = v_owner.day for key share;
             v_is_incomplete := v_is_incomplete or array_position(
@@ -151,16 +152,17 @@ begin
             call_id, day, conversation_id, member_parts, message_parts, known_messages, response,
             stream, deflated_response, deflated_stream)
         select (p_calls[c.place]).id, v_days[c.place], v_conversations[c.place],
-            p_digests[coalesce(p_ends[2 * c.place - 2], 0) + 1:p_ends[2 * c.place - 1]], l.*,
-            p_responses[c.place], p_streams[c.place], p_deflated_responses[c.place],
-            p_deflated_streams[c.place]
-        from generate_subscripts(v_owners, 1) as c (place)
-        cross join lateral (
-            select array_agg(p.digest order by p.n) filter (where p_nested[p.n] is not true),
-                coalesce(min(p.count - 1) filter (where p.is_new and p_groups[p.n] is null),
-                    max(p.count), 0)
-            from parts p where p.place = c.place and p.is_message) l
-        where v_owners[c.place] is not null
+            p_digests[coalesce(p_ends[2 * c.place - 2], 0) + 1:p_ends[2 * c.place - 1]],
+            c.digests, c.known, p_responses[c.place], p_streams[c.place],
+            p_deflated_responses[c.place], p_deflated_streams[c.place]
+        from (
+            select p.place, array_agg(p.digest order by p.n)
+                    filter (where p.is_message and p_nested[p.n] is not true) as digests,
+                coalesce(
+                    min(p.count - 1)
+                        filter (where p.is_message and p.is_new and p_groups[p.n] is null),
+                    max(p.count) filter (where p.is_message), 0) as known
+            from parts p group by p.place) c
     )
     select v_is_incomplete or exists (select from parts p where p.is_new and p_parts[p.n] is null)
     into v_is_incomplete;
