@@ -5,6 +5,7 @@
 //! right say nothing of what an old one keeps: a function under an old signature would still be
 //! there, and a way around every rule that its successor got.
 
+mod bodies;
 mod from_0_5;
 
 use std::path::Path;
