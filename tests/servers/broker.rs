@@ -205,7 +205,8 @@ impl Broker {
         let (url, process) = (self.url(), &mut self.process);
         within(START_PATIENCE, "RabbitMQ answers", async || {
             let ended = process.as_mut().and_then(|it| it.try_wait().transpose());
-            assert!(ended.is_none(), "RabbitMQ ended: {ended:?}");
+            let log = || std::fs::read_to_string(self.dir.join("console.log")).unwrap_or_default();
+            assert!(ended.is_none(), "RabbitMQ ended: {ended:?}\n{}", log());
             connect(&url).await.ok()
         })
         .await;

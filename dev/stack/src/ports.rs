@@ -4,13 +4,14 @@
 //! else the default, or the next free one above it. So a second clone on the same machine just
 //! works, and addresses stay the same.
 
+mod spare;
+
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::Path;
-use std::sync::atomic::{AtomicU16, Ordering};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 use devart_common::env_file;
 use devart_mocks::{mail, provider};
 
@@ -20,6 +21,7 @@ use crate::listeners;
 use crate::mocks;
 use crate::rabbitmq::NodePorts;
 use crate::realtime;
+pub use spare::any_free;
 
 /// The ports of one installation, all on 127.0.0.1.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -289,24 +291,6 @@ impl Port {
 /// Whether nobody listens on this port of 127.0.0.1.
 pub fn is_free(port: u16) -> bool {
     TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok()
-}
-
-/// A port that is free, and that this process gives to nobody else. No outgoing connection takes it
-/// before somebody listens there: the kernel gives those ports from 32768 on.
-pub fn any_free() -> Result<u16> {
-    const FIRST: u16 = 12_000;
-    const COUNT: u16 = 20_000;
-    static TAKEN: AtomicU16 = AtomicU16::new(0);
-    // Somewhere else than other processes that look for ports now.
-    let begin = std::process::id() % u32::from(COUNT);
-    for _ in 0..COUNT {
-        let next = begin + u32::from(TAKEN.fetch_add(1, Ordering::Relaxed) % COUNT);
-        let port = FIRST + u16::try_from(next % u32::from(COUNT))?;
-        if is_free(port) {
-            return Ok(port);
-        }
-    }
-    bail!("no port from {FIRST} to {} is free", FIRST + COUNT - 1)
 }
 
 #[cfg(test)]
