@@ -160,6 +160,13 @@ return regexp_replace(t,
     '|[0-9a-f]{32,}|"id": \d+|"(\w*key_id|api_key|code|prefix|row_id|secret)": "[^"]*"'
     '|dvb_\d+', '*', 'g');
 
+-- An audit entry's names are keyed by ID, so their order is as random as the IDs.
+create function sweep.with_sorted_names(t text) returns text language sql immutable
+return coalesce((
+    select replace(t, names, string_agg(member, ', ' order by member))
+    from substring(t, '"names": [{]([^{}]+)[}]') names, string_to_table(names, ', ') member
+    group by names), t);
+
 create function sweep.run() returns table (target text, statement text, outcome text)
 language plpgsql set jit = off as $$
 declare
@@ -190,7 +197,8 @@ begin
              from regexp_matches(v_rows::text, '[0-9a-f]{8}-[0-9a-f-]{27}', 'g') m
              join sweep.foreign_ids f on f.id = m[1] and strpos(statement, f.id) = 0),
             case when target not in (table sweep.shared) then concat_ws(' ', outcome,
-                (select string_agg(m, ' ' order by m) from unnest(v_rows) r, sweep.masked(r) m))
+                (select string_agg(m, ' ' order by m)
+                 from unnest(v_rows) r, sweep.with_sorted_names(sweep.masked(r)) m))
             end);
         return next;
     end loop;
