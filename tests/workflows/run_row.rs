@@ -90,10 +90,10 @@ async fn a_run_that_is_through_in_time_does_not_time_out_before_its_end_is_writt
 async fn one_round_of_periodic_work_completes_the_runs_of_a_busy_second() -> Result<()> {
     let world = World::create().await?;
     let workflow_id = world.workflow(json!([template("only", json!({}))])).await?;
-    sqlx::query("select devart.trigger_workflow($1) from generate_series(1, 300)")
-        .bind(workflow_id)
-        .execute(&world.db.owner)
-        .await?;
+    // One statement each: after seven seconds, a statement leaves new tasks to maintain().
+    for _ in 0..300 {
+        world.trigger(workflow_id, json!({})).await?;
+    }
     while let Some(held) = claim(&world.db.owner, world.agent.id).await? {
         complete(&world.db.owner, &held).await?;
     }
