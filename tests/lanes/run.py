@@ -20,6 +20,14 @@ _THREADS = int(os.environ.get("RUST_TEST_THREADS") or max(4, _CORES))
 # Browser tests have their own process and threads, so that none blocks other tests by waiting.
 _BROWSER_TESTS = "console::"
 _BROWSERS = 1 if _CORES < 4 else 2
+# These keep 32 or more sessions busy, which slows a test beside them twentyfold on two cores.
+_EXCLUSIVE_TESTS = (
+    "money::budget_race::",
+    "money::race::",
+    "tasks::claim_race::",
+    "tasks::stop_race::",
+    "workflows::races::many_workers",
+)
 
 Job = tuple[libtest.Program, list[str], int]
 
@@ -39,6 +47,7 @@ def main() -> int:
 
     queue: list[Job] = []
     side_queue: list[Job] = []
+    exclusive_queue: list[Job] = []
     lane_of: dict[str, str] = {}
     for program in libtest.build(arguments.profile):
         if not program.is_integration:
@@ -48,11 +57,15 @@ def main() -> int:
         lane_of = lanes.assign(program.tests(), lanes.FILE.read_text())
         tests = [it for it, lane in lane_of.items() if is_selected(it, lane)]
         browser_tests = [it for it in tests if it.startswith(_BROWSER_TESTS)]
-        queue.append((program, [it for it in tests if it not in browser_tests], _THREADS))
+        exclusive_tests = [it for it in tests if it.startswith(_EXCLUSIVE_TESTS)]
+        queue.append((program, sorted(set(tests) - {*browser_tests, *exclusive_tests}), _THREADS))
+        exclusive_queue.append((program, exclusive_tests, 1))
         side_queue.append((program, browser_tests, _BROWSERS))
 
     started = time.monotonic()
-    report = _run(queue, side_queue)
+    report = libtest.Report()
+    _run(report, queue, side_queue)
+    _run(report, exclusive_queue)
     _record(report, "matching" if arguments.matching else "-".join(arguments.lanes))
     _summarize(report, time.monotonic() - started)
     if report.failures or not any(it.outcome == "ok" for it in report.results):
@@ -65,9 +78,8 @@ def main() -> int:
     return 0
 
 
-def _run(*queues: list[Job]) -> libtest.Report:
+def _run(report: libtest.Report, *queues: list[Job]) -> None:
     """Run the queues side by side, and the jobs of each in order."""
-    report = libtest.Report()
 
     def work(jobs: list[Job]) -> None:
         while jobs:
@@ -80,7 +92,6 @@ def _run(*queues: list[Job]) -> libtest.Report:
             # After Ctrl-C, start nothing more.
             for jobs in queues:
                 jobs.clear()
-    return report
 
 
 def _record(report: libtest.Report, name: str) -> None:
