@@ -6,7 +6,8 @@ use std::fs;
 /// The state of a listening socket in `/proc/net/tcp`.
 const LISTEN: &str = "0A";
 
-/// Whether a process other than `ours` listens on a TCP port. False if `/proc` does not tell.
+/// Whether a process other than `ours` and its descendants listens on a TCP port. False if `/proc`
+/// does not tell.
 pub fn is_foreign(port: u16, ours: Option<i32>) -> bool {
     let tables = ["/proc/net/tcp", "/proc/net/tcp6"].map(fs::read_to_string);
     let sockets = listening(&tables.into_iter().flatten().collect::<String>(), port);
@@ -25,7 +26,23 @@ fn listening(table: &str, port: u16) -> Vec<String> {
     table.lines().filter_map(socket).collect()
 }
 
+/// A program that runs under a wrapper listens in a child process.
 fn may_own(pid: i32, sockets: &[String]) -> bool {
+    may_have_open(pid, sockets) || children(pid).any(|child| may_own(child, sockets))
+}
+
+/// Not every kernel has `/proc/PID/task/TID/children`.
+fn children(parent: i32) -> impl Iterator<Item = i32> {
+    let line = format!("\nPPid:\t{parent}\n");
+    let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
+    entries.filter_map(move |entry| {
+        let pid = entry.file_name().to_str()?.parse().ok()?;
+        let status = fs::read_to_string(entry.path().join("status")).ok()?;
+        status.contains(&line).then_some(pid)
+    })
+}
+
+fn may_have_open(pid: i32, sockets: &[String]) -> bool {
     // In a container, even root may be denied the files of another user's process.
     let is_denied = |error: std::io::Error| error.kind() == std::io::ErrorKind::PermissionDenied;
     fs::read_dir(format!("/proc/{pid}/fd")).map_or_else(is_denied, |files| {
@@ -40,6 +57,7 @@ fn may_own(pid: i32, sockets: &[String]) -> bool {
 #[cfg(test)]
 mod tests {
     use std::net::TcpListener;
+    use std::os::fd::OwnedFd;
     use std::process::Command;
 
     use super::*;
@@ -55,6 +73,21 @@ mod tests {
         assert!(for_other);
         assert!(is_foreign(port, None));
         assert!(!is_foreign(port, Some(std::process::id().try_into()?)));
+        Ok(())
+    }
+
+    #[test]
+    fn the_port_of_a_child_process_is_not_foreign() -> anyhow::Result<()> {
+        let listener = TcpListener::bind("127.0.0.1:0")?;
+        let port = listener.local_addr()?.port();
+        let socket = OwnedFd::from(listener);
+        let mut child = Command::new("sleep").arg("60").stdin(socket).spawn()?;
+        let for_nobody = is_foreign(port, None);
+        let for_parent = is_foreign(port, Some(std::process::id().try_into()?));
+        child.kill()?;
+        child.wait()?;
+        assert!(for_nobody);
+        assert!(!for_parent);
         Ok(())
     }
 }
