@@ -161,3 +161,18 @@ async fn what_a_task_waits_for_goes_only_with_it() -> Result<()> {
     );
     Ok(())
 }
+
+#[tokio::test]
+async fn a_null_status_is_a_not_null_violation() -> Result<()> {
+    let db = Database::create().await?;
+    let task_id = sqlx::query_scalar("select id from devart.create_task('t')")
+        .fetch_one(&db.owner)
+        .await?;
+    for change in ["status = null", "status = null, title = 'edited'"] {
+        let refused = set(&db, task_id, change).await;
+        assert_eq!(sqlstate(&refused), "23502", "{change}");
+        assert!(refusal(refused).contains("\"status\""), "{change}");
+    }
+    assert_eq!(status(&db.owner, task_id).await?, "TODO");
+    Ok(())
+}

@@ -107,10 +107,13 @@ impl NewRow {
         }
     }
 
-    /// The value of a column that is never null.
+    /// The value of a NOT NULL column. Raises 23502 for a null: Postgres checks the constraint only
+    /// after the "before" triggers.
     pub fn required<T: FromDatum + IntoDatum>(&self, column: &'static CStr) -> T {
-        self.get(column)
-            .unwrap_or_else(|| panic!("{column:?} is null"))
+        self.get(column).unwrap_or_else(|| {
+            let message = format!("null value in column {column:?} violates not-null constraint");
+            ereport!(ERROR, PgSqlErrorCode::ERRCODE_NOT_NULL_VIOLATION, message);
+        })
     }
 
     fn label_oid(&self, column: &'static CStr, label: &'static CStr) -> pg_sys::Oid {
