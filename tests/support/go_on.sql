@@ -5,3 +5,5 @@ select devart.defer_service(s.id, now() - interval '1 second')
 from devart.service_registry s where s.deferred_until > now();
 -- A total budget limits every task.
 select devart.delete_budget(b.id) from devart.budgets b where b.scope = 'total';
+-- So does a project's default budget per task.
+select devart.update_budget_defaults('{"task_budget_usd": null}');
