@@ -14,47 +14,54 @@ validation:
 not_in_nav: design/*.md
 nav:
   - README.md
-  - Guides:
+  - Write an agent:
       - guides/first-agent.md
-      - guides/tools.md
-      - guides/applications.md
-      - guides/replay.md
-      - guides/recorded-tests.md
+      - guides/python.md
+      - guides/typescript.md
       - guides/frameworks.md
+      - guides/runner.md
+      - guides/steps.md
+      - guides/applications.md
+  - Give agents tools:
+      - guides/tools.md
+      - guides/tool-servers.md
+      - guides/knowledge.md
+      - guides/sandboxes.md
+  - Queue and coordinate work:
+      - guides/tasks.md
+      - guides/concurrency.md
+      - guides/workflows.md
+      - guides/approvals.md
+      - guides/marketplace.md
+  - Call models:
       - guides/gateway.md
       - guides/deployments.md
       - guides/keys.md
-      - guides/runner.md
-      - guides/mcp.md
-      - guides/tool-servers.md
-      - guides/python.md
-      - guides/typescript.md
-      - guides/tasks.md
-      - guides/concurrency.md
-      - guides/steps.md
-      - guides/logs.md
+      - guides/rate-limits.md
+  - Control spending:
       - guides/budgets.md
+      - guides/costs.md
       - guides/metering.md
       - guides/holds.md
-      - guides/rate-limits.md
-      - guides/costs.md
+  - Debug and test:
+      - guides/logs.md
+      - guides/search.md
+      - guides/replay.md
+      - guides/recorded-tests.md
+      - guides/traces.md
+  - Manage devart:
+      - guides/console.md
+      - guides/cli.md
       - guides/projects.md
       - guides/config.md
-      - guides/approvals.md
-      - guides/workflows.md
-      - guides/knowledge.md
-      - guides/sandboxes.md
-      - guides/marketplace.md
-      - guides/webhooks.md
+  - Connect other systems:
       - guides/github.md
-      - guides/telegram.md
       - guides/slack.md
-      - guides/traces.md
-      - guides/cli.md
-      - guides/console.md
-      - guides/search.md
-      - guides/realtime.md
+      - guides/telegram.md
+      - guides/webhooks.md
+      - guides/mcp.md
       - guides/supabase-clients.md
+      - guides/realtime.md
   - Reference:
       - reference/glossary.md
       - reference/cli.md
