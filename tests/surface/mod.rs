@@ -8,10 +8,11 @@ use crate::sdk::python;
 use crate::support::{Database, program};
 
 /// What `collect.py` printed for each release.
-const RELEASED: [&str; 3] = [
+const RELEASED: [&str; 4] = [
     include_str!("0.3.0.txt"),
     include_str!("0.4.0.txt"),
     include_str!("0.5.0.txt"),
+    include_str!("0.6.0.txt"),
 ];
 
 /// Pairs of an object and one of its members.

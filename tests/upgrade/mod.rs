@@ -7,6 +7,7 @@
 
 mod bodies;
 mod from_0_5;
+mod from_0_6;
 
 use std::path::Path;
 use std::process::Command;
