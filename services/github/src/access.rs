@@ -3,25 +3,32 @@
 
 use std::sync::Arc;
 
-use devart_kit::http_client::HttpAnswer;
+use chrono::TimeDelta;
+use http_body_util::BodyExt;
+use hyper::http::request::Builder;
 use hyper::{HeaderMap, Method};
+use octocrab::{Octocrab, map_github_error};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use tokio::sync::Mutex;
 
 use crate::health::Health;
 use crate::limit::Limit;
-use crate::login::Login;
 use crate::refusal::{Kind, Refusal};
-use crate::transport::Transport;
+
+/// GitHub's tokens hold for an hour.
+const RENEWED_BEFORE_END: TimeDelta = TimeDelta::minutes(5);
 
 /// The most that GitHub lists at once.
 pub const PAGE: usize = 100;
 
 /// A way into GitHub.
 pub struct Access {
-    transport: Arc<Transport>,
-    login: Login,
+    client: Octocrab,
+    is_installation: bool,
     limit: Limit,
+    /// One token for all who wait for it.
+    renewing: Mutex<()>,
     health: Arc<Health>,
 }
 
@@ -32,25 +39,42 @@ pub struct Answer {
 }
 
 impl Access {
-    pub fn new(transport: Arc<Transport>, login: Login, health: Arc<Health>) -> Self {
+    /// As the App itself, or as whoever has the token.
+    pub fn own(client: Octocrab, health: Arc<Health>) -> Self {
+        Self::new(client, false, health)
+    }
+
+    /// As an installation of the App.
+    pub fn installation(client: Octocrab, health: Arc<Health>) -> Self {
+        Self::new(client, true, health)
+    }
+
+    fn new(client: Octocrab, is_installation: bool, health: Arc<Health>) -> Self {
         Self {
-            transport,
-            login,
+            client,
+            is_installation,
             limit: Limit::default(),
+            renewing: Mutex::default(),
             health,
         }
     }
 
-    /// The access of one of this App's installations. None if this is not an App.
-    pub fn installation(&self, id: u64) -> Option<Self> {
-        let (transport, health) = (Arc::clone(&self.transport), Arc::clone(&self.health));
-        Some(Self::new(transport, self.login.installation(id)?, health))
+    /// The App's own client, from which those of installations are made.
+    pub fn client(&self) -> &Octocrab {
+        &self.client
     }
 
     /// Sees to it that there is a token for some minutes.
     pub async fn log_in(&self) -> Result<(), Refusal> {
+        if !self.is_installation {
+            return Ok(());
+        }
         self.limit.check()?;
-        let outcome = self.login.token(&self.transport).await.map(drop);
+        let _renewing = self.renewing.lock().await;
+        let token = self
+            .client
+            .installation_token_with_buffer(RENEWED_BEFORE_END);
+        let outcome = token.await.map(drop).map_err(Refusal::from);
         outcome.map_err(|refusal| self.refused(refusal.of("logging in as an installation")))
     }
 
@@ -105,13 +129,13 @@ impl Access {
         self.limit.check()?;
         let request = format!("{method} {path}");
         match self.exchange(method, path, body).await {
-            Ok(HttpAnswer { headers, body, .. }) => {
+            Ok(answer) => {
                 count("accepted");
-                self.limit.accepted(&headers);
+                self.limit.accepted(&answer.headers);
                 self.health.accepted();
-                Ok(Answer { headers, body })
+                Ok(answer)
             }
-            Err(refusal) => Err(self.refused(refusal.of(&request))),
+            Err(error) => Err(self.refused(Refusal::from(error).of(&request))),
         }
     }
 
@@ -120,19 +144,15 @@ impl Access {
         method: Method,
         path: &str,
         body: Option<&Value>,
-    ) -> Result<HttpAnswer, Refusal> {
-        let token = self.login.token(&self.transport).await?;
-        let outcome = self
-            .transport
-            .send(method.clone(), path, body, &token)
-            .await;
-        // An installation's token can be revoked before it expires.
-        let is_unauthorized = outcome.as_ref().is_err_and(|it| it.kind == Kind::Unknown);
-        if !(is_unauthorized && self.login.forget_token().await) {
-            return outcome;
-        }
-        let token = self.login.token(&self.transport).await?;
-        self.transport.send(method, path, body, &token).await
+    ) -> octocrab::Result<Answer> {
+        let request = Builder::new().method(method).uri(path);
+        let request = self.client.build_request(request, body)?;
+        let response = map_github_error(self.client.execute(request).await?).await?;
+        let (head, body) = response.into_parts();
+        Ok(Answer {
+            headers: head.headers,
+            body: body.collect().await?.to_bytes().to_vec(),
+        })
     }
 
     fn refused(&self, refusal: Refusal) -> Refusal {

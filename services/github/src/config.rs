@@ -10,12 +10,13 @@ use devart_kit::config::milliseconds;
 use devart_kit::http_client::HttpOptions;
 use devart_kit::sidecar::SidecarArgs;
 use devart_kit::strong_secret::require_token;
-use jsonwebtoken::EncodingKey;
+use octocrab::auth::AppAuth;
+use octocrab::models::AppId;
+use octocrab::{AuthState, EncodingKey};
 use secrecy::{ExposeSecret, SecretString};
 
 use crate::github::{Github, Identity};
-use crate::login::{App, Login};
-use crate::transport::Transport;
+use crate::transport;
 
 /// GitHub itself.
 const OFFICIAL: &str = "https://api.github.com";
@@ -87,19 +88,19 @@ impl Config {
         let Some((identity, login)) = self.login(url)? else {
             return Ok(None);
         };
-        let transport = Transport::new(url, self.http_options())
+        let client = transport::client(url, self.http_options(), login)
             .context("GITHUB_API_URL or GITHUB_PROXY_URL cannot be used")?;
-        Ok(Some(Github::new(identity, transport, login)))
+        Ok(Some(Github::new(identity, client)))
     }
 
-    fn login(&self, url: &str) -> anyhow::Result<Option<(Identity, Login)>> {
+    fn login(&self, url: &str) -> anyhow::Result<Option<(Identity, AuthState)>> {
         let id = self.github_app_id.trim();
         let key = given(&self.github_app_private_key);
         match (id, key, given(&self.github_bridge_token)) {
             ("", None, None) => Ok(None),
             ("", None, Some(token)) => {
                 require_token("GITHUB_BRIDGE_TOKEN", token.expose_secret(), url)?;
-                Ok(Some((Identity::Token, Login::Token(token))))
+                Ok(Some((Identity::Token, AuthState::AccessToken { token })))
             }
             ("", Some(_), _) => bail!("GITHUB_APP_ID must be set when GITHUB_APP_PRIVATE_KEY is"),
             (_, None, _) => bail!("GITHUB_APP_PRIVATE_KEY must be set when GITHUB_APP_ID is"),
@@ -109,7 +110,7 @@ impl Config {
                     .context("GITHUB_APP_ID must be the App's number")?;
                 let app = app(id, key.expose_secret());
                 let app = app.context("GITHUB_APP_PRIVATE_KEY is not a GitHub App private key")?;
-                Ok(Some((Identity::App(id), Login::App(app.into()))))
+                Ok(Some((Identity::App(id), AuthState::App(app))))
             }
         }
     }
@@ -131,10 +132,13 @@ fn given(secret: &Option<SecretString>) -> Option<SecretString> {
 }
 
 /// An App that can say who it is.
-fn app(id: u64, key: &str) -> anyhow::Result<App> {
-    let key = private_key(key)?;
-    let app = App { id, key };
-    app.jwt()?;
+fn app(id: u64, key: &str) -> anyhow::Result<AppAuth> {
+    let app = AppAuth {
+        app_id: AppId(id),
+        key: private_key(key)?,
+    };
+    let signed = app.generate_bearer_token();
+    signed.map_err(|_| anyhow!("it cannot be used for signing"))?;
     Ok(app)
 }
 

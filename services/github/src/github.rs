@@ -3,16 +3,14 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use hyper::StatusCode;
+use octocrab::models::InstallationId;
 use serde::Deserialize;
 use tokio::sync::OnceCell;
 
 use crate::access::Access;
 use crate::health::Health;
-use crate::login::Login;
 use crate::refusal::Refusal;
 use crate::repository::Repository;
-use crate::transport::Transport;
 
 /// Beyond so many, those that nobody uses are forgotten. They only know their token and limits.
 const MOST_INSTALLATIONS: usize = 1000;
@@ -53,11 +51,11 @@ struct User {
 }
 
 impl Github {
-    pub fn new(identity: Identity, transport: Transport, login: Login) -> Self {
+    pub fn new(identity: Identity, client: octocrab::Octocrab) -> Self {
         let health = Arc::new(Health::default());
         Self {
             identity,
-            own: Arc::new(Access::new(Arc::new(transport), login, Arc::clone(&health))),
+            own: Arc::new(Access::own(client, Arc::clone(&health))),
             installations: Mutex::default(),
             found: Mutex::default(),
             login: OnceCell::new(),
@@ -131,8 +129,8 @@ impl Github {
         if open.len() >= MOST_INSTALLATIONS {
             open.retain(|_, access| Arc::strong_count(access) > 1);
         }
-        let no_app = || Refusal::never(StatusCode::FORBIDDEN, "only an App has installations");
-        let access = Arc::new(self.own.installation(id).ok_or_else(no_app)?);
+        let client = self.own.client().installation(InstallationId(id))?;
+        let access = Arc::new(Access::installation(client, Arc::clone(&self.health)));
         open.insert(id, Arc::clone(&access));
         Ok(access)
     }

@@ -17,7 +17,6 @@ mod files;
 mod github;
 mod health;
 mod limit;
-mod login;
 mod markdown;
 mod pull;
 mod recent_ids;

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use devart_kit::http_client::{HttpAnswer, HttpError};
+use devart_kit::http_client::HttpError;
 use devart_kit::outbox::HandlerError;
 use hyper::StatusCode;
+use octocrab::GitHubError;
 use serde_json::Value;
 
 use crate::limit;
@@ -70,6 +71,16 @@ impl Refusal {
     }
 }
 
+impl From<octocrab::Error> for Refusal {
+    fn from(error: octocrab::Error) -> Self {
+        match error {
+            octocrab::Error::GitHub { source, .. } => understand(&source),
+            octocrab::Error::Service { source, .. } => lost(&*source),
+            error => Self::unreadable(error),
+        }
+    }
+}
+
 impl From<Refusal> for HandlerError {
     fn from(refusal: Refusal) -> Self {
         let error = refusal.words;
@@ -81,44 +92,39 @@ impl From<Refusal> for HandlerError {
     }
 }
 
-impl From<HttpError> for Refusal {
-    fn from(error: HttpError) -> Self {
-        let kind = match error {
-            // It would be as large the next time.
-            HttpError::TooLarge(_) => Kind::Never(StatusCode::PAYLOAD_TOO_LARGE),
+fn lost(error: &(dyn std::error::Error + Send + Sync + 'static)) -> Refusal {
+    let kind = match error.downcast_ref() {
+        // It would be as large the next time.
+        Some(HttpError::TooLarge(_)) => Kind::Never(StatusCode::PAYLOAD_TOO_LARGE),
+        _ => Kind::Failed,
+    };
+    let words = format!("GitHub {error}");
+    Refusal { words, kind }
+}
+
+fn understand(error: &GitHubError) -> Refusal {
+    let status = error.status_code;
+    let headers = error.headers.clone().unwrap_or_default();
+    let kind = match limit::asked(status, &headers, &error.message) {
+        Some(limited) => Kind::Limited(limited),
+        None => match status {
+            StatusCode::UNAUTHORIZED => Kind::Unknown,
+            StatusCode::REQUEST_TIMEOUT | StatusCode::CONFLICT => Kind::Failed,
+            _ if status.is_client_error() => Kind::Never(status),
             _ => Kind::Failed,
-        };
-        let words = format!("GitHub {error}");
-        Self { words, kind }
-    }
+        },
+    };
+    let words = words(error);
+    Refusal { words, kind }
 }
 
-impl From<&HttpAnswer> for Refusal {
-    fn from(response: &HttpAnswer) -> Self {
-        let status = response.status;
-        let text = String::from_utf8_lossy(&response.body);
-        let body: Value = serde_json::from_str(&text).unwrap_or_default();
-        let message = body["message"].as_str().unwrap_or(&text).trim();
-        let kind = match limit::asked(status, &response.headers, message) {
-            Some(limited) => Kind::Limited(limited),
-            None => match status {
-                StatusCode::UNAUTHORIZED => Kind::Unknown,
-                StatusCode::REQUEST_TIMEOUT | StatusCode::CONFLICT => Kind::Failed,
-                _ if status.is_client_error() => Kind::Never(status),
-                _ => Kind::Failed,
-            },
-        };
-        let words = words(status, message, &body["errors"]);
-        Self { words, kind }
-    }
-}
-
-fn words(status: StatusCode, message: &str, errors: &Value) -> String {
+fn words(error: &GitHubError) -> String {
+    let message = error.message.trim();
     // What is between us and it answers with pages.
-    if message.is_empty() || message.starts_with('<') {
-        return format!("GitHub returned {status}");
+    if message.starts_with('<') {
+        return format!("GitHub returned {}", error.status_code);
     }
-    let details = errors.as_array().into_iter().flatten().filter_map(detail);
+    let details = error.errors.iter().flatten().filter_map(detail);
     let all: Vec<String> = [message.to_owned()].into_iter().chain(details).collect();
     let words: String = all.join("; ").chars().take(LONGEST_WORDS).collect();
     format!("GitHub: {words}")
@@ -141,58 +147,62 @@ fn detail(error: &Value) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use hyper::HeaderMap;
+    use http_body_util::{BodyExt, Full};
+    use hyper::body::Bytes;
+    use hyper::{HeaderMap, Response};
+    use octocrab::map_github_error;
 
     use super::*;
 
-    fn refusal(status: u16, headers: &[(&'static str, &str)], body: &str) -> Refusal {
+    async fn refusal(status: u16, headers: &[(&'static str, &str)], body: &str) -> Refusal {
+        let body = Full::new(Bytes::from(body.to_owned()));
+        let mut response = Response::new(body.map_err(|never| match never {}).boxed());
+        *response.status_mut() = StatusCode::from_u16(status).expect("a status");
         let mut map = HeaderMap::new();
         for (name, value) in headers {
             map.insert(*name, value.parse().expect("a header"));
         }
-        Refusal::from(&HttpAnswer {
-            status: StatusCode::from_u16(status).expect("a status"),
-            headers: map,
-            body: body.into(),
-        })
+        *response.headers_mut() = map;
+        let answer = map_github_error(response).await;
+        answer.expect_err("a refusal").into()
     }
 
-    #[test]
-    fn what_github_refuses_for_good_is_told_apart_from_trouble() {
+    #[tokio::test]
+    async fn what_github_refuses_for_good_is_told_apart_from_trouble() {
         for status in [400, 403, 404, 410, 422, 451] {
-            let refused = refusal(status, &[], r#"{"message": "no"}"#);
+            let refused = refusal(status, &[], r#"{"message": "no"}"#).await;
             assert_eq!(refused.words, "GitHub: no");
             assert!(refused.is_for_good(), "{status}");
         }
         for status in [401, 408, 409, 500, 502, 503] {
-            let refused = refusal(status, &[], r#"{"message": "no"}"#);
+            let refused = refusal(status, &[], r#"{"message": "no"}"#).await;
             assert!(!refused.is_for_good(), "{status}");
         }
     }
 
-    #[test]
-    fn limits_are_no_refusals() {
+    #[tokio::test]
+    async fn limits_are_no_refusals() {
         let limited = [
-            refusal(403, &[("retry-after", "7")], "{}"),
-            refusal(429, &[("retry-after", "7")], "{}"),
+            refusal(403, &[("retry-after", "7")], "{}").await,
+            refusal(429, &[("retry-after", "7")], "{}").await,
         ];
         for refused in limited {
             assert_eq!(refused.kind, Kind::Limited(Some(Duration::from_secs(7))));
         }
         let words = r#"{"message": "You have exceeded a secondary rate limit."}"#;
-        let refused = refusal(403, &[], words);
+        let refused = refusal(403, &[], words).await;
         assert_eq!(refused.kind, Kind::Limited(None));
     }
 
-    #[test]
-    fn what_is_wrong_with_a_request_is_said_and_pages_are_not_repeated() {
+    #[tokio::test]
+    async fn what_is_wrong_with_a_request_is_said_and_pages_are_not_repeated() {
         let body = r#"{"message": "Validation Failed", "errors": ["Line could not be resolved",
                        {"resource": "CheckRun", "field": "head_sha", "code": "invalid"}]}"#;
         assert_eq!(
-            refusal(422, &[], body).words,
+            refusal(422, &[], body).await.words,
             "GitHub: Validation Failed; Line could not be resolved; head_sha is invalid"
         );
-        let page = refusal(502, &[], "<html>a proxy</html>");
+        let page = refusal(502, &[], "<html>a proxy</html>").await;
         assert_eq!(page.words, "GitHub returned 502 Bad Gateway");
     }
 }

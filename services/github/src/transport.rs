@@ -1,76 +1,59 @@
-//! Requests to GitHub's API, through the services' own HTTP client: with its TLS, its limits and its
+//! The way of octocrab's requests: the services' own HTTP client, with its TLS, its bounds and its
 //! errors that name no address.
 
-use devart_kit::http_client::{HttpAnswer, HttpClient, HttpOptions};
-use hyper::header::{AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, HeaderValue, LOCATION};
-use hyper::{Method, Request, Uri};
-use secrecy::{ExposeSecret, SecretString};
-use serde_json::Value;
+use std::sync::Arc;
 
-use crate::refusal::Refusal;
+use devart_kit::http_client::{HttpAnswer, HttpClient, HttpOptions};
+use http_body_util::{BodyExt, Full};
+use hyper::body::Bytes;
+use hyper::header::LOCATION;
+use hyper::{Request, Response, Uri};
+use octocrab::{AuthState, OctoBody, Octocrab, OctocrabBuilder};
+use tower::{BoxError, service_fn};
 
 /// A repository that was renamed answers elsewhere.
 const MOST_REDIRECTS: u32 = 3;
 
-const API_VERSION: &str = "2022-11-28";
-
-/// A client of the API at one address.
-pub struct Transport {
+struct Transport {
     api: HttpClient,
     /// Without a slash at its end.
     base: String,
 }
 
-impl Transport {
-    /// # Errors
-    /// When the address cannot be used, or this machine trusts no authority for HTTPS.
-    pub fn new(base: &str, options: HttpOptions) -> anyhow::Result<Self> {
-        Ok(Self {
-            api: HttpClient::new(base, options)?,
-            base: base.to_owned(),
-        })
-    }
+/// A client of the API at this address, who is known by `login`.
+///
+/// # Errors
+/// When the address cannot be used, or this machine trusts no authority for HTTPS.
+pub fn client(base: &str, options: HttpOptions, login: AuthState) -> anyhow::Result<Octocrab> {
+    let transport = Arc::new(Transport {
+        api: HttpClient::new(base, options)?,
+        base: base.to_owned(),
+    });
+    let service = service_fn(move |request| {
+        let transport = Arc::clone(&transport);
+        async move { transport.carry(request).await }
+    });
+    let client = OctocrabBuilder::new_empty()
+        .with_service(service)
+        .with_auth(login);
+    let Ok(client) = client.build();
+    Ok(client)
+}
 
-    /// Sends a request and follows redirects. Any response but a success is a refusal.
-    pub async fn send(
-        &self,
-        method: Method,
-        path: &str,
-        body: Option<&Value>,
-        token: &SecretString,
-    ) -> Result<HttpAnswer, Refusal> {
-        let mut request = request(method, path, body, token).map_err(Refusal::unreadable)?;
+impl Transport {
+    async fn carry(&self, request: Request<OctoBody>) -> Result<Response<Full<Bytes>>, BoxError> {
+        let (mut head, body) = request.into_parts();
+        let body = body.collect().await?.to_bytes().to_vec();
         let mut redirects_left = MOST_REDIRECTS;
         loop {
-            let response = self.api.forward(request.clone()).await?;
-            match elsewhere(&self.base, &response) {
-                Some(uri) if redirects_left > 0 => *request.uri_mut() = uri,
-                _ if response.status.is_success() => return Ok(response),
-                _ => return Err(Refusal::from(&response)),
+            let request = Request::from_parts(head.clone(), body.clone());
+            let answer = self.api.forward(request).await?;
+            match elsewhere(&self.base, &answer) {
+                Some(uri) if redirects_left > 0 => head.uri = uri,
+                _ => return Ok(response(answer)),
             }
             redirects_left -= 1;
         }
-    }
-}
-
-fn request(
-    method: Method,
-    path: &str,
-    body: Option<&Value>,
-    token: &SecretString,
-) -> hyper::http::Result<Request<Vec<u8>>> {
-    let mut bearer = HeaderValue::try_from(format!("Bearer {}", token.expose_secret()))?;
-    bearer.set_sensitive(true);
-    let request = Request::builder()
-        .method(method)
-        .uri(path)
-        .header(AUTHORIZATION, bearer)
-        .header("x-github-api-version", API_VERSION);
-    match body {
-        Some(body) => request
-            .header(CONTENT_TYPE, "application/json")
-            .body(body.to_string().into_bytes()),
-        None => request.header(CONTENT_LENGTH, "0").body(Vec::new()),
     }
 }
 
@@ -83,6 +66,13 @@ fn elsewhere(base: &str, answer: &HttpAnswer) -> Option<Uri> {
     let path = location.strip_prefix(base).unwrap_or(location);
     let is_path = path.starts_with('/') && !path.starts_with("//");
     path.parse().ok().filter(|_| is_path)
+}
+
+fn response(answer: HttpAnswer) -> Response<Full<Bytes>> {
+    let mut response = Response::new(Full::from(answer.body));
+    *response.status_mut() = answer.status;
+    *response.headers_mut() = answer.headers;
+    response
 }
 
 #[cfg(test)]
