@@ -195,7 +195,9 @@ declare
 begin
     with budgets as (
         delete from devart.budgets b
-        where b.scope = 'customer' and b.scope_id = p_erasure.subject_id returning b.id
+        where p_erasure.kind = 'customer' and b.scope = 'customer'
+          and b.scope_id = p_erasure.subject_id
+        returning b.id
     ), requests as (
         delete from devart.approvals a using devart.budgets b
         where b.scope = 'user' and a.subject_id = b.id and b.scope_id

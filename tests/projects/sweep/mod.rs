@@ -1,7 +1,8 @@
 //! Every public function, view and table, as each caller of project A, with B's ids and names.
 //!
 //! Each statement runs in two databases, one with B's rows and one without. Equal results and errors
-//! show that nothing of B is read, counted or revealed. `probe.sql` also reports a changed row of B.
+//! show that nothing of B is read, counted or revealed. `probe.sql` also reports a changed row of B,
+//! right after a statement and after the maintenance that follows it.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -17,6 +18,8 @@ use crate::support::{Caller, Database, run_sql};
 
 /// Outcomes by caller, target and statement.
 type Outcomes = BTreeMap<(&'static str, String, String), String>;
+
+type Callers = Vec<(&'static str, Caller)>;
 
 fn script(name: &str) -> Result<String> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("projects/sweep");
@@ -38,6 +41,9 @@ async fn fill(db: &Database, project: &str) -> Result<Things> {
     }
     drop(open);
     let things = Things::create(db, &db.agent(&[]).await?, 3).await?;
+    let budget =
+        "insert into devart.budgets (scope, customer, budget_usd) values ('customer', 'text', 5)";
+    sqlx::query(budget).execute(&db.owner).await?;
     let leave = format!("alter database {name} reset devart.project");
     run_sql(&mut db.session().await?, leave).await?;
     Ok(things)
@@ -61,7 +67,13 @@ async fn expressions(db: &Database, things: &Things) -> Result<Value> {
         },
         _ => part.to_owned(),
     };
-    let mut found = json!({"task": things.one("leased task", 0)});
+    let subjects: Vec<String> = sqlx::query_scalar(
+        "select min(scope_id::text) from devart.budgets where scope_id is not null group by scope
+         union select min(id::text) from devart.tasks union select 'text'",
+    )
+    .fetch_all(&db.owner)
+    .await?;
+    let mut found = json!({"task": things.one("leased task", 0), "subjects": subjects});
     for (function, argument, sql_type) in all {
         let expression: String = match arguments::sensible(&function, &argument) {
             Some(text) => text.split(['<', '>']).enumerate().map(fill).collect(),
@@ -72,8 +84,8 @@ async fn expressions(db: &Database, things: &Things) -> Result<Value> {
     Ok(found)
 }
 
-/// Sets up project `a`, and runs every statement as each of its callers.
-async fn probe(db: &Database, a: &str, b: &str, expressions: &Value) -> Result<Outcomes> {
+/// Sets up project `a`, and returns its callers.
+async fn prepare(db: &Database, a: &str, b: &str, expressions: &Value) -> Result<Callers> {
     let mut owner = db.catalog().await?;
     run_sql(&mut owner, script("probe.sql")?).await?;
     let prepare = sqlx::query("select sweep.prepare($1, $2, $3)");
@@ -94,8 +106,13 @@ async fn probe(db: &Database, a: &str, b: &str, expressions: &Value) -> Result<O
             .await?;
         callers.extend(user.map(|id| (role, Caller::Person(id))));
     }
+    Ok(callers)
+}
+
+/// Runs every statement as each caller.
+async fn probe(db: &Database, callers: &Callers) -> Result<Outcomes> {
     let mut outcomes = Outcomes::new();
-    for (name, caller) in callers {
+    for &(name, caller) in callers {
         let mut session = db.session_as(caller).await?;
         run_sql(&mut session, "set statement_timeout = 0".to_owned()).await?;
         let rows: Vec<(String, String, String)> = sqlx::query_as("select * from sweep.run()")
@@ -109,13 +126,53 @@ async fn probe(db: &Database, a: &str, b: &str, expressions: &Value) -> Result<O
     Ok(outcomes)
 }
 
+/// Repeats the writing statements that succeeded, each followed by maintenance. Returns a line for
+/// each that changed B. A statement that several callers may run is repeated as the last of them.
+async fn changes_by_maintenance(
+    db: &Database,
+    callers: &Callers,
+    seen: &Outcomes,
+    steps: &Value,
+) -> Result<Vec<String>> {
+    sqlx::query(
+        "insert into sweep.maintenance_steps
+         select key from jsonb_each($1) where key not in ('seconds_since_success', 'put_off')",
+    )
+    .bind(steps)
+    .execute(&db.owner)
+    .await?;
+    let volatile = sqlx::query_scalar("select statement from sweep.statements where is_volatile");
+    let mut left: Vec<String> = volatile.fetch_all(&db.owner).await?;
+    let mut changes = Vec::new();
+    for &(name, caller) in callers.iter().rev() {
+        let succeeded = |statement: &mut String| {
+            let is_it = |key: &(&str, String, String)| key.0 == name && key.2 == *statement;
+            seen.iter().any(|it| is_it(it.0) && it.1.starts_with("ok"))
+        };
+        let statements: Vec<String> = left.extract_if(.., succeeded).collect();
+        let mut session = db.session_as(caller).await?;
+        run_sql(&mut session, "set statement_timeout = 0; begin".to_owned()).await?;
+        let found: Vec<String> = sqlx::query_scalar(
+            "select statement || ' changed ' || changed from sweep.run_with_maintenance($1)",
+        )
+        .bind(statements)
+        .fetch_all(&mut session)
+        .await
+        .with_context(|| format!("as {name}"))?;
+        run_sql(&mut session, "rollback".to_owned()).await?;
+        changes.extend(found);
+    }
+    Ok(changes)
+}
+
 async fn sweep(a: &str, b: &str) -> Result<()> {
     let (with, without) = (Database::create().await?, Database::create().await?);
     Project::create(&with, "team").await?;
     Project::create(&without, "team").await?;
     let expressions = expressions(&with, &fill(&with, b).await?).await?;
-    let seen = probe(&with, a, b, &expressions).await?;
-    let expected = probe(&without, a, b, &expressions).await?;
+    let callers = prepare(&with, a, b, &expressions).await?;
+    let seen = probe(&with, &callers).await?;
+    let expected = probe(&without, &prepare(&without, a, b, &expressions).await?).await?;
 
     let successes = seen.values().filter(|it| it.starts_with("ok")).count();
     assert!(successes > 500, "only {successes} statements succeeded");
@@ -130,6 +187,11 @@ async fn sweep(a: &str, b: &str) -> Result<()> {
     }
     let leaks: String = leaks.into_values().collect();
     assert!(leaks.is_empty(), "{leaks}");
+
+    // Its result names the steps of maintenance.
+    let steps = without.maintain().await?;
+    let changes = changes_by_maintenance(&with, &callers, &seen, &steps).await?;
+    assert!(changes.is_empty(), "{changes:#?}");
     Ok(())
 }
 

@@ -25,6 +25,7 @@ create table sweep.own (agent_id uuid, id uuid, lease_token uuid);
 create table sweep.statements (target text, statement text, is_volatile boolean);
 create table sweep.foreign_ids (id text primary key);
 create table sweep.baseline (counts text[]);
+create table sweep.maintenance_steps (name text);
 
 -- These show what belongs to the installation, of which the database with B has more. Their results
 -- are searched for B's ids instead of being compared.
@@ -32,6 +33,9 @@ create table sweep.shared (target text);
 insert into sweep.shared select regexp_split_to_table(
     'health install_item marketplace marketplace_items search_marketplace set_item_status settings
     system_settings', '\s+');
+
+-- Tables whose rows belong to no project.
+create table sweep.shared_tables (name text);
 
 grant usage on schema sweep to public;
 grant select on all tables in schema sweep to public;
@@ -86,6 +90,12 @@ create function sweep.list_statements(expressions jsonb) returns void language s
         ('(select id from sweep.own)', '(select lease_token from sweep.own)'),
         (format('%L::uuid', expressions #>> '{task,id}'),
          format('%L::uuid', expressions #>> '{task,lease_token}'))) t (id, lease_token);
+
+    -- An erasure's subject is a text, which can be any id.
+    insert into sweep.statements
+    select 'erase', format('select devart.erase(%I => %L)', kind, subject), true
+    from jsonb_array_elements_text(expressions -> 'subjects') subject,
+        unnest('{customer,task,call,user_email}'::text[]) kind;
 
     insert into sweep.statements
     select table_name, format('select %s from devart.%I',
@@ -201,6 +211,45 @@ begin
                  from unnest(v_rows) r, sweep.with_sorted_names(sweep.masked(r)) m))
             end);
         return next;
+    end loop;
+end
+$$;
+
+-- Runs the steps of maintain() in this transaction, each while it finds work.
+create function sweep.maintain() returns void language plpgsql security definer as $$
+declare
+    v_step text;
+begin
+    for v_step in select name from sweep.maintenance_steps loop
+        for round in 1..20 loop
+            exit when coalesce(devart_private.do_step(v_step), 0) = 0;
+        end loop;
+    end loop;
+end
+$$;
+
+-- Runs maintenance after each statement, since a call may only queue its work. Returns those that
+-- change more of B than maintenance alone does. The caller rolls back.
+create function sweep.run_with_maintenance(statements text[])
+returns table (statement text, changed text) language plpgsql set jit = off as $$
+declare
+    v_baseline text[];
+begin
+    perform sweep.maintain();
+    v_baseline := sweep.counts();
+    foreach statement in array statements loop
+        begin
+            execute statement;
+            perform sweep.maintain();
+            select string_agg(split_part(c, ' ', 1), ' ') into changed
+            from unnest(sweep.counts()) c
+            where c <> all (v_baseline) and split_part(c, ' ', 1) not in (table sweep.shared_tables);
+            raise sqlstate 'UNDO0';
+        exception when sqlstate 'UNDO0' then
+            if changed is not null then
+                return next;
+            end if;
+        end;
     end loop;
 end
 $$;
