@@ -9,7 +9,7 @@ from devart._core.models import Task
 
 try:
     from devart._worker import otel as _otel
-except ModuleNotFoundError:  # nothing is missing: it is an extra
+except ImportError:  # It is an extra. Other packages create the namespace without the API.
     _otel = None  # type: ignore[assignment]
 
 
