@@ -5,7 +5,7 @@ use devart_common::installation::Installation;
 use devart_common::layout::Layout;
 use devart_common::progress::Stage;
 use devart_operator::api::Api;
-use devart_operator::commands::knowledge;
+use devart_operator::commands::knowledge::{Collection, Store};
 use serde_json::json;
 
 use super::steps::Steps;
@@ -13,16 +13,27 @@ use super::steps::Steps;
 /// What somebody might ask who has just come; no title says it in these words.
 const QUESTION: &str = "What happens to a task when its worker crashes?";
 
+/// A few pages, because the local model needs seconds of CPU to embed each.
+const PAGES: [&str; 3] = ["guides/tasks.md", "guides/steps.md", "guides/approvals.md"];
+
 /// Adds the documents. They are embedded in the background.
 pub async fn import(layout: &Layout, installation: &Installation) -> Result<()> {
     let folder = layout.repo.join("docs");
+    let collection = Collection {
+        name: "devart",
+        folder: &folder,
+        trust: "internal",
+    };
     let mut db = installation.connect().await?;
     let stage = Stage::begin("knowledge");
-    let imported = knowledge::import(&mut db, &folder, "devart", "internal", false, &stage).await;
-    stage.end(imported.map(|(done, _)| {
-        let documents = done.new + done.changed + done.unchanged;
-        ((), format!("{documents} documents of devart"))
-    }))
+    let imported = async {
+        for page in PAGES {
+            let source = format!("{}/{page}", collection.name);
+            db.add(&collection, &folder.join(page), &source).await?;
+        }
+        Ok(((), format!("{} documents of devart", PAGES.len())))
+    };
+    stage.end(imported.await)
 }
 
 /// Asks, and prints what was found.

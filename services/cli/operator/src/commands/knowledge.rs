@@ -16,6 +16,7 @@ use crate::lists;
 use crate::remote::Remote;
 use crate::table::{self, Format};
 
+pub use collection::{Collection, Store};
 pub use import::{Imported, import};
 
 /// How long a search waits until what is asked has a vector.

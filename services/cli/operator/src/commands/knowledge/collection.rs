@@ -19,7 +19,10 @@ pub struct Collection<'a> {
 }
 
 /// The database or the API.
-#[allow(async_fn_in_trait, reason = "no other crate can name it")]
+#[allow(
+    async_fn_in_trait,
+    reason = "its futures are never sent to another thread"
+)]
 pub trait Store {
     /// The path and the folder id of each document whose source begins with `name/`.
     async fn paths(&mut self, name: &str) -> Result<Vec<(String, Option<String>)>>;
