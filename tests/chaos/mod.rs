@@ -38,6 +38,21 @@ const TASKS_PER_DISTURBANCE: usize = 400;
 #[tokio::test(flavor = "multi_thread")]
 async fn every_task_is_finished_once_whatever_dies_meanwhile() -> Result<()> {
     let tasks = number("DEVART_CHAOS_TASKS")?.map_or(TASKS, |number| number as usize);
+    survives(tasks, disturbances).await
+}
+
+/// The short form, for CI: one crash of each process.
+#[tokio::test(flavor = "multi_thread")]
+async fn every_task_is_finished_once_when_each_process_crashes() -> Result<()> {
+    survives(200, |_, random| {
+        let mut all = [&Disturbance::QUICK[..], &[Disturbance::BrokerKilled]].concat();
+        all.shuffle(random);
+        all
+    })
+    .await
+}
+
+async fn survives(tasks: usize, plan: fn(usize, &mut StdRng) -> Vec<Disturbance>) -> Result<()> {
     let seed = number("DEVART_CHAOS_SEED")?.unwrap_or_else(rand::random);
     say(&format!("DEVART_CHAOS_SEED={seed} with {tasks} tasks"));
     let mut random = StdRng::seed_from_u64(seed);
@@ -49,7 +64,16 @@ async fn every_task_is_finished_once_whatever_dies_meanwhile() -> Result<()> {
         calls: Calls::prepare(&world).await?,
     };
     let started = Instant::now();
-    disturb_while_working(&mut world, tasks, &mut more, &mut poison, &mut random).await?;
+    let plan = plan(tasks, &mut random);
+    disturb_while_working(
+        &mut world,
+        tasks,
+        &plan,
+        &mut more,
+        &mut poison,
+        &mut random,
+    )
+    .await?;
     let tasks = tasks + more.runs.tasks() + more.pulls.tasks();
     wait_until_all_is_done(&world, tasks, &poison).await;
     say(&format!(
@@ -89,11 +113,11 @@ fn say(line: &str) {
 async fn disturb_while_working(
     world: &mut World,
     tasks: usize,
+    disturbances: &[Disturbance],
     more: &mut More,
     poison: &mut Poison,
     random: &mut StdRng,
 ) -> Result<()> {
-    let disturbances = disturbances(tasks, random);
     let mut left = tasks;
     for (index, disturbance) in disturbances.iter().enumerate() {
         let share = left / (disturbances.len() - index);
