@@ -6,8 +6,8 @@ DEVART = $(CARGO_TARGET_DIR)/$(PROFILE:dev=debug)/devart
 # Without cached bytecode, each Python test would compile its libraries again.
 unexport PYTHONDONTWRITEBYTECODE
 RUN_TESTS = python3 -B tests/lanes/run.py --profile=$(PROFILE) $(1) --matching $(TESTS)
-.PHONY: up down demo test test-all test-slow test-nightly test-real test-tools test-assertions \
-	extension-sql check fmt docs docs-site bench dist devart
+.PHONY: up down demo test test-all test-slow test-nightly test-real core-tools test-tools \
+	test-assertions extension-sql check fmt docs docs-site bench dist devart
 
 # A working control plane, from nothing. `devart up --foreground` stays in front.
 up: devart
@@ -26,7 +26,7 @@ demo: devart
 # lanes. With TESTS=lease:: it runs the tests of any lane whose names contain that.
 # DEVART_PG=17 or DEVART_PG=/path/of/pg_config chooses another installed PostgreSQL than the newest of
 # Debian's packages.
-test: test-tools
+test: $(if $(TESTS),test-tools,core-tools)
 	$(call RUN_TESTS,quick)
 
 # Every test that CI runs.
@@ -46,6 +46,9 @@ test-nightly: test-tools
 test-real: test-tools
 	$(call RUN_TESTS,real)
 
+core-tools: devart
+	$(DEVART) setup --core-tests
+
 test-tools: devart
 	$(DEVART) setup --tests
 
@@ -60,7 +63,8 @@ extension-sql: devart
 	$(DEVART) setup
 
 # Installs what the checks need, then runs all of them. Some by name: tests/check/run NAME...
-check: test-tools
+check: devart
+	$(DEVART) setup --checks
 	tests/check/run
 
 fmt:

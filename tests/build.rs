@@ -1,13 +1,18 @@
 //! Turns what this machine lacks into `cfg` names, so that the tests that need it are reported as
 //! ignored. `devart setup --tests` writes the list (dev/stack/src/setup/lacking.rs).
 
-const LIST: &str = "../.devart/tools/lacking";
+use std::path::Path;
+
+const LIST: &str = ".devart/tools/lacking";
 const NAMES: [&str; 5] = ["kubernetes", "model", "namespaces", "pgbouncer", "root"];
 
 fn main() {
-    println!("cargo::rerun-if-changed={LIST}");
+    let is_root = |folder: &&Path| folder.join("Cargo.lock").exists();
+    let root = ["..", "../.."].map(Path::new).into_iter().find(is_root);
+    let list = root.expect("the package is in the workspace").join(LIST);
+    println!("cargo::rerun-if-changed={}", list.display());
     println!("cargo::rerun-if-env-changed=DEVART_KUBERNETES");
-    let lacking = std::fs::read_to_string(LIST).unwrap_or_default();
+    let lacking = std::fs::read_to_string(list).unwrap_or_default();
     let kubernetes = std::env::var("DEVART_KUBERNETES").unwrap_or_default();
     for name in NAMES {
         println!("cargo::rustc-check-cfg=cfg(no_{name})");

@@ -4,7 +4,7 @@
 //! Needs the extension installed (`devart setup`) and the services built
 //! (`cargo build --bins`); `make test` does both.
 
-mod support;
+use devart_tests::support;
 
 mod access;
 mod api;
@@ -21,7 +21,6 @@ mod gateway;
 mod github;
 mod installation;
 mod knowledge;
-mod kubernetes;
 mod marketplace;
 mod mcp;
 mod money;
@@ -34,7 +33,6 @@ mod realtime;
 mod runner;
 mod sandboxes;
 mod sdk;
-mod shared_support;
 mod slack;
 mod steps;
 mod supabase;

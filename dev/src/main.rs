@@ -8,6 +8,7 @@ use clap::Parser;
 use devart_cli::DevCommand;
 use devart_common::layout::Layout;
 use devart_stack::commands::{doctor, down, stand_in, status, up, with_assertions};
+use devart_stack::setup::Tools;
 use devart_stack::{logs, setup, supervisor};
 
 /// Runs devart from a clone.
@@ -46,7 +47,19 @@ async fn run(command: DevCommand) -> Result<()> {
             up::run(&layout, options, demonstrate).await
         }
         DevCommand::Down => down::run(&Layout::find()?),
-        DevCommand::Setup { tests } => setup::run(&Layout::find()?, tests).map(drop),
+        DevCommand::Setup {
+            tests,
+            checks,
+            core_tests,
+        } => {
+            let tools = match (tests, checks, core_tests) {
+                (true, ..) => Tools::All,
+                (_, true, _) => Tools::Checks,
+                (.., true) => Tools::Core,
+                _ => Tools::None,
+            };
+            setup::run(&Layout::find()?, tools).map(drop)
+        }
         DevCommand::Status => status::run(&Layout::find()?).await,
         DevCommand::Doctor => doctor::run(&Layout::find()?).await,
         DevCommand::Logs {

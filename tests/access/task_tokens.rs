@@ -517,7 +517,7 @@ async fn whatever_takes_a_lease_token_is_tried_with_that_of_others() -> Result<(
     Ok(())
 }
 
-/// Whoever may read tasks sees it through PostgREST (docs/design/leases.md).
+/// Whoever may read tasks sees it through PostgREST (docs/design/claiming.md).
 #[tokio::test]
 async fn what_a_row_shows_of_a_lease_token_is_none_even_for_the_agent() -> Result<()> {
     let mut work = Work::create().await?;

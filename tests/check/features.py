@@ -15,6 +15,7 @@ from repository import ROOT, Finding, report
 _WITH_EXTENSION = (
     "--workspace",
     "--exclude=devart-tests",
+    "--exclude=devart-test-kubernetes",
     "--exclude=devart-bench",
     "--no-default-features",
     "--features=pg_devart/pg15",

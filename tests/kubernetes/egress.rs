@@ -1,7 +1,7 @@
 //! Where a name leads that a sandbox may reach: its owner decides that, at any moment.
 
 use anyhow::Result;
-use devart_tests::kubernetes::node::PUBLIC_ADDRESS;
+use devart_test_kubernetes::node::PUBLIC_ADDRESS;
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::Api;
 use serde_json::{Value, json};

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use devart_tests::kubernetes::node::{CUT_OFF_IMAGE, UNGUARDED_IMAGE};
+use devart_test_kubernetes::node::{CUT_OFF_IMAGE, UNGUARDED_IMAGE};
 use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::Api;
@@ -81,7 +81,7 @@ async fn what_the_cluster_refuses_is_told_and_what_may_pass_is_tried_again() -> 
                 "{row}"
             );
         }
-        let missing = json!({"image": devart_tests::kubernetes::node::MISSING_IMAGE});
+        let missing = json!({"image": devart_test_kubernetes::node::MISSING_IMAGE});
         let missing = world.request(missing).await?;
         world
             .says(missing, "its image cannot be pulled: not found")

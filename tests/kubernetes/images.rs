@@ -1,7 +1,7 @@
 //! Whoever names an image gets what its name meant when the sandbox was made.
 
 use anyhow::Result;
-use devart_tests::kubernetes::node::{CACHED_IMAGE, MISSING_IMAGE};
+use devart_test_kubernetes::node::{CACHED_IMAGE, MISSING_IMAGE};
 use kube::api::ListParams;
 use serde_json::json;
 

@@ -1,7 +1,7 @@
 //! The life of a sandbox, from the wish to the last thing that is removed.
 
 use anyhow::{Context, Result};
-use devart_tests::kubernetes::agent_sandbox::UNMADE_IMAGE;
+use devart_test_kubernetes::agent_sandbox::UNMADE_IMAGE;
 use serde_json::{Value, json};
 use uuid::Uuid;
 

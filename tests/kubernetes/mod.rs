@@ -1,9 +1,9 @@
 //! Sandboxes on Kubernetes: the real `devart-kubernetes` on a real API server, as the service
-//! account that people give it. The node is made up (`servers/kubernetes/node.rs`), its containers
+//! account that people give it. The node is made up (`servers/node.rs`), its containers
 //! are processes of this machine.
 //!
 //! Without micromamba and Go there is no API server. Then something stands in for it
-//! (`servers/kubernetes/stand_in`), and the tests that need what it cannot do are skipped.
+//! (`servers/stand_in`), and the tests that need what it cannot do are skipped.
 
 mod answers;
 mod bridge;
@@ -23,9 +23,9 @@ mod story;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use anyhow::{Context, Result};
-use devart_tests::kubernetes::agent_sandbox::AgentSandbox;
-use devart_tests::kubernetes::node::{DIGEST, Node};
-use devart_tests::kubernetes::{self as servers, Kubernetes};
+use devart_test_kubernetes::agent_sandbox::AgentSandbox;
+use devart_test_kubernetes::node::{DIGEST, Node};
+use devart_test_kubernetes::{self as servers, Kubernetes};
 use k8s_openapi::api::core::v1::{ConfigMap, Pod};
 use k8s_openapi::api::rbac::v1::Role;
 use kube::api::{ApiResource, DynamicObject, ListParams, Patch};

@@ -1,7 +1,7 @@
 //! The end of the money ends the pod, and leaves the files.
 
 use anyhow::Result;
-use devart_tests::kubernetes::node::DIGEST;
+use devart_test_kubernetes::node::DIGEST;
 use serde_json::json;
 use uuid::Uuid;
 

@@ -1,4 +1,4 @@
-//! What pages can follow as it changes: docs/design/realtime.md.
+//! What pages can follow as it changes: docs/design/api.md.
 
 use anyhow::Result;
 use devart_migrate::migrate;

@@ -3,9 +3,9 @@
 use std::process::{Child, Command, ExitStatus};
 use std::time::Duration;
 
+use crate::certificate::Certificate;
 use anyhow::{Context, Result};
 use devart_stack::ports;
-use devart_tests::certificate::Certificate;
 
 use super::caller::{Caller, JWT_SECRET};
 use super::database::{Account, Agent, Database};

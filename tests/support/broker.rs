@@ -2,9 +2,9 @@
 
 use std::sync::Mutex;
 
+use crate::broker::connect;
+pub use crate::broker::{Broker, nobodys_url};
 use anyhow::{Context, Result};
-use devart_tests::broker::connect;
-pub use devart_tests::broker::{Broker, nobodys_url};
 use lapin::options::{
     BasicGetOptions, ExchangeDeclareOptions, QueueDeclareOptions, QueueDeleteOptions,
 };

@@ -4,9 +4,9 @@ use std::ops::Deref;
 use std::sync::OnceLock;
 use std::thread;
 
+pub use crate::cluster::{DATABASE, Guarded, directory};
 use anyhow::Result;
 use devart_stack::cluster::ClusterOptions;
-pub use devart_tests::cluster::{DATABASE, Guarded, directory};
 
 use super::operator;
 

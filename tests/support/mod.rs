@@ -78,9 +78,9 @@ pub mod still_works;
 pub mod telegram;
 pub mod tls;
 
+pub use crate::wait;
 pub use caller::Caller;
 pub use database::{Account, Agent, Database};
-pub use devart_tests::wait;
 
 use sqlx::PgConnection;
 

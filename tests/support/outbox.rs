@@ -249,7 +249,7 @@ impl Sidecar {
     /// Starts a process that logs in with `database_url`, with further environment variables.
     pub fn start(database_url: &str, variables: &[(&str, &str)]) -> Result<Self> {
         let bind = format!("127.0.0.1:{}", ports::any_free()?);
-        let child = Command::new(env!("CARGO_BIN_EXE_outbox-sidecar"))
+        let child = Command::new(super::program::path("outbox-sidecar")?)
             .env("BRIDGE_DATABASE_URL", database_url)
             .env("BRIDGE_BIND", &bind)
             .envs(variables.iter().copied())

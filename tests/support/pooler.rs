@@ -5,10 +5,10 @@ use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
+use crate::cluster::{AUTHENTICATOR_PASSWORD, BRIDGE_PASSWORD};
 use anyhow::{Context, Result};
 use devart_stack::ports;
 use devart_stack::setup::pgbouncer::Version;
-use devart_tests::cluster::{AUTHENTICATOR_PASSWORD, BRIDGE_PASSWORD};
 use uuid::Uuid;
 
 use super::database::Database;

@@ -3,9 +3,9 @@
 use std::process::{Child, Command, ExitStatus};
 use std::time::Duration;
 
+use crate::page::Page;
 use anyhow::{Context, Result};
 use devart_stack::ports;
-use devart_tests::page::Page;
 
 use super::caller::JWT_SECRET;
 use super::http::Http;

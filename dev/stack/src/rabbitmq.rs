@@ -29,7 +29,7 @@ pub struct NodePorts {
     pub epmd: u16,
 }
 
-/// Where a node asks which agents to let in: the API (docs/design/rabbitmq.md).
+/// Where a node asks which agents to let in: the API (docs/design/fleet.md).
 #[derive(Debug, Clone)]
 pub struct AgentLogins {
     /// The API's address, such as `http://127.0.0.1:8080`.

@@ -25,9 +25,15 @@ pub enum DevCommand {
     Down,
     /// Install and build everything without starting it
     Setup {
-        /// Also install the test dependencies
+        /// Also install the tools of all tests and checks
         #[arg(long)]
         tests: bool,
+        /// Also install the tools of `make check`
+        #[arg(long)]
+        checks: bool,
+        /// Also install the tools of `make test`
+        #[arg(long)]
+        core_tests: bool,
     },
     /// Show the health of each part
     Status,

@@ -18,7 +18,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::manifests::apply;
 use super::{Kubernetes, names};
-use crate::wait::eventually;
+use devart_tests::wait::eventually;
 
 const GROUP: &str = "agents.x-k8s.io";
 

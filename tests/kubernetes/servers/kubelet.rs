@@ -29,7 +29,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::container::Container;
 use super::node::Inner;
-use crate::certificate::Certificate;
+use devart_tests::certificate::Certificate;
 
 /// The protocol of commands: the first byte of each message says what it is.
 const PROTOCOL: &str = "v5.channel.k8s.io";

@@ -27,9 +27,9 @@ use kube::{Api, Client, Resource};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::certificate::Certificate;
-use crate::guard;
-use crate::wait::within;
+use devart_tests::certificate::Certificate;
+use devart_tests::guard;
+use devart_tests::wait::within;
 
 pub use manifests::{NAMESPACE, prepare, set_quota};
 use stand_in::StandIn;

@@ -10,7 +10,7 @@ use kube::core::GroupVersionKind;
 use kube::{Api, Client};
 use serde_json::{Value, json};
 
-use crate::wait::eventually;
+use devart_tests::wait::eventually;
 
 /// The namespace of the sandboxes in the manifests.
 pub const NAMESPACE: &str = "devart-sandboxes";
@@ -20,7 +20,7 @@ pub const NAMESPACE: &str = "devart-sandboxes";
 /// # Errors
 /// When the cluster takes one of them not.
 pub async fn prepare(client: &Client, namespace: &str) -> Result<()> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../services/deploy/kubernetes");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../services/deploy/kubernetes");
     let order = read(&folder.join("kustomization.yaml"), namespace)?;
     let files = order[0]["resources"].as_array().context("resources")?;
     for file in files {

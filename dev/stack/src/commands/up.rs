@@ -57,7 +57,7 @@ pub async fn run(
         }
     }
     let changed = if options.setup {
-        setup::run(layout, false)?
+        setup::run(layout, setup::Tools::None)?
     } else {
         setup::take_built(layout)?
     };

@@ -22,6 +22,8 @@ pub const PROFILE_DIRECTORY: &str = env!("DEVART_PROFILE_DIRECTORY");
 /// The program that contains the built console.
 const EMBEDS_CONSOLE: &str = "devart-api";
 
+const TEST_PACKAGES: [&str; 3] = ["devart-tests", "devart-test-kubernetes", "devart-bench"];
+
 /// What became different.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Changed {
@@ -151,7 +153,7 @@ fn cargo(layout: &Layout, programs: &[String], extension: Option<&Postgres>) -> 
     if let Some(postgres) = extension {
         command
             .args(["--workspace", "--lib", "--no-default-features"])
-            .args(["--exclude", "devart-tests", "--exclude", "devart-bench"])
+            .args(TEST_PACKAGES.map(|name| format!("--exclude={name}")))
             .arg(format!("--features=pg_devart/pg{}", postgres.major))
             .envs(pgrx_environment(postgres)?);
     }

@@ -20,7 +20,7 @@ const VERSION: &str = "1.34.3";
 const PROGRAMS: [&str; 2] = ["kube-apiserver", "kube-controller-manager"];
 
 /// Says which sources Go builds.
-const MODULE: &str = "tests/servers/kubernetes/programs";
+const MODULE: &str = "tests/kubernetes/servers/programs";
 
 /// Where the programs are.
 pub fn directory() -> Result<PathBuf> {

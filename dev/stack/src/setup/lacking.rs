@@ -8,15 +8,13 @@ use nix::unistd::geteuid;
 
 use super::{embedding_model, kubernetes, pgbouncer};
 
-/// Writes the list if it has changed: a new file makes cargo compile the tests again.
+/// Writes the list if it has changed: a new file makes cargo compile the tests again. So a tool that
+/// was not needed yet is lacking only once its installation has failed.
 pub fn record(layout: &Layout) -> Result<((), String)> {
     let model = cache_dir()?.join(embedding_model::FOLDER);
-    let has_pgbouncer = |it: &pgbouncer::Version| it.program().is_ok_and(|it| it.exists());
+    let has_pgbouncer = |it: &pgbouncer::Version| it.why_missing().is_none();
     let found = [
-        (
-            "kubernetes",
-            kubernetes::directory()?.join("kube-apiserver").exists(),
-        ),
+        ("kubernetes", kubernetes::why_missing().is_none()),
         ("model", model.join("model.safetensors").exists()),
         ("namespaces", has_namespaces()),
         ("pgbouncer", pgbouncer::VERSIONS.iter().all(has_pgbouncer)),

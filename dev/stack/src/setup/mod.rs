@@ -24,6 +24,7 @@ pub mod pgvector;
 pub mod programs;
 pub mod promtool;
 pub mod python;
+mod tools;
 
 use anyhow::{Context, Result};
 use devart_common::layout::Layout;
@@ -31,18 +32,21 @@ use devart_common::progress::stage;
 
 use crate::lock;
 pub use compile::Changed;
+pub use tools::Tools;
 
-/// Runs the stages, with cargo in the background. Starts no server. `with_tests` adds what tests
-/// need. Returns what changed, so that running servers know to restart.
-pub fn run(layout: &Layout, with_tests: bool) -> Result<Changed> {
+/// Runs the stages, with cargo in the background. Starts no server. Returns what changed, so that
+/// running servers know to restart.
+pub fn run(layout: &Layout, tools: Tools) -> Result<Changed> {
+    let with_tests = tools != Tools::None;
     layout.create()?;
     let _lock = lock::wait_for_lock(&layout.run_dir().join("setup.lock"), || {
         say!("  waiting for another set-up of this clone to finish");
     })?;
     let log = layout.log_file("setup");
-    let programs = match with_tests {
-        true => programs::names(),
-        false => programs::of_installation(layout)?,
+    let programs = match tools {
+        Tools::None => programs::of_installation(layout)?,
+        Tools::Core | Tools::Checks => programs::of_default_stack(),
+        Tools::All => programs::names(),
     };
     let build = compile::Build::start(layout, programs)?;
     let postgres = stage("packages", |it| packages::ensure(layout, it, &log))?;
@@ -53,14 +57,9 @@ pub fn run(layout: &Layout, with_tests: bool) -> Result<Changed> {
     let extension = (!extension::is_current(layout, &postgres)?).then_some(&postgres);
     build.proceed(extension);
     stage("pgvector", |it| pgvector::ensure(&postgres, it, &log))?;
-    stage("python", |it| python::ensure(layout, with_tests, it, &log))?;
     let has_new_model = stage("model", |it| embedding_model::ensure(layout, it))?;
+    tools::ensure(layout, tools)?;
     if with_tests {
-        stage("pgbouncer", |it| pgbouncer::ensure(it, &log))?;
-        stage("node", |it| node::for_tests(layout, it, &log))?;
-        stage("promtool", |it| promtool::ensure(layout, it, &log))?;
-        stage("kubernetes", |it| kubernetes::ensure(layout, it, &log))?;
-        stage("cargo-deny", |it| cargo_deny::ensure(it, &log))?;
         stage("tests", |_| lacking::record(layout))?;
     }
     let changed = stage("compile", |it| build.finish(layout, extension, it, &log))?;

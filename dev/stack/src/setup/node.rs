@@ -12,7 +12,7 @@ use devart_common::hash::file_sha256;
 use devart_common::layout::{Layout, cache_dir};
 use devart_common::progress::Stage;
 
-use super::{download, packages};
+use super::{Tools, download, packages};
 use crate::shell::run_logged;
 
 /// Where its makers publish it; `NODEJS_ORG_MIRROR` names a mirror, as for other tools.
@@ -33,16 +33,16 @@ const ARCHIVES: [(&str, &str, &str); 2] = [
     ),
 ];
 
-/// Folders whose npm packages tests and checks need.
-const OF_TESTS: [&str; 8] = [
-    "agents/examples/chat",
-    "agents/sdk-ts",
-    "dashboards/console",
-    "dashboards/console/worker",
-    "tests/console",
-    "tests/gateway/clients",
-    "tests/github/bridge",
-    "tests/supabase/js",
+/// Folders with npm packages, and the least that needs each.
+const OF_TESTS: [(&str, Tools); 8] = [
+    ("agents/examples/chat", Tools::Checks),
+    ("agents/sdk-ts", Tools::Checks),
+    ("dashboards/console", Tools::Checks),
+    ("dashboards/console/worker", Tools::All),
+    ("tests/console", Tools::All),
+    ("tests/gateway/clients", Tools::All),
+    ("tests/github/bridge", Tools::All),
+    ("tests/supabase/js", Tools::All),
 ];
 
 /// Sees to it that there is one, which [`command`] runs.
@@ -152,21 +152,18 @@ pub fn install(layout: &Layout, folder: &Path, log: &Path) -> Result<bool> {
 }
 
 /// What tests in JavaScript run in: packages, and Chromium. Also what reads PDF.
-pub fn for_tests(layout: &Layout, stage: &Stage, log: &Path) -> Result<((), String)> {
-    let browser = "chromium-headless-shell";
-    for (program, package) in [
-        (browser, browser),
-        ("pdftotext", "poppler-utils"),
-        ("jq", "jq"),
-    ] {
-        if !Path::new("/usr/bin").join(program).exists() {
-            stage.note(&format!("installing {package}"));
-            packages::install(&[package.to_owned()], log)?;
+pub fn for_tests(layout: &Layout, tools: Tools, stage: &Stage, log: &Path) -> Result<((), String)> {
+    if tools == Tools::All {
+        let wanted = ["chromium-headless-shell", "jq", "poppler-utils"].map(str::to_owned);
+        let missing = packages::not_installed(wanted.into())?;
+        if !missing.is_empty() {
+            stage.note(&format!("installing {}", missing.join(" ")));
+            packages::install(&missing, log)?;
         }
     }
     ensure(layout, stage, log)?;
     let mut installed = Vec::new();
-    for folder in OF_TESTS {
+    for (folder, _) in OF_TESTS.into_iter().filter(|(_, least)| tools >= *least) {
         stage.progress(format!("installing the packages of {folder}"));
         if install(layout, &layout.repo.join(folder), log)? {
             installed.push(folder);

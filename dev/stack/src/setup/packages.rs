@@ -3,6 +3,7 @@
 use std::collections::HashSet;
 use std::path::Path;
 use std::process::Command;
+use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
@@ -154,6 +155,9 @@ fn has_candidate(policy: &str) -> bool {
 pub fn install(packages: &[String], log: &Path) -> Result<()> {
     disk::require(Path::new("/usr"), 1500, "installing packages")?;
     update_lists(log)?;
+    // Stages run side by side, and one's `NoServers` must not end during another's installation.
+    static INSTALLING: Mutex<()> = Mutex::new(());
+    let _alone = INSTALLING.lock().unwrap_or_else(PoisonError::into_inner);
     let had_rabbitmq = Path::new("/usr/sbin/rabbitmq-server").exists();
     let guard = NoServers::begin()?;
     let mut arguments = vec!["install", "--no-install-recommends"];
@@ -184,9 +188,16 @@ fn disable_system_broker(log: &Path) {
     }
 }
 
+/// Reads the lists once in each run.
 pub(super) fn update_lists(log: &Path) -> Result<()> {
-    apt_get(&["update"], log)
-        .context("could not read the package lists; check the network connection")
+    static IS_CURRENT: Mutex<bool> = Mutex::new(false);
+    let mut is_current = IS_CURRENT.lock().unwrap_or_else(PoisonError::into_inner);
+    if !*is_current {
+        apt_get(&["update"], log)
+            .context("could not read the package lists; check the network connection")?;
+        *is_current = true;
+    }
+    Ok(())
 }
 
 fn apt_get(arguments: &[&str], log: &Path) -> Result<()> {

@@ -24,6 +24,11 @@ pub fn of_installation(layout: &Layout) -> Result<Vec<String>> {
     Ok(needed(|setting| secrets.is_set(setting)))
 }
 
+/// Those that it runs without any settings.
+pub fn of_default_stack() -> Vec<String> {
+    needed(|_| false)
+}
+
 fn needed(is_set: impl Fn(&str) -> bool) -> Vec<String> {
     with(|bridge| [bridge.program(&is_set)].into())
 }

@@ -9,32 +9,33 @@ use devart_common::layout::Layout;
 use devart_common::progress::Stage;
 use devart_common::run_as::run;
 
+use super::Tools;
 use crate::shell::run_logged;
 
-/// What tests across parts need beyond the SDK's own requirements.
-const TEST_REQUIREMENTS: &str = "tests/gateway/clients/requirements.txt";
+/// What `make test` needs beyond the packages of the local stack.
+const CORE_REQUIREMENTS: &str = "tests/requirements.txt";
+
+/// What the other tests, and the check of their types, need beyond the SDK's own tests.
+const ALL_REQUIREMENTS: &str = "tests/requirements-all.txt";
 
 /// Makes the environment, or brings it up to the SDK's requirements.
-pub fn ensure(
-    layout: &Layout,
-    with_tests: bool,
-    stage: &Stage,
-    log: &Path,
-) -> Result<((), String)> {
+pub fn ensure(layout: &Layout, tools: Tools, stage: &Stage, log: &Path) -> Result<((), String)> {
     let venv = layout.venv();
     let stamp_file = venv.join("devart.stamp");
-    let wanted = stamp(layout, with_tests)?;
     let have = std::fs::read_to_string(&stamp_file).unwrap_or_default();
-    // An environment with the test tools does for running, too.
-    if have == wanted || have == stamp(layout, true)? {
-        return Ok(((), "current".to_owned()));
+    // An environment with more tools will do.
+    for installed in [Tools::None, Tools::Core, Tools::All] {
+        if installed >= tools && have == stamp(layout, installed)? {
+            return Ok(((), "current".to_owned()));
+        }
     }
+    let wanted = stamp(layout, tools)?;
     stage.note("installing the SDK");
     // Agents may be running in it: only one of another Python or place is thrown away, others are added to.
     if !same_base(&have, &wanted) {
         make_venv(&venv, log)?;
     }
-    let extras = if with_tests { "[dev]" } else { "[openai]" };
+    let (extra, files) = requirements(tools);
     let mut install = Command::new(venv.join("bin/pip"));
     install
         .args([
@@ -46,25 +47,29 @@ pub fn ensure(
             "--editable",
         ])
         .arg(format!(
-            "{}{extras}",
+            "{}[{extra}]",
             layout.repo.join("agents/sdk").display()
         ));
-    if with_tests {
-        install
-            .arg("--requirement")
-            .arg(layout.repo.join(TEST_REQUIREMENTS));
+    for file in files {
+        install.arg("--requirement").arg(layout.repo.join(file));
     }
     run_logged(&mut install, log)
         .context("could not install the SDK's requirements; check the network connection")?;
     std::fs::write(&stamp_file, wanted).context("recording the installed packages")?;
-    Ok((
-        (),
-        if with_tests {
-            "installed the SDK and its test tools".to_owned()
-        } else {
-            "installed the SDK".to_owned()
-        },
-    ))
+    let what = match tools {
+        Tools::None => "installed the SDK",
+        _ => "installed the SDK and its test tools",
+    };
+    Ok(((), what.to_owned()))
+}
+
+/// The SDK's extra, and the files with further requirements.
+fn requirements(tools: Tools) -> (&'static str, &'static [&'static str]) {
+    match tools {
+        Tools::None => ("openai", &[]),
+        Tools::Core => ("test", &[CORE_REQUIREMENTS]),
+        Tools::Checks | Tools::All => ("dev", &[CORE_REQUIREMENTS, ALL_REQUIREMENTS]),
+    }
 }
 
 fn make_venv(venv: &Path, log: &Path) -> Result<()> {
@@ -79,15 +84,16 @@ fn same_base(have: &str, wanted: &str) -> bool {
     !have.is_empty() && have.lines().take(2).eq(wanted.lines().take(2))
 }
 
-fn stamp(layout: &Layout, with_tests: bool) -> Result<String> {
+fn stamp(layout: &Layout, tools: Tools) -> Result<String> {
     let version = run(Command::new("/usr/bin/python3").arg("--version"))?;
     let project = file_sha256(&layout.repo.join("agents/sdk/pyproject.toml"))?;
     // Absent where only the programs and the SDK are installed.
-    let of_tests = file_sha256(&layout.repo.join(TEST_REQUIREMENTS)).ok();
-    let of_tests = of_tests.filter(|_| with_tests).unwrap_or_default();
+    let (extra, files) = requirements(tools);
+    let hash = |file: &&str| file_sha256(&layout.repo.join(file)).unwrap_or_default();
+    let of_tests: String = files.iter().map(hash).collect();
     // An editable install points into the clone, so a moved clone needs a new one.
     Ok(format!(
-        "{}\n{}\n{project}{of_tests}\ntests {with_tests}\n",
+        "{}\n{}\n{project}{of_tests}\n{extra}\n",
         version.trim(),
         layout.repo.display()
     ))

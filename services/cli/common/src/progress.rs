@@ -31,14 +31,19 @@ struct Ticker {
 impl Stage {
     /// Begins a stage.
     pub fn begin(name: &'static str) -> Self {
+        let mut stage = Self::begin_beside_others(name);
+        let is_terminal = std::io::stdout().is_terminal();
+        stage.ticker = is_terminal.then(|| Ticker::start(name, stage.started));
+        stage
+    }
+
+    /// Begins a stage that runs at the same time as others, so no line counts its seconds.
+    pub fn begin_beside_others(name: &'static str) -> Self {
         let started = Instant::now();
-        let ticker = std::io::stdout()
-            .is_terminal()
-            .then(|| Ticker::start(name, started));
         Self {
             name,
             started,
-            ticker,
+            ticker: None,
             last_line: Cell::new(started),
         }
     }

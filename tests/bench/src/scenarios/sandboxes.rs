@@ -6,8 +6,8 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
-use devart_tests::kubernetes::node::{DIGEST, Node};
-use devart_tests::kubernetes::{self, Kubernetes, NAMESPACE};
+use devart_test_kubernetes::node::{DIGEST, Node};
+use devart_test_kubernetes::{self as kubernetes, Kubernetes, NAMESPACE};
 use sqlx::{Connection, PgConnection};
 use tokio::time::sleep;
 

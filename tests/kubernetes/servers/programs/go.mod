@@ -1,7 +1,7 @@
 // What set-up builds where Go is and micromamba is not (dev/stack/src/setup/kubernetes.rs): the API
 // server of Kubernetes and its controllers. The parts that it replaces by folders of its own
 // repository are modules, too: v0.A.B for v1.A.B.
-module devart/tests/servers/kubernetes/programs
+module devart/tests/kubernetes/servers/programs
 
 go 1.24.0
 

@@ -1,4 +1,4 @@
-//! What a batch of model calls does to money (docs/design/gateway-batches.md).
+//! What a batch of model calls does to money (docs/design/gateway.md).
 
 use super::super::cost::{Cost, Tokens};
 use super::{AGENT, Model};
