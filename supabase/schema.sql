@@ -7232,7 +7232,7 @@ commit;
 -- ---- sql/idempotent/090_current_project.sql ----
 
 begin;
--- The project of a request, and the roles of users in projects (docs/design/projects.md).
+-- The project of a request, and the roles of users in projects (docs/design/authorization.md).
 
 -- Without a search_path of its own, so that Postgres replaces a call with the constant.
 create or replace function devart.default_project()
@@ -8311,7 +8311,7 @@ begin;
 --
 -- A letter is a row of the outbox from the moment that decides it, and has no secret: the token of
 -- its link is made when the API mails it (write_letter). What such a link is for is here before,
--- under a token that nobody has (docs/design/authentication.md).
+-- under a token that nobody has (docs/design/api.md).
 
 drop function if exists devart_private.ask_for_sign_up(uuid, text, text, jsonb, bytea, text);
 drop function if exists devart_private.use_link(devart_private.mailed_links, bytea, bytea, text);
@@ -15614,7 +15614,7 @@ begin;
 --
 -- Lock order: devart.stops (EXCLUSIVE) before anything else. Whoever begins something takes its
 -- ROW SHARE as the last lock before committing, so a stop waits for commits only
--- (docs/design/stops.md).
+-- (docs/design/claiming.md).
 
 -- Only the previous put_stop needed it (0664_project_stops.sql).
 drop index if exists devart.stops_scope_idx;
@@ -26527,7 +26527,7 @@ commit;
 -- ---- sql/idempotent/390_model_call_batches.sql ----
 
 begin;
--- Admitting many model calls in one transaction (docs/design/gateway-batches.md). A batch refuses
+-- Admitting many model calls in one transaction (docs/design/gateway.md). A batch refuses
 -- nothing: what it cannot admit as asked is left to begin_model_call.
 
 -- Makes a batch give up on a lock that may concern only one of its calls. The gateway then repeats
@@ -38186,7 +38186,7 @@ begin;
 --
 -- A batch that costs money is one call, which its hold names. As long as nobody has said what
 -- became of it, the same texts come again together and under the same idempotency key, so that a
--- provider that knows such keys does the work once (docs/design/knowledge.md).
+-- provider that knows such keys does the work once (docs/design/bridges.md).
 --
 -- Locks: documents and passages, embeddings by their digest, then money. Who has embeddings first
 -- takes only passages that are free, and leaves the others to maintain().
@@ -42457,7 +42457,7 @@ commit;
 -- ---- sql/idempotent/681_erasure_scope.sql ----
 
 begin;
--- Finds the tasks, runs and calls that an erasure covers (docs/design/erasure.md).
+-- Finds the tasks, runs and calls that an erasure covers (docs/design/stored-messages.md).
 
 -- Returns how many of the ids are new.
 create or replace function devart_private.note_erased(
@@ -43032,7 +43032,9 @@ declare
 begin
     with budgets as (
         delete from devart.budgets b
-        where b.scope = 'customer' and b.scope_id = p_erasure.subject_id returning b.id
+        where p_erasure.kind = 'customer' and b.scope = 'customer'
+          and b.scope_id = p_erasure.subject_id
+        returning b.id
     ), requests as (
         delete from devart.approvals a using devart.budgets b
         where b.scope = 'user' and a.subject_id = b.id and b.scope_id
@@ -44052,7 +44054,7 @@ commit;
 
 begin;
 -- What an agent may do at RabbitMQ, which asks the API at each login, virtual host and queue
--- (docs/design/rabbitmq.md). It is told an agent's id, and no key after the login.
+-- (docs/design/fleet.md). It is told an agent's id, and no key after the login.
 
 -- Whether an agent may be at the broker: it is in service and has a key that counts.
 create or replace function devart_private.agent_may_listen(agent_id uuid)
@@ -45552,7 +45554,7 @@ $$;
 
 -- An agent has taken a task of a run: the check run says so with the same commit. It is the last
 -- thing before that, since whoever ends or pauses the run waits for the link; and it locks
--- devart.stops first, as the commit would and who pauses has done (docs/design/stops.md). Where
+-- devart.stops first, as the commit would and who pauses has done (docs/design/claiming.md). Where
 -- somebody is just telling of the run, maintain() does it.
 create or replace function devart_private.tell_taken_run()
 returns trigger language plpgsql security definer
@@ -52021,7 +52023,7 @@ begin;
 -- What pages can follow while it changes: the publication that Supabase Realtime reads, with the
 -- tables that lists and boards show. What goes with their rows (history, ledger, votes) a page
 -- fetches when they change. Why these, and how much of an old row there is to see:
--- docs/design/realtime.md.
+-- docs/design/api.md.
 --
 -- Nothing is taken out that others put in. What would take another's rights, or make a table
 -- unchangeable, is left as it is.
@@ -52106,7 +52108,7 @@ commit;
 begin;
 -- Which rows of a table a role sees, for devart-realtime: replication brings rows past policies.
 -- So it puts this condition to each of them, in the role and with the claims of whoever listens.
--- Why it does not look the row up: docs/design/realtime.md.
+-- Why it does not look the row up: docs/design/api.md.
 
 -- condition: of the policies for reading; null when the role sees no row.
 -- looks_at: the columns that the condition reads.

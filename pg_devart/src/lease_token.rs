@@ -1,5 +1,5 @@
 //! Lease tokens are sealed in rows: who sees a task does not learn the token of its agent
-//! (docs/design/leases.md).
+//! (docs/design/claiming.md).
 //!
 //! A token has 128 bits, as a block of AES has (FIPS 197), and what a row holds is that block,
 //! encrypted with a key of the installation's. Statements compare

@@ -2,7 +2,7 @@
 //!
 //! What is in force is kept in memory (`in_force`), so asking costs next to nothing. What was let
 //! pass is looked at again when its transaction commits (`begun`), so that nothing begins after the
-//! commit of a stop (docs/design/stops.md).
+//! commit of a stop (docs/design/claiming.md).
 
 mod begun;
 mod in_force;

@@ -1,5 +1,5 @@
 //! A task that is inserted under a key remembers what was asked for, as one of `create_task` does
-//! (docs/design/idempotency.md).
+//! (docs/design/api.md).
 
 use pgrx::AnyNumeric;
 use pgrx::datum::{TimestampWithTimeZone, Uuid};

@@ -1,5 +1,5 @@
 //! Sending many calls to the database in one statement. Calls that arrive while a batch runs form
-//! the next one, so a call to an idle gateway does not wait (docs/design/gateway-batches.md).
+//! the next one, so a call to an idle gateway does not wait (docs/design/gateway.md).
 
 use std::slice;
 use std::sync::Arc;

@@ -1,5 +1,5 @@
 //! Whether a secret is one: whoever can guess it, or read it in a manual, gets in. No program of ours
-//! starts with one that is none (docs/design/authentication.md).
+//! starts with one that is none (docs/design/api.md).
 
 use std::net::IpAddr;
 

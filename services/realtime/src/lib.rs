@@ -8,7 +8,7 @@
 //! ```
 //!
 //! Nothing is kept: whoever may have missed something is told so, and fetches again.
-//! Why it is so: docs/design/realtime.md.
+//! Why it is so: docs/design/api.md.
 
 mod access_changes;
 mod as_caller;

@@ -6,7 +6,7 @@
 --
 -- A letter is a row of the outbox from the moment that decides it, and has no secret: the token of
 -- its link is made when the API mails it (write_letter). What such a link is for is here before,
--- under a token that nobody has (docs/design/authentication.md).
+-- under a token that nobody has (docs/design/api.md).
 
 drop function if exists devart_private.ask_for_sign_up(uuid, text, text, jsonb, bytea, text);
 drop function if exists devart_private.use_link(devart_private.mailed_links, bytea, bytea, text);

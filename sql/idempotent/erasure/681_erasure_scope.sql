@@ -1,4 +1,4 @@
--- Finds the tasks, runs and calls that an erasure covers (docs/design/erasure.md).
+-- Finds the tasks, runs and calls that an erasure covers (docs/design/stored-messages.md).
 
 -- Returns how many of the ids are new.
 create or replace function devart_private.note_erased(

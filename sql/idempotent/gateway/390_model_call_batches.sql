@@ -1,4 +1,4 @@
--- Admitting many model calls in one transaction (docs/design/gateway-batches.md). A batch refuses
+-- Admitting many model calls in one transaction (docs/design/gateway.md). A batch refuses
 -- nothing: what it cannot admit as asked is left to begin_model_call.
 
 -- Makes a batch give up on a lock that may concern only one of its calls. The gateway then repeats

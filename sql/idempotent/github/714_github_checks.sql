@@ -271,7 +271,7 @@ $$;
 
 -- An agent has taken a task of a run: the check run says so with the same commit. It is the last
 -- thing before that, since whoever ends or pauses the run waits for the link; and it locks
--- devart.stops first, as the commit would and who pauses has done (docs/design/stops.md). Where
+-- devart.stops first, as the commit would and who pauses has done (docs/design/claiming.md). Where
 -- somebody is just telling of the run, maintain() does it.
 create or replace function devart_private.tell_taken_run()
 returns trigger language plpgsql security definer

@@ -7,7 +7,7 @@
 --
 -- A batch that costs money is one call, which its hold names. As long as nobody has said what
 -- became of it, the same texts come again together and under the same idempotency key, so that a
--- provider that knows such keys does the work once (docs/design/knowledge.md).
+-- provider that knows such keys does the work once (docs/design/bridges.md).
 --
 -- Locks: documents and passages, embeddings by their digest, then money. Who has embeddings first
 -- takes only passages that are free, and leaves the others to maintain().

@@ -1,4 +1,4 @@
--- The project of a request, and the roles of users in projects (docs/design/projects.md).
+-- The project of a request, and the roles of users in projects (docs/design/authorization.md).
 
 -- Without a search_path of its own, so that Postgres replaces a call with the constant.
 create or replace function devart.default_project()

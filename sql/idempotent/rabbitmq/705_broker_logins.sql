@@ -1,5 +1,5 @@
 -- What an agent may do at RabbitMQ, which asks the API at each login, virtual host and queue
--- (docs/design/rabbitmq.md). It is told an agent's id, and no key after the login.
+-- (docs/design/fleet.md). It is told an agent's id, and no key after the login.
 
 -- Whether an agent may be at the broker: it is in service and has a key that counts.
 create or replace function devart_private.agent_may_listen(agent_id uuid)

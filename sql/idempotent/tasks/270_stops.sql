@@ -4,7 +4,7 @@
 --
 -- Lock order: devart.stops (EXCLUSIVE) before anything else. Whoever begins something takes its
 -- ROW SHARE as the last lock before committing, so a stop waits for commits only
--- (docs/design/stops.md).
+-- (docs/design/claiming.md).
 
 -- Only the previous put_stop needed it (0664_project_stops.sql).
 drop index if exists devart.stops_scope_idx;

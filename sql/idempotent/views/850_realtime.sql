@@ -1,7 +1,7 @@
 -- What pages can follow while it changes: the publication that Supabase Realtime reads, with the
 -- tables that lists and boards show. What goes with their rows (history, ledger, votes) a page
 -- fetches when they change. Why these, and how much of an old row there is to see:
--- docs/design/realtime.md.
+-- docs/design/api.md.
 --
 -- Nothing is taken out that others put in. What would take another's rights, or make a table
 -- unchangeable, is left as it is.

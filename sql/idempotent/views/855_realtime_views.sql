@@ -1,6 +1,6 @@
 -- Which rows of a table a role sees, for devart-realtime: replication brings rows past policies.
 -- So it puts this condition to each of them, in the role and with the claims of whoever listens.
--- Why it does not look the row up: docs/design/realtime.md.
+-- Why it does not look the row up: docs/design/api.md.
 
 -- condition: of the policies for reading; null when the role sees no row.
 -- looks_at: the columns that the condition reads.
