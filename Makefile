@@ -22,7 +22,7 @@ down: $(if $(INSTALLED),,devart)
 demo: devart
 	$(DEVART) demo
 
-# Unit tests, the core rules, and one end-to-end test of each part. tests/lanes/lanes.txt has the
+# The core rules, and one end-to-end test of each service. tests/lanes/lanes.txt has the
 # lanes. With TESTS=lease:: it runs the tests of any lane whose names contain that.
 # DEVART_PG=17 or DEVART_PG=/path/of/pg_config chooses another installed PostgreSQL than the newest of
 # Debian's packages.

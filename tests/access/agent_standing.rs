@@ -9,9 +9,9 @@ use uuid::Uuid;
 
 use crate::support::api::Api;
 use crate::support::budget::{audit, hold_of, reserve_with, service, standing, usd};
+use crate::support::isolation::{LEVELS, begin};
 use crate::support::queue::{claim, claim_batch, create, status};
 use crate::support::{Agent, Caller, Database, refusal, run_sql, sqlstate};
-use crate::tasks::isolation::{LEVELS, begin};
 
 /// Everything that an agent can call to act but to say what it has spent, of which `{own}` is its
 /// task and `{hold}` its hold; in `{other}` it has begun a step.

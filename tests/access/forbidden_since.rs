@@ -8,9 +8,9 @@ use sqlx::Row;
 use uuid::Uuid;
 
 use crate::support::budget::{hold_of, reserve_with, service};
+use crate::support::isolation::{LEVELS, begin, replace};
 use crate::support::queue::{create, start};
 use crate::support::{Caller, Database, run_sql, sqlstate};
-use crate::tasks::isolation::{LEVELS, begin, replace};
 
 const DEMOTE: &str = "update devart.user_roles set role = 'viewer' where user_id = '{person}'";
 const DEMOTE_VOTER: &str = "update devart.user_roles set role = 'viewer' where user_id = '{voter}'";

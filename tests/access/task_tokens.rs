@@ -11,9 +11,9 @@ use uuid::Uuid;
 use crate::support::api::Api;
 use crate::support::budget::{audit, hold_of, service};
 use crate::support::http::{Http, send};
+use crate::support::isolation::begin;
 use crate::support::queue::{claim, create, expire_lease, start};
 use crate::support::{Agent, Caller, Database, run_sql, sqlstate};
-use crate::tasks::isolation::begin;
 
 /// What such a token is for. `{own}`: its task, `{hold}` held for it.
 const OWN: &[&str] = &[

@@ -8,7 +8,6 @@
 
 mod accounts;
 mod calls;
-pub(crate) mod network;
 mod poison;
 mod pulls;
 mod runs;

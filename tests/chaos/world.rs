@@ -16,7 +16,6 @@ use sqlx::PgPool;
 use sqlx::postgres::PgPoolOptions;
 use uuid::Uuid;
 
-use super::network::{Network, State};
 use crate::support::api::Api;
 use crate::support::bridge::Bridge;
 use crate::support::broker::Broker;
@@ -24,6 +23,7 @@ use crate::support::budget;
 use crate::support::cluster::{self, DATABASE, Own};
 use crate::support::gateway::{Gateway, MockProvider};
 use crate::support::github_bridge::GithubBridge;
+use crate::support::network::{Network, State};
 use crate::support::wait::eventually;
 
 const CONSUMERS: usize = 8;

@@ -8,7 +8,7 @@ use crate::support::Database;
 use crate::support::api::Api;
 use crate::support::budget::{charge, service};
 use crate::support::gateway::{Gateway, MockProvider, add_model};
-use crate::workflows::documents::{follow, follow_with};
+use crate::support::guides::{follow, follow_with};
 
 /// What `make up` writes to `.devart/env` about the admin.
 const LOGIN: &str = "ADMIN_EMAIL=admin@example.org ADMIN_PASSWORD=secret";

@@ -7,10 +7,10 @@ use anyhow::{Result, ensure};
 use devart_stack::ports;
 use serde_json::json;
 
-use crate::sdk::python;
 use crate::support::api::Api;
 use crate::support::caller::JWT_SECRET;
 use crate::support::gateway::{Gateway, MockProvider, add_model};
+use crate::support::python::python;
 use crate::support::wait::ends_within;
 use crate::support::{Database, program};
 

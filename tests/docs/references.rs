@@ -4,7 +4,7 @@ use std::env;
 
 use anyhow::{Context, Result, ensure};
 
-use crate::sdk::python;
+use crate::support::python::python;
 use crate::support::{Database, program};
 
 #[tokio::test]

@@ -7,8 +7,8 @@ use anyhow::{Result, ensure};
 use tokio::process::Command;
 
 use super::*;
-use crate::sdk::python;
 use crate::support::program;
+use crate::support::python::python;
 
 async fn works_and_is_replayed(mut program: Command) -> Result<()> {
     let world = World::start().await?;

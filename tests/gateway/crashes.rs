@@ -5,8 +5,8 @@ use futures::future::join_all;
 use serde_json::json;
 
 use super::*;
-use crate::sdk::python;
 use crate::support::api::Api;
+use crate::support::python::python;
 
 #[tokio::test]
 async fn an_agent_that_is_killed_in_its_third_call_pays_for_each_call_once() -> Result<()> {

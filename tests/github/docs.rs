@@ -6,8 +6,8 @@ use devart_mocks::github::StandIn;
 use crate::support::api::Api;
 use crate::support::github::PAYLOAD;
 use crate::support::github_bridge::GithubBridge;
+use crate::support::guides;
 use crate::support::{Database, pull_request};
-use crate::workflows::documents;
 
 const DOCUMENT: &str = include_str!("../../docs/guides/github.md");
 
@@ -27,7 +27,7 @@ async fn a_newcomer_gets_to_a_review_and_an_app() -> Result<()> {
     pull_request::open(&db, &github.url(), PAYLOAD).await?;
     assert!(DOCUMENT.contains(STAND_IN));
     let document = DOCUMENT.replace(STAND_IN, &github.url());
-    let told = documents::follow_with(&db, &api, &document, KEY).await?;
+    let told = guides::follow_with(&db, &api, &document, KEY).await?;
     for words in [
         "my-name/my-app#7",
         "https://github.com/settings/apps/new?",

@@ -4,7 +4,7 @@ use anyhow::Result;
 
 use crate::support::Database;
 use crate::support::api::Api;
-use crate::workflows::documents;
+use crate::support::guides;
 
 /// As many documents as it takes.
 const FOLDER: &str = "mkdir docs
@@ -15,7 +15,7 @@ async fn a_folder_is_added_and_found_by_every_door() -> Result<()> {
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let document = include_str!("../../docs/guides/knowledge.md");
-    let told = documents::follow_with(&db, &api, document, FOLDER).await?;
+    let told = guides::follow_with(&db, &api, document, FOLDER).await?;
     for expected in [
         "1 new, 0 changed",
         // The command's search, which has nobody who embeds.

@@ -11,8 +11,8 @@ use sqlx::PgConnection;
 
 use super::money::{cost, embedded, end_leases, spent};
 use super::{add, database, until_embedded, with_paid_model};
-use crate::chaos::network::{Network, State};
 use crate::support::budget::audit;
+use crate::support::network::{Network, State};
 use crate::support::openai::Embedder;
 use crate::support::wait::eventually;
 use crate::support::{Database, run_sql};

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Container, Iterable, Iterator
 from pathlib import Path
 
 LANES = ("quick", "slow", "nightly", "real")
@@ -16,12 +16,16 @@ class LaneError(Exception):
     """The file and the tests do not agree."""
 
 
-def assign(tests: Iterable[str], text: str) -> dict[str, str]:
-    """Return the lane of each test: that of the longest listed path that contains it."""
+def assign(tests: Iterable[str], text: str, complete: Container[str] = LANES) -> dict[str, str]:
+    """Return the lane of each test: that of the longest listed path that contains it.
+
+    `complete` has the lanes whose tests are all given.
+    """
     entries = _parse(text)
     chosen = {test: next((it for it in _paths(test) if it in entries), None) for test in tests}
     problems = [f"{test} is in no lane" for test, path in chosen.items() if path is None]
-    problems += [f"{path} selects no test" for path in sorted(entries.keys() - chosen.values())]
+    unused = sorted(entries.keys() - chosen.values())
+    problems += [f"{path} selects no test" for path in unused if entries[path] in complete]
     lanes = {test: entries[path] for test, path in chosen.items() if path is not None}
     for test, lane in lanes.items():
         if lane == "nightly" and _NEVER_NIGHTLY.intersection(test.split("::")):

@@ -7,6 +7,7 @@ import re
 import subprocess
 import sys
 import time
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
@@ -45,9 +46,10 @@ class Report:
     failures: list[str] = field(default_factory=list)
 
 
-def build(profile: str) -> list[Program]:
-    """Compile all test targets. Exit if cargo fails."""
+def build(profile: str, names: Sequence[str] = ()) -> list[Program]:
+    """Compile the integration tests with these names, or all test targets. Exit if cargo fails."""
     command = ["cargo", "test", "--locked", "--no-run", f"--profile={profile}"]
+    command += [f"--test={name}" for name in names]
     command.append("--message-format=json-render-diagnostics")
     cargo = subprocess.run(command, check=False, stdout=subprocess.PIPE, text=True)
     if cargo.returncode:

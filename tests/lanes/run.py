@@ -29,6 +29,9 @@ _EXCLUSIVE_TESTS = (
     "workflows::races::many_workers",
 )
 
+# The quick lane compiles only these programs.
+_QUICK_PROGRAMS = ("api", "rules", "services")
+
 Job = tuple[libtest.Program, list[str], int]
 
 
@@ -48,14 +51,19 @@ def main() -> int:
     queue: list[Job] = []
     side_queue: list[Job] = []
     exclusive_queue: list[Job] = []
-    lane_of: dict[str, str] = {}
-    for program in libtest.build(arguments.profile):
+    is_quick = arguments.lanes == ["quick"] and not arguments.matching
+    programs = libtest.build(arguments.profile, _QUICK_PROGRAMS if is_quick else ())
+    lane_of = lanes.assign(
+        [test for it in programs if it.is_integration for test in it.tests()],
+        lanes.FILE.read_text(),
+        ["quick"] if is_quick else lanes.LANES,
+    )
+    for program in programs:
         if not program.is_integration:
-            tests = [it for it in program.tests() if is_selected(it, "quick")]
+            tests = [it for it in program.tests() if is_selected(it, "slow")]
             side_queue.append((program, tests, _CORES))
             continue
-        lane_of = lanes.assign(program.tests(), lanes.FILE.read_text())
-        tests = [it for it, lane in lane_of.items() if is_selected(it, lane)]
+        tests = [it for it in program.tests() if is_selected(it, lane_of[it])]
         browser_tests = [it for it in tests if it.startswith(_BROWSER_TESTS)]
         exclusive_tests = [it for it in tests if it.startswith(_EXCLUSIVE_TESTS)]
         queue.append((program, sorted(set(tests) - {*browser_tests, *exclusive_tests}), _THREADS))
@@ -70,10 +78,10 @@ def main() -> int:
     _summarize(report, time.monotonic() - started)
     if report.failures or not any(it.outcome == "ok" for it in report.results):
         return 1
-    if arguments.lanes == ["quick"] and not arguments.matching:
+    if is_quick:
         print(
-            f"`make test-all` adds {Counter(lane_of.values())['slow']} tests: races, access sweeps,"
-            " upgrades, workflows,\nand the rest of the bridges, SDKs and console."
+            "`make test-all` adds unit tests, races, access sweeps, upgrades, chaos, the console,\n"
+            "frameworks, TypeScript, poolers, Kubernetes, and the rest of the bridges and SDKs."
         )
     return 0
 

@@ -5,8 +5,8 @@ use std::process::Command;
 
 use anyhow::Result;
 
+use crate::support::guides;
 use crate::support::{Database, program};
-use crate::workflows::documents;
 
 const WORKFLOW: &str = "\
 name: greet
@@ -110,7 +110,7 @@ async fn a_newcomer_publishes_finds_and_installs() -> Result<()> {
 
 #[tokio::test]
 async fn the_document_does_what_it_says() -> Result<()> {
-    let told = documents::follow(include_str!("../../docs/guides/marketplace.md")).await?;
+    let told = guides::follow(include_str!("../../docs/guides/marketplace.md")).await?;
     for expected in [
         "devart workflow run acme/greet",
         "\nrun ",

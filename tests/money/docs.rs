@@ -5,11 +5,11 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
 
-use crate::sdk::python;
 use crate::support::Database;
 use crate::support::api::Api;
 use crate::support::budget::{audit, service};
 use crate::support::documents::blocks;
+use crate::support::python::python;
 
 const DOCUMENT: &str = concat!(
     include_str!("../../docs/guides/budgets.md"),

@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 use sqlx::Connection;
 use uuid::Uuid;
 
-use crate::money::costs::add_up;
 use crate::support::api::Api;
+use crate::support::budget::add_up;
 use crate::support::budget::{
     amount, audit, charge, charge_spent, expire, hold_of, reserve, reserve_with, service, settle,
     usd,

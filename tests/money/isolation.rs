@@ -5,9 +5,10 @@ use serde_json::json;
 use uuid::Uuid;
 
 use crate::support::budget::{audit, budget, hold_of, reserve_with, service};
+use crate::support::isolation::{LEVELS, begin, replace};
 use crate::support::queue::{create, start};
 use crate::support::{Agent, Database};
-use crate::tasks::isolation::{LEVELS, begin, change, replace, two_sessions};
+use crate::tasks::isolation::{change, two_sessions};
 
 /// What can be done to a service of 10 dollars, of which 3 are held for a task that may have 8. None
 /// tells of more than was admitted, so nothing may ever be over a limit.

@@ -5,8 +5,8 @@ use std::time::Duration;
 use anyhow::Result;
 
 use super::{database, is_empty, url};
-use crate::chaos::network::{Network, State};
 use crate::support::http::Http;
+use crate::support::network::{Network, State};
 use crate::support::outbox::{Sidecar, enqueue};
 use crate::support::wait::{eventually, within};
 

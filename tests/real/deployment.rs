@@ -3,8 +3,8 @@
 use anyhow::{Context, Result, ensure};
 use devart_stack::postgres::Postgres;
 
-use crate::sdk::python;
 use crate::support::program;
+use crate::support::python::python;
 
 async fn run(script: &str) -> Result<()> {
     let mut command = python("../tests/real")?;

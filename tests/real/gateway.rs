@@ -11,10 +11,10 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::llama::Llama;
-use crate::sdk::python;
 use crate::support::Database;
 use crate::support::api::Api;
 use crate::support::gateway::{Gateway, add_model};
+use crate::support::python::python;
 use crate::support::wait::within;
 
 /// A gateway with the model `smol`: $1 per million input tokens, $4 for output, cached input free.

@@ -7,9 +7,9 @@ use devart_common::layout::cache_dir;
 use devart_stack::ports;
 use tokio::process::Command;
 
-use crate::sdk::python;
 use crate::support::cli::Folder;
 use crate::support::http::Http;
+use crate::support::python::python;
 use crate::support::wait::within;
 use crate::tools::World;
 use crate::traces::{all_exported, crashed_and_approved_task, exporter};

@@ -6,10 +6,10 @@ use std::env;
 use anyhow::{Context, Result, ensure};
 use tokio::process::Command;
 
-use crate::sdk::python;
 use crate::support::api::Api;
 use crate::support::documents::blocks;
 use crate::support::local_runner::LocalRunner;
+use crate::support::python::python;
 use crate::support::{Database, program};
 
 const DOCUMENT: &str = include_str!("../../docs/guides/sandboxes.md");

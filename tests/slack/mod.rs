@@ -8,10 +8,10 @@ use anyhow::{Result, ensure};
 use devart_mocks::slack::{APP_TOKEN, BOT_TOKEN, CHANNELS, MockSlack};
 use serde_json::{Value, json};
 
-use crate::sdk::python;
 use crate::support::cli::Folder;
 use crate::support::notify::{self, Bridge};
 use crate::support::projects::Project;
+use crate::support::python::python;
 use crate::support::statements::{sql, until};
 use crate::support::wait::eventually;
 use crate::support::{Caller, Database, run_sql};

@@ -304,3 +304,22 @@ pub fn number(text: &str) -> Value {
 pub fn amount(answer: &Value, member: &str) -> Decimal {
     usd(&answer[member].to_string())
 }
+
+/// Waits until the sums have all of the ledger, as they do some seconds later.
+pub async fn add_up(db: &PgPool) {
+    super::wait::eventually("the ledger is added up", async || {
+        sqlx::query("select devart_private.add_up_charges(100000, interval '0')")
+            .execute(db)
+            .await
+            .ok()?;
+        let has_more: bool = sqlx::query_scalar(
+            "select exists (
+                select from devart.charges where id > devart_private.summed_up_to())",
+        )
+        .fetch_one(db)
+        .await
+        .ok()?;
+        (!has_more).then_some(())
+    })
+    .await;
+}

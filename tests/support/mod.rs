@@ -28,6 +28,10 @@
 //! | [`snapshot`] | a database's catalog and rows, to compare |
 //! | [`sources`] | the files of the repository |
 //! | [`documents`] | the code in them |
+//! | [`guides`] | follows a guide as its reader would |
+//! | [`isolation`] | transactions in each isolation level |
+//! | [`network`] | a network that can be cut |
+//! | [`python`] | the Python environment |
 //! | [`dice`] | choices as good as random, which a seed repeats |
 //! | [`wait`] | waiting for a condition, with a limit and its name |
 
@@ -47,13 +51,16 @@ pub mod gateway;
 pub mod github;
 pub mod github_bridge;
 pub mod grafana;
+pub mod guides;
 pub mod hosts;
 pub mod http;
+pub mod isolation;
 pub mod issuer;
 mod leftovers;
 pub mod local_runner;
 pub mod looks;
 pub mod maintenance;
+pub mod network;
 pub mod notify;
 pub mod openai;
 mod operator;
@@ -67,6 +74,7 @@ pub mod program;
 pub mod projects;
 pub mod promql;
 pub mod pull_request;
+pub mod python;
 pub mod queue;
 pub mod realtime;
 pub mod sandboxes;

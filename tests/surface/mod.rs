@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, ensure};
 
-use crate::sdk::python;
+use crate::support::python::python;
 use crate::support::{Database, program};
 
 /// What `collect.py` printed for each release.

@@ -4,10 +4,9 @@ use anyhow::{Result, bail};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
+use crate::support::isolation::{LEVELS, begin, replace};
 use crate::support::wait::eventually;
 use crate::support::{Agent, Database, run_sql, sqlstate};
-
-pub const LEVELS: [&str; 3] = ["read committed", "repeatable read", "serializable"];
 
 /// What can be done to the tasks of [`World`]: `a` and `b` are in progress, `d` depends on both, `e` on
 /// `d`, and `f` is on its own.
@@ -95,14 +94,6 @@ impl World {
     }
 }
 
-pub fn replace(names: &[(String, String)], sql: &str) -> String {
-    let mut replaced = sql.to_owned();
-    for (name, value) in names {
-        replaced = replaced.replace(name, value);
-    }
-    replaced
-}
-
 /// In one transaction of this level, which began before.
 pub async fn change(session: &mut PgConnection, level: &str, sql: &str) -> Result<()> {
     let mut outcome = run_sql(session, sql.to_owned()).await;
@@ -134,13 +125,6 @@ fn expect_answer(code: &str, sql: &str) -> Result<()> {
         "ok" | "55000" | "55P03" | "22023" | "23503" | "23505" | "P0002" => Ok(()),
         _ => bail!("{sql} answered {code}"),
     }
-}
-
-pub async fn begin(session: &mut PgConnection, level: &str) -> Result<()> {
-    run_sql(session, format!("begin isolation level {level}")).await?;
-    // Sees from here on what there is now, if it sees the same all along.
-    run_sql(session, "select count(*) from devart.tasks".to_owned()).await?;
-    Ok(())
 }
 
 /// Two for each first change: it meets one that has loaded nothing, and the pairs with others meet

@@ -4,7 +4,7 @@ use anyhow::Result;
 
 use super::Alerting;
 use crate::support::api::Api;
-use crate::workflows::documents;
+use crate::support::guides;
 
 const GUIDE: &str = include_str!("../../docs/guides/telegram.md");
 
@@ -18,7 +18,7 @@ async fn the_example_links_the_admin() -> Result<()> {
     let _bridge = it.bridge().await?;
     let api = Api::start(&it.db).await?;
     let guide = GUIDE.replace("http://127.0.0.1:8092", &it.telegram.url());
-    documents::follow_with(&it.db, &api, &guide, ADMIN).await?;
+    guides::follow_with(&it.db, &api, &guide, ADMIN).await?;
     let linked: Vec<i64> =
         sqlx::query_scalar("select telegram_user_id from devart_private.telegram_links")
             .fetch_all(&it.db.owner)

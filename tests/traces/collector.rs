@@ -12,8 +12,8 @@ use serde_json::Value;
 use tokio::net::TcpListener;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::sdk::python;
 use crate::support::cli::Folder;
+use crate::support::python::python;
 
 #[derive(Default)]
 pub struct Received {

@@ -3,7 +3,7 @@
 pub(crate) mod below;
 mod commands;
 mod costs;
-pub mod documents;
+mod documents;
 mod failure;
 mod fan_out;
 mod files;

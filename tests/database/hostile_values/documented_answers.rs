@@ -12,7 +12,7 @@ use tokio::io::AsyncWriteExt;
 use super::endpoints::World;
 use super::operations::{self, Operation, Place};
 use super::seed;
-use crate::sdk::python;
+use crate::support::python::python;
 use crate::support::wait::ends_within;
 
 /// Longer than the program takes by its own clock.

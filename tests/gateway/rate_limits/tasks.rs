@@ -1,7 +1,7 @@
 //! A task that meets a limit.
 
 use super::*;
-use crate::sdk::python;
+use crate::support::python::python;
 
 const AGENT: &str = "
 from openai import OpenAI

@@ -10,9 +10,9 @@ use crate::support::budget::{
     amount, audit, budget, charge, charge_spent, claim_funded, costly_task, hold_of, service,
     settle, standing, usd, used,
 };
+use crate::support::isolation::{LEVELS, begin};
 use crate::support::queue::{create, status};
 use crate::support::{Agent, Database, sqlstate};
-use crate::tasks::isolation::{LEVELS, begin};
 
 /// A task of 50 US dollars at a service that has 1, and whose money people granted.
 struct Granted {

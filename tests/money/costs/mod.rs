@@ -11,6 +11,7 @@ use rust_decimal::Decimal;
 use sqlx::PgPool;
 use uuid::Uuid;
 
+pub use crate::support::budget::add_up;
 use crate::support::queue::Claim;
 use crate::support::wait::eventually;
 use crate::support::{Agent, Database};
@@ -31,25 +32,6 @@ async fn charge(
         .execute(&mut session)
         .await?;
     Ok(())
-}
-
-/// Waits until the sums have all of the ledger, as they do some seconds later.
-pub async fn add_up(db: &PgPool) {
-    eventually("the ledger is added up", async || {
-        sqlx::query("select devart_private.add_up_charges(100000, interval '0')")
-            .execute(db)
-            .await
-            .ok()?;
-        let has_more: bool = sqlx::query_scalar(
-            "select exists (
-                select from devart.charges where id > devart_private.summed_up_to())",
-        )
-        .fetch_one(db)
-        .await
-        .ok()?;
-        (!has_more).then_some(())
-    })
-    .await;
 }
 
 /// Closes what tasks have cost that have ended. Gives how many.

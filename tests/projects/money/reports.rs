@@ -4,8 +4,8 @@ use anyhow::{Context, Result};
 use serde_json::json;
 
 use super::Company;
-use crate::money::costs::add_up;
 use crate::support::api::Api;
+use crate::support::budget::add_up;
 use crate::support::caller::JWT_SECRET;
 use crate::support::cli::{Folder, Ran, run, without_database};
 use crate::support::{Caller, run_sql};

@@ -3,7 +3,7 @@
 use anyhow::Result;
 
 use super::Company;
-use crate::money::costs::add_up;
+use crate::support::budget::add_up;
 use crate::support::run_sql;
 
 #[tokio::test]

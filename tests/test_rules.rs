@@ -1,0 +1,13 @@
+//! The rules in the database: tasks, money, approvals, steps and workflows.
+
+use devart_tests::support;
+
+mod approvals;
+mod dashboards;
+mod erasure;
+mod marketplace;
+mod money;
+mod steps;
+mod surface;
+mod tasks;
+mod workflows;

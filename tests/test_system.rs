@@ -1,0 +1,11 @@
+//! Whole installations: the console, guides, upgrades and chaos. None is in the quick lane.
+
+use devart_tests::support;
+
+mod chaos;
+mod console;
+mod docs;
+mod installation;
+mod outbox;
+mod supabase;
+mod upgrade;
