@@ -4,7 +4,7 @@ use std::process::Command;
 
 use devart_core::status::SQL_ENUMS;
 
-use crate::support::program;
+use crate::support::{program, sources};
 
 /// Labels that no caller gives: a wait is no work, and a service has its limit in its own row.
 const NEVER_GIVEN: [(&str, &str); 2] = [("step_effect", "wait"), ("budget_scope", "service")];
@@ -244,23 +244,22 @@ fn a_body_may_be_left_out_where_all_of_its_members_may() {
 /// Of two, the document would have one, for both.
 #[test]
 fn no_two_types_that_travel_have_the_same_name() {
-    let source = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../services/api/src");
-    let files = ["model", "routes", "routes/auth"]
-        .iter()
-        .flat_map(|folder| std::fs::read_dir(source.join(folder)).expect("a folder"));
     let mut names = std::collections::HashSet::new();
-    let files = files.map(|file| file.expect("a file").path());
-    for file in files.filter(|path| path.is_file()) {
+    for file in sources::below("services/api") {
         let text = std::fs::read_to_string(file).expect("text");
-        let types = text.lines().filter_map(|line| {
-            let declared = line.strip_prefix("pub struct ");
-            declared.or_else(|| line.strip_prefix("pub enum "))
-        });
-        for declared in types {
+        for item in text.split("#[derive(").skip(1) {
+            let (derived, rest) = item.split_once(")]").expect("the end of the list");
+            if !derived.contains("ToSchema") {
+                continue;
+            }
+            let declared = rest.lines().find_map(|line| {
+                let line = line.trim_start_matches("pub ");
+                line.strip_prefix("struct ").or(line.strip_prefix("enum "))
+            });
             let name = declared
-                .split(|letter: char| !letter.is_alphanumeric())
-                .next();
-            assert!(names.insert(name.map(str::to_owned)), "{declared}");
+                .and_then(|it| it.split(|letter: char| !letter.is_alphanumeric()).next())
+                .expect("a type");
+            assert!(names.insert(name.to_owned()), "{name}");
         }
     }
 }

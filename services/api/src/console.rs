@@ -4,7 +4,6 @@
 //! against no limit of requests.
 
 mod files;
-mod settings;
 
 use std::sync::Arc;
 
@@ -12,15 +11,11 @@ use axum::Json;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-
-use crate::error::ApiError;
-pub use settings::Console;
+use devart_api_base::console::Console;
+use devart_api_base::error::ApiError;
 
 /// What the console reads first.
 pub const SETTINGS_PATH: &str = "/config.json";
-
-/// Where people come in who follow a mailed link, or return from GitHub.
-pub const LANDING: &str = "login/link";
 
 /// What is not there below these is missed by programs, which want a problem document.
 const OF_PROGRAMS: [&str; 3] = ["api", "auth", "realtime"];

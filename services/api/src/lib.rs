@@ -1,43 +1,19 @@
 //! The HTTP gateway: REST under `/api`, GitHub webhooks, OpenAPI. Holds no business rule: whatever
 //! a caller may do or not is decided in the database, under the caller's own role.
 
-mod account_attempts;
 mod app;
-mod auth;
-mod batches;
-mod broker_auth;
-mod claim;
-pub mod config;
 mod console;
-mod data;
-mod email;
-mod error;
-mod hints;
 mod http;
-mod intake;
-mod issuer;
-mod keyed_semaphore;
-mod limits;
-mod long_poll;
-mod maintenance;
-mod mcp;
-mod model;
 mod openapi;
-mod password;
-mod pools;
-mod postgrest;
 #[cfg(any(test, fuzzing))]
 pub mod properties;
-mod realtime_proxy;
-mod routes;
-mod sandbox_proxy;
-mod schema_gate;
 mod server;
-mod state;
-mod task_watch;
+#[cfg(test)]
+mod tests;
 mod webhook_events;
 
 use clap::Parser;
+use devart_api_base::config;
 use devart_kit::{memory, shutdown, telemetry};
 
 /// The argument with which the OpenAPI document is written, which needs no settings.

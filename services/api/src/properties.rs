@@ -2,16 +2,15 @@
 //! find it; it is compiled for these alone.
 
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
+use devart_api_admin::settings::model::SettingFilter;
+use devart_api_base::auth::session::Credential;
+use devart_api_base::error::ApiResult;
+use devart_api_base::http::url;
+use devart_api_base::intake::body;
+use devart_api_base::model::json::{StorableText, TaskJson};
+use devart_api_tasks::tasks::history::HistoryQuery;
+use devart_api_tasks::tasks::model::{NewTask, TaskFilter};
 use serde_json::Value;
-
-use crate::auth::session::Credential;
-use crate::error::ApiResult;
-use crate::http::url;
-use crate::intake::body;
-use crate::model::history::HistoryQuery;
-use crate::model::json::{StorableText, TaskJson};
-use crate::model::setting::SettingFilter;
-use crate::model::task::{NewTask, TaskFilter};
 
 /// JSON that is taken can be read again, and a text can be stored.
 pub fn json(text: &str) {

@@ -7,6 +7,12 @@ use std::time::Duration;
 use anyhow::Context;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
+use devart_api_access::sign_in::email::deliver_letters;
+use devart_api_access::sign_in::providers::IdentityProviders;
+use devart_api_base::config::Config;
+use devart_api_base::error::ApiError;
+use devart_api_base::pools;
+use devart_api_base::state::AppState;
 use devart_kit::config::comma_separated;
 use devart_kit::connections::{self, Door, Tls};
 use devart_kit::listener::{Listener, Wakeups};
@@ -16,13 +22,8 @@ use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
-use crate::app;
-use crate::config::Config;
-use crate::email::deliver_letters;
-use crate::error::ApiError;
 use crate::http::{cors, security_headers};
-use crate::pools;
-use crate::state::AppState;
+use crate::{app, console};
 
 /// Fires when tasks became claimable.
 const TASKS_CHANNEL: &str = "devart_tasks";
@@ -52,7 +53,12 @@ pub async fn serve(
     config.require_strong_secrets()?;
     let listening = pools::listen_options(&config)?;
     let cors = cors::layer(&comma_separated(&config.cors_origins))?;
-    let state = AppState::new(&config, metrics, shutdown.clone())?;
+    let state = AppState::new(&config, console::is_built(), metrics, shutdown.clone())?;
+    let providers = state
+        .issuer()
+        .ok()
+        .map(|issuer| IdentityProviders::new(&config.issuer, &issuer.public_url))
+        .transpose()?;
     let tls = tls(&config, &shutdown)?;
     let socket = listen(config.bind).with_context(|| {
         format!(
@@ -82,7 +88,7 @@ pub async fn serve(
         });
     }
     let door = Door {
-        router: app::router(state.clone(), cors),
+        router: app::router(state.clone(), providers, cors),
         turned_away: too_many_connections,
         tls,
         unreadable,

@@ -1,5 +1,5 @@
 //! Passwords and their hashes: Argon2id in PHC string format. Each takes 19 MiB and a core for some
-//! hundredths of a second: the API lets few at it at a time (services/api/src/password.rs).
+//! hundredths of a second: the API lets few at it at a time (services/api/base/src/password.rs).
 
 use std::ops::RangeInclusive;
 use std::sync::LazyLock;

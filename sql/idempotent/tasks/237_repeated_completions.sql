@@ -2,7 +2,7 @@
 
 -- What the completion of a task answered, for the token with these claims: one row if the task is
 -- DONE under the token's own lease, and its agent and key still count. So a program that lost the
--- answer hears that its work arrived (services/api/src/routes/claims.rs), and nothing else.
+-- answer hears that its work arrived (services/api/tasks/src/claims/routes.rs), and nothing else.
 create or replace function devart_private.repeated_completion(p_claims text, p_task_id uuid)
 returns table (status text, run_at timestamptz) language sql stable security definer
 set search_path = pg_catalog, pg_temp as $$

@@ -234,13 +234,12 @@ fn paths_of_the_source() -> Result<BTreeSet<String>> {
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../services/api/src");
     let mut paths = BTreeSet::from_iter(paths_in(&source.join("openapi.rs"))?);
     paths.extend(paths_in(&source.join("console.rs"))?);
-    paths.extend(paths_in(&source.join("mcp/mod.rs"))?);
-    for folder in ["routes", "routes/auth"] {
-        for entry in fs::read_dir(source.join(folder))? {
-            let file = entry?.path();
-            if file.extension().is_some_and(|extension| extension == "rs") {
-                paths.extend(paths_in(&file)?);
-            }
+    paths.extend(paths_in(&source.join("../mcp/src/lib.rs"))?);
+    for file in crate::support::sources::below("services/api") {
+        let is_in_routes = file.parent().is_some_and(|it| it.ends_with("routes"));
+        let is_rust = file.extension().is_some_and(|extension| extension == "rs");
+        if file.ends_with("routes.rs") || (is_in_routes && is_rust) {
+            paths.extend(paths_in(&file)?);
         }
     }
     Ok(paths)

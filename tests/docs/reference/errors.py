@@ -13,7 +13,7 @@ _CODE = re.compile(r'(?:ApiError|Self)::new\(\s*(?:StatusCode::\w+|status),\s*"(
 
 def _require_api_codes() -> None:
     page = (ROOT / "docs/reference/errors.md").read_text(encoding="utf-8")
-    sources = (path.read_text(encoding="utf-8") for path in ROOT.glob("services/api/src/**/*.rs"))
+    sources = (path.read_text(encoding="utf-8") for path in ROOT.glob("services/api/**/*.rs"))
     codes = {code for source in sources for code in _CODE.findall(source)}
     if missing := sorted(code for code in codes if f"`{code}`" not in page):
         raise SystemExit(f"Add these API error codes to docs/reference/errors.md: {missing}")

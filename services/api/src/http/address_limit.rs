@@ -3,11 +3,10 @@
 use axum::extract::{Request, State};
 use axum::middleware::Next;
 use axum::response::Response;
+use devart_api_base::error::ApiResult;
+use devart_api_base::intake::client_address::ClientAddress;
+use devart_api_base::state::AppState;
 use devart_kit::endpoint::is_probe;
-
-use crate::error::ApiResult;
-use crate::intake::client_address::ClientAddress;
-use crate::state::AppState;
 
 /// Middleware: counts each request but probes against its address and remembers the address.
 ///

@@ -54,7 +54,7 @@ pub fn layer(origins: &[String]) -> anyhow::Result<Option<CorsLayer>> {
         .expose_headers([
             header::RETRY_AFTER,
             header::CONTENT_RANGE,
-            HeaderName::from_static(super::csv::ONLY_PROJECT),
+            HeaderName::from_static(devart_api_base::http::csv::ONLY_PROJECT),
             HeaderName::from_static("x-request-id"),
             // By which supabase-js reads what an error says.
             HeaderName::from_static("x-supabase-api-version"),

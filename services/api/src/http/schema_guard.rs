@@ -3,10 +3,9 @@
 use axum::extract::{Request, State};
 use axum::middleware::Next;
 use axum::response::Response;
+use devart_api_base::error::ApiResult;
+use devart_api_base::state::AppState;
 use devart_kit::endpoint::is_probe;
-
-use crate::error::ApiResult;
-use crate::state::AppState;
 
 /// Middleware: probes pass always, everything else while the gate is open.
 ///

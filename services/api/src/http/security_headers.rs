@@ -4,8 +4,7 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderName, HeaderValue, header};
 use axum::middleware::Next;
 use axum::response::Response;
-
-use crate::state::AppState;
+use devart_api_base::state::AppState;
 
 /// Nobody frames it, nobody keeps it, nobody guesses its type, no address leaks from it, and it
 /// needs nothing of the machine that shows it.

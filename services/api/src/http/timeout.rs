@@ -3,9 +3,8 @@
 use axum::extract::{Request, State};
 use axum::middleware::Next;
 use axum::response::Response;
-
-use crate::error::{ApiError, ApiResult};
-use crate::state::AppState;
+use devart_api_base::error::{ApiError, ApiResult};
+use devart_api_base::state::AppState;
 
 /// Middleware: gives up on a request, reading its body included, after the configured time.
 ///

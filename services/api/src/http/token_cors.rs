@@ -4,8 +4,7 @@ use axum::extract::{MatchedPath, Request};
 use axum::http::{Method, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
-
-use crate::auth::task_access::presented_token;
+use devart_api_base::auth::task_access::presented_token;
 
 const ROUTES: [&str; 6] = [
     "/api/tasks/{id}/stream",

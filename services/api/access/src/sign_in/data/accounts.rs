@@ -1,0 +1,108 @@
+//! Accounts, as their owners see and change them.
+
+use devart_api_base::error::ApiResult;
+use devart_kit::db::{self, OneTrip};
+use serde::Deserialize;
+use serde_json::Value;
+use sqlx::{FromRow, PgPool};
+use url::Url;
+use uuid::Uuid;
+
+use super::granted;
+use crate::sign_in::account::User;
+use crate::sign_in::model::UserMetadata;
+
+/// An account that may log in with a password.
+#[derive(Debug, FromRow)]
+pub struct Account {
+    pub user_id: Uuid,
+    pub email: String,
+    /// Argon2id, PHC string. None when the person logs in some other way.
+    pub encrypted_password: Option<String>,
+    /// Whether it was signed in to from this address before.
+    pub is_known_address: bool,
+}
+
+/// What the owner of an account wants to have another way; none leaves it as it is.
+pub struct Changes {
+    /// Whether the current password was given.
+    pub is_proved: bool,
+    pub encrypted_password: Option<String>,
+    pub user_metadata: Option<UserMetadata>,
+    pub email: Option<String>,
+}
+
+/// An account after a change.
+#[derive(Deserialize)]
+struct Changed {
+    pub user: User,
+}
+
+const ACCOUNT: &str = "
+    select user_id, email, encrypted_password, is_known_address
+    from devart_private.authenticate_password_hash($1, $2)
+        as account (user_id, email, encrypted_password, is_known_address)";
+
+const CHANGE: &str = "select devart_private.change_account($1, $2, $3, $4, $5, $6, $7)";
+
+/// The account with this address of e-mail, as seen from an address of the network.
+pub async fn find(pool: &PgPool, email: &str, address: &str) -> sqlx::Result<Option<Account>> {
+    db::retrying(pool, || {
+        sqlx::query_as(ACCOUNT)
+            .bind(email)
+            .bind(address)
+            .fetch_optional(OneTrip::Alone(pool))
+    })
+    .await
+}
+
+/// Whether anybody may make an account.
+pub async fn sign_up_is_open(pool: &PgPool) -> sqlx::Result<bool> {
+    sqlx::query_scalar("select devart_private.sign_up_is_open()")
+        .fetch_one(OneTrip::Alone(pool))
+        .await
+}
+
+/// The account that a session is for.
+///
+/// # Errors
+/// 403 when session or account are gone.
+pub async fn signed_in(pool: &PgPool, user: Uuid, session: Option<Uuid>) -> ApiResult<User> {
+    let answer: Value = sqlx::query_scalar("select devart_private.signed_in_user($1, $2)")
+        .bind(user)
+        .bind(session)
+        .fetch_one(OneTrip::Alone(pool))
+        .await?;
+    granted(answer)
+}
+
+/// Changes an account, and gives it as it is then. The link of a letter that follows leads to
+/// `place`; without one none is mailed.
+///
+/// # Errors
+/// 400 when the password has to be given, 403 when session or account are gone.
+pub async fn change(
+    pool: &PgPool,
+    (user, session): (Uuid, Option<Uuid>),
+    changes: &Changes,
+    place: Option<&Url>,
+) -> ApiResult<User> {
+    let answer: Value = sqlx::query_scalar(CHANGE)
+        .bind(user)
+        .bind(session)
+        .bind(changes.is_proved)
+        .bind(&changes.encrypted_password)
+        .bind(changes.user_metadata.as_ref().map(UserMetadata::argument))
+        .bind(&changes.email)
+        .bind(place.map(Url::as_str))
+        .fetch_one(OneTrip::Alone(pool))
+        .await?;
+    granted(answer).map(|changed: Changed| changed.user)
+}
+
+/// Whether users may sign in with passwords and email links.
+pub async fn passwords_are_on(pool: &PgPool) -> sqlx::Result<bool> {
+    sqlx::query_scalar("select devart_private.passwords_are_on()")
+        .fetch_one(OneTrip::Alone(pool))
+        .await
+}

@@ -1,0 +1,69 @@
+//! The way to GitHub and back.
+
+use devart_api_base::error::{ApiError, ApiResult};
+use devart_kit::db::OneTrip;
+use devart_kit::secret::Secret;
+use sqlx::{FromRow, PgPool};
+
+use crate::sign_in::account::Visitor;
+
+/// What a browser wanted when it left.
+#[derive(FromRow)]
+pub struct Trip {
+    pub redirect_to: String,
+    pub code_challenge: String,
+}
+
+/// Notes that the browser which keeps `browser` leaves.
+pub async fn leave(
+    pool: &PgPool,
+    state: &Secret,
+    browser: &Secret,
+    trip: &Trip,
+) -> sqlx::Result<()> {
+    sqlx::query("select devart_private.leave_for_github($1, $2, $3, $4)")
+        .bind(&state.sha256()[..])
+        .bind(&browser.sha256()[..])
+        .bind(&trip.redirect_to)
+        .bind(&trip.code_challenge)
+        .execute(OneTrip::Alone(pool))
+        .await?;
+    Ok(())
+}
+
+/// What a browser wanted that comes back; none for another one, a second time, or too late.
+pub async fn come_back(
+    pool: &PgPool,
+    state: &Secret,
+    browser: &Secret,
+) -> sqlx::Result<Option<Trip>> {
+    sqlx::query_as(
+        "select redirect_to, code_challenge from devart_private.return_from_github($1, $2)",
+    )
+    .bind(&state.sha256()[..])
+    .bind(&browser.sha256()[..])
+    .fetch_optional(OneTrip::Alone(pool))
+    .await
+}
+
+/// Notes `code` for the page of this person.
+///
+/// # Errors
+/// 422 when the person may have no account, or GitHub knows no address.
+pub async fn sign_in(
+    pool: &PgPool,
+    visitor: &Visitor,
+    code: &Secret,
+    code_challenge: &str,
+) -> ApiResult<()> {
+    let refused: Option<String> =
+        sqlx::query_scalar("select devart_private.sign_in_by_github($1, $2, $3, $4, $5)")
+            .bind(&visitor.id)
+            .bind(&visitor.email)
+            .bind(&visitor.profile)
+            .bind(&code.sha256()[..])
+            .bind(code_challenge)
+            .fetch_one(OneTrip::Alone(pool))
+            .await?;
+    refused.map_or(Ok(()), |code| Err(ApiError::sign_in(&code)))
+}

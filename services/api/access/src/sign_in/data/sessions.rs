@@ -1,0 +1,86 @@
+//! Sessions: how they begin, go on and end.
+
+use devart_api_base::error::{ApiError, ApiResult};
+use devart_kit::db::OneTrip;
+use devart_kit::secret::Secret;
+use serde::Deserialize;
+use serde_json::Value;
+use sqlx::PgPool;
+use uuid::Uuid;
+
+use super::granted;
+use crate::sign_in::account::User;
+
+/// A session that somebody has begun or goes on with.
+#[derive(Deserialize)]
+pub struct Session {
+    pub session_id: Uuid,
+    /// How the person signed in.
+    pub method: String,
+    /// Seconds since 1970.
+    pub signed_in_at: i64,
+    pub user: User,
+    /// The refresh tokens that came after the one that was presented, each sealed with the one
+    /// before.
+    #[serde(default)]
+    sealed: Vec<String>,
+}
+
+/// Begins a session after the password was found to belong to `encrypted_password`.
+///
+/// # Errors
+/// 400 when that is not the account's any more.
+pub async fn begin(
+    pool: &PgPool,
+    user_id: Uuid,
+    encrypted_password: Option<&str>,
+    refresh: &Secret,
+    address: &str,
+) -> ApiResult<Session> {
+    let answer: Value =
+        sqlx::query_scalar("select devart_private.sign_in_by_password($1, $2, $3, $4)")
+            .bind(user_id)
+            .bind(encrypted_password)
+            .bind(&refresh.sha256()[..])
+            .bind(address)
+            .fetch_one(OneTrip::Alone(pool))
+            .await?;
+    granted(answer)
+}
+
+/// Goes on with the session of a refresh token; gives the one to use from now on.
+///
+/// # Errors
+/// 400 when the token is worth nothing (any more).
+pub async fn refresh(pool: &PgPool, token: &Secret) -> ApiResult<(Session, Secret)> {
+    let next = Secret::random();
+    let answer: Value = sqlx::query_scalar("select devart_private.refresh_session($1, $2, $3)")
+        .bind(&token.sha256()[..])
+        .bind(&next.sha256()[..])
+        .bind(&token.seal(&next)[..])
+        .fetch_one(OneTrip::Alone(pool))
+        .await?;
+    let session: Session = granted(answer)?;
+    if session.sealed.is_empty() {
+        return Ok((session, next));
+    }
+    let mut successors = session.sealed.iter();
+    let newest = successors.try_fold(token.clone(), |token, sealed| token.unseal(sealed));
+    Ok((session, newest.ok_or_else(ApiError::internal)?))
+}
+
+/// Ends sessions of a person; `scope` as in the database.
+pub async fn end(
+    pool: &PgPool,
+    user_id: Uuid,
+    session_id: Option<Uuid>,
+    scope: &str,
+) -> sqlx::Result<()> {
+    sqlx::query("select devart_private.end_sessions($1, $2, $3)")
+        .bind(user_id)
+        .bind(session_id)
+        .bind(scope)
+        .execute(OneTrip::Alone(pool))
+        .await?;
+    Ok(())
+}

@@ -1,0 +1,50 @@
+//! The query that polls for new output and status changes of tasks.
+
+use devart_kit::db::{self, OneTrip};
+use sqlx::{FromRow, PgPool};
+use uuid::Uuid;
+
+use crate::model::output::TaskOutput;
+
+/// What a reader already has of a task.
+#[derive(Clone, Default)]
+pub struct Position {
+    pub task_id: Uuid,
+    pub version: i64,
+    /// The number of chunks; none if it wants no chunks.
+    pub seq: Option<i64>,
+    pub state: String,
+}
+
+/// What a reader lacks.
+#[derive(FromRow)]
+pub struct News {
+    /// The reader's number in the poll, from 1.
+    pub place: i64,
+    pub version: Option<i64>,
+    pub is_reset: bool,
+    pub chunks: Vec<String>,
+    /// None if the task is deleted.
+    pub state: Option<String>,
+    /// JSON text, if the state has changed and no more chunks are stored.
+    output: Option<String>,
+}
+
+impl News {
+    /// Parsed by each reader, so that one bad row cannot fail a poll.
+    pub fn output(&self) -> serde_json::Result<Option<TaskOutput>> {
+        self.output.as_deref().map(serde_json::from_str).transpose()
+    }
+}
+
+pub async fn poll(pool: &PgPool, readers: &[&Position]) -> sqlx::Result<Vec<News>> {
+    db::retrying(pool, || {
+        sqlx::query_as("select * from devart_private.poll_streams($1, $2, $3, $4)")
+            .bind(Vec::from_iter(readers.iter().map(|it| it.task_id)))
+            .bind(Vec::from_iter(readers.iter().map(|it| it.version)))
+            .bind(Vec::from_iter(readers.iter().map(|it| it.seq)))
+            .bind(Vec::from_iter(readers.iter().map(|it| it.state.as_str())))
+            .fetch_all(OneTrip::Alone(pool))
+    })
+    .await
+}

@@ -1,0 +1,179 @@
+//! Room for the bodies of those of whom nobody knows yet who they are: they are bounded together,
+//! for each address, and in time, since no limit of a person or an agent counts for them.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::body::Body;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::time::timeout;
+
+use super::body::{self, Bounds};
+use super::client_address::ClientAddress;
+use crate::error::{ApiError, ApiResult};
+use crate::keyed_semaphore::{KeyedPermit, KeyedSemaphore};
+
+/// Of the room, one address has this part; what else comes from there waits for a turn.
+const SHARE: usize = 8;
+
+/// How long somebody waits for room.
+const PATIENCE: Duration = Duration::from_secs(5);
+
+/// How long a body may be under way: as long as GitHub waits for its answer.
+const SENDING_TIME: Duration = Duration::from_secs(10);
+
+/// The room for bodies of one kind: who fills it keeps out nobody who sends another one.
+pub struct BodyQuota {
+    kibibytes: Arc<Semaphore>,
+    senders: KeyedSemaphore<IpAddr>,
+    patience: Duration,
+    sending_time: Duration,
+}
+
+impl BodyQuota {
+    /// For so many bodies that are as large as they may be.
+    pub fn new(bodies: usize, bounds: Bounds) -> Self {
+        Self::with_times(bodies, bounds, PATIENCE, SENDING_TIME)
+    }
+
+    fn with_times(
+        bodies: usize,
+        bounds: Bounds,
+        patience: Duration,
+        sending_time: Duration,
+    ) -> Self {
+        Self {
+            kibibytes: Arc::new(Semaphore::new(bodies * bounds.kept.div_ceil(1024))),
+            senders: KeyedSemaphore::new(bodies.div_ceil(SHARE), patience),
+            patience,
+            sending_time,
+        }
+    }
+
+    /// Reads a body as [`body::read_parts`] does.
+    ///
+    /// # Errors
+    /// Those, 408 when it does not come in time, 429 when too many come from its address, and 503
+    /// when there is no room for it.
+    pub async fn read(
+        &self,
+        ClientAddress(address): ClientAddress,
+        body: Body,
+        bounds: Bounds,
+        show: impl FnMut(&[u8]),
+    ) -> ApiResult<Option<Vec<u8>>> {
+        let mut place = self.place(address).await?;
+        let reading = body::read_parts(body, bounds, Some(&mut place), show);
+        timeout(self.sending_time, reading)
+            .await
+            .map_err(|_| ApiError::took_too_long())?
+    }
+
+    /// Forgets addresses from which nothing comes.
+    pub fn forget_quiet_keys(&self) {
+        self.senders.forget_quiet_keys();
+    }
+
+    async fn place(&self, address: IpAddr) -> ApiResult<Place> {
+        let turn = self.senders.take(address).await?;
+        let held = Arc::clone(&self.kibibytes)
+            .acquire_many_owned(0)
+            .await
+            .map_err(|_| ApiError::internal())?;
+        Ok(Place {
+            held,
+            patience: self.patience,
+            _turn: turn,
+        })
+    }
+}
+
+/// One body's part of the room, until it is dropped.
+pub struct Place {
+    held: OwnedSemaphorePermit,
+    patience: Duration,
+    _turn: KeyedPermit,
+}
+
+impl Place {
+    /// Makes it as large as so many bytes.
+    ///
+    /// # Errors
+    /// 503 when there is no such room for a while.
+    pub async fn grow_to(&mut self, bytes: usize) -> ApiResult<()> {
+        let missing = bytes.div_ceil(1024).saturating_sub(self.held.num_permits());
+        if missing == 0 {
+            return Ok(());
+        }
+        let missing = u32::try_from(missing).map_err(|_| ApiError::internal())?;
+        let more = Arc::clone(self.held.semaphore()).acquire_many_owned(missing);
+        let more = timeout(self.patience, more).await.map_err(|_| no_room())?;
+        self.held.merge(more.map_err(|_| ApiError::internal())?);
+        Ok(())
+    }
+}
+
+fn no_room() -> ApiError {
+    ApiError::unavailable_because("too many requests are being received; try again")
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io;
+
+    use axum::http::StatusCode;
+
+    use super::*;
+
+    const KIBIBYTES: usize = 64 * 1024;
+
+    fn impatient() -> BodyQuota {
+        BodyQuota::with_times(64, Bounds::USUAL, Duration::ZERO, Duration::ZERO)
+    }
+
+    fn address(last: u8) -> IpAddr {
+        IpAddr::from([192, 0, 2, last])
+    }
+
+    #[tokio::test]
+    async fn one_address_has_an_eighth_of_the_room() {
+        let room = impatient();
+        let mut held = Vec::new();
+        for _ in 0..8 {
+            let mut place = room.place(address(1)).await.expect("a turn");
+            place.grow_to(Bounds::USUAL.kept).await.expect("room");
+            held.push(place);
+        }
+        assert_eq!(room.kibibytes.available_permits(), KIBIBYTES / 8 * 7);
+        let refused = room.place(address(1)).await.err().expect("no turn");
+        assert_eq!(refused.status(), StatusCode::TOO_MANY_REQUESTS);
+        assert!(room.place(address(2)).await.is_ok());
+    }
+
+    #[tokio::test]
+    async fn who_finds_no_room_is_told_to_come_again_and_what_is_dropped_makes_room() {
+        let room = impatient();
+        let mut large = room.place(address(1)).await.expect("a turn");
+        let mut small = room.place(address(2)).await.expect("a turn");
+        large.grow_to((KIBIBYTES - 1) * 1024).await.expect("room");
+        small.grow_to(1).await.expect("the last of it");
+        small.grow_to(1024).await.expect("it has that already");
+        let refused = small.grow_to(1025).await.expect_err("no room");
+        assert_eq!(refused.status(), StatusCode::SERVICE_UNAVAILABLE);
+        drop(large);
+        small.grow_to(1025).await.expect("room again");
+    }
+
+    #[tokio::test]
+    async fn a_body_that_does_not_come_in_time_gives_its_room_back() {
+        let room = impatient();
+        let nothing = futures::stream::pending::<io::Result<Vec<u8>>>();
+        let stalls = Body::from_stream(nothing);
+        let read = room.read(ClientAddress(address(1)), stalls, Bounds::SIGN_IN, |_| ());
+        let refused = read.await.expect_err("too slow");
+        assert_eq!(refused.status(), StatusCode::REQUEST_TIMEOUT);
+        room.forget_quiet_keys();
+        assert_eq!(room.kibibytes.available_permits(), KIBIBYTES);
+    }
+}

@@ -1,0 +1,25 @@
+//! What travels over HTTP: rows as they are answered, and requests as they are accepted.
+//! Descriptions here become the descriptions of the OpenAPI document.
+
+pub mod action;
+pub mod agent;
+pub mod budget;
+pub mod day;
+pub mod file;
+pub mod hold;
+pub mod json;
+pub mod label;
+pub mod output;
+pub mod page_query;
+pub mod published_schema;
+pub mod question;
+pub mod sandbox;
+pub mod scalar;
+pub mod service;
+pub mod service_account;
+pub mod step;
+pub mod stop;
+pub mod task;
+mod validate;
+
+pub use validate::Validate;

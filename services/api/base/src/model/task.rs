@@ -1,0 +1,63 @@
+//! Task types that several areas use.
+
+use devart_core::status;
+use serde::{Deserialize, Serialize};
+use sqlx::FromRow;
+use utoipa::ToSchema;
+
+use super::Validate;
+use super::label::Label;
+
+/// How many tasks have a status.
+#[derive(Debug, Serialize, Deserialize, FromRow, ToSchema)]
+pub struct TaskCount {
+    pub status: TaskStatus,
+    pub tasks: i64,
+    /// The count is a lower bound.
+    pub is_more: bool,
+}
+
+/// How urgent a task is, in the order in which tasks are claimed.
+pub type TaskPriority = Label<status::TaskPriority>;
+
+/// The status of a task.
+pub type TaskStatus = Label<status::TaskStatus>;
+
+/// Whether a task's content is trusted or comes from untrusted input.
+#[derive(
+    Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, sqlx::Type, ToSchema,
+)]
+#[serde(rename_all = "snake_case")]
+#[sqlx(type_name = "text", rename_all = "snake_case")]
+pub enum Trust {
+    #[default]
+    Internal,
+    /// It came from outside, or descends from what did.
+    External,
+}
+
+/// Why a task is cancelled.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Cancellation {
+    #[schema(max_length = 10000)]
+    pub reason: Option<String>,
+}
+
+impl TaskStatus {
+    pub fn has_ended(self) -> bool {
+        matches!(self.as_str(), "DONE" | "SKIPPED" | "FAILED" | "CANCELLED")
+    }
+}
+
+impl Trust {
+    /// The value's name in the database.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Internal => "internal",
+            Self::External => "external",
+        }
+    }
+}
+
+impl Validate for Cancellation {}

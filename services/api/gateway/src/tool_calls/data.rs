@@ -1,0 +1,134 @@
+//! Calls of function tools and of tool servers.
+
+use devart_api_base::data::page::{Limit, Listed, Page, page};
+use sqlx::{PgConnection, Postgres, QueryBuilder};
+use uuid::Uuid;
+
+use super::model::{NewToolCall, ToolCall, ToolCallEnd, ToolCallFilter, ToolCallPermit};
+
+/// A replay shows the texts of its original. A function tool cannot outlast its attempt.
+macro_rules! select_calls {
+    ($texts:literal) => {
+        concat!(
+            "select id, task_id, attempt, agent_id, server, tool, error, effect::text, replay_of,
+                 replay_of is not null as replayed, approval_id, cost_usd, created_at, finished_at,
+                 case when outcome = 'running' and server is null and not exists (
+                     select from devart.tasks t
+                     where t.id = c.task_id and t.attempt = c.attempt and t.status = 'IN_PROGRESS')
+                 then 'unknown' else outcome end as outcome, key_id, ",
+            $texts,
+            " from devart.tool_calls c left join lateral (
+                  select r.arguments, r.result from devart.tool_calls r
+                  where r.id = coalesce(c.replay_of, c.id)) o on true"
+        )
+    };
+}
+
+const LIST: &str = select_calls!(
+    "substr(o.arguments, 1, 4000) as arguments, substr(o.result, 1, 4000) as result,
+     concat(substr(o.arguments, 4001, 1), substr(o.result, 4001, 1)) <> '' as truncated"
+);
+const GET: &str = select_calls!("o.arguments, o.result, false as truncated");
+
+impl Listed for ToolCall {
+    type Place = Uuid;
+
+    fn place(&self) -> Uuid {
+        self.id
+    }
+}
+
+/// The calls that the caller may see, newest first.
+pub async fn list(
+    db: &mut PgConnection,
+    filter: &ToolCallFilter,
+    limit: Limit,
+) -> sqlx::Result<Page<ToolCall>> {
+    let mut query = with_approvers(db, LIST).await?;
+    match filter.task_id {
+        Some(task_id) => query.push(" where task_id = ").push_bind(task_id),
+        None => query.push(" where true"),
+    };
+    // A fork's inherited calls appear when it replays them.
+    query.push(" and attempt is distinct from 0");
+    page(db, query, filter.cursor, limit).await
+}
+
+pub async fn get(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Option<ToolCall>> {
+    let mut query = with_approvers(db, GET).await?;
+    query.push(" where id = ").push_bind(id);
+    query.build_query_as().fetch_optional(db).await
+}
+
+/// Agents may not read approvals, and get the calls alone.
+async fn with_approvers(
+    db: &mut PgConnection,
+    calls: &str,
+) -> sqlx::Result<QueryBuilder<Postgres>> {
+    let may_read = sqlx::query_scalar("select has_table_privilege('devart.approvals', 'select')");
+    Ok(QueryBuilder::new(match may_read.fetch_one(db).await? {
+        false => calls.to_owned(),
+        true => format!(
+            "select * from ({calls}) k left join lateral (
+                 select detail ->> 'approver' as approver, detail ->> 'decided_by' as decided_by
+                 from devart.approvals a where a.id = k.approval_id limit 1) d on true"
+        ),
+    }))
+}
+
+pub async fn begin(
+    db: &mut PgConnection,
+    task_id: Uuid,
+    call: &NewToolCall,
+) -> sqlx::Result<ToolCallPermit> {
+    sqlx::query_as(
+        "select * from devart.begin_tool_call($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12)",
+    )
+    .bind(task_id)
+    .bind(call.lease_token)
+    .bind(&call.tool)
+    .bind(&call.arguments)
+    .bind(call.occurrence)
+    .bind(call.effect.as_str())
+    .bind(call.approval)
+    .bind(call.wait)
+    .bind(call.replay)
+    .bind(&call.within)
+    .bind(&call.replayed_steps)
+    .bind(&call.approver)
+    .fetch_one(db)
+    .await
+}
+
+pub async fn finish(
+    db: &mut PgConnection,
+    task_id: Uuid,
+    call_id: Uuid,
+    end: &ToolCallEnd,
+) -> sqlx::Result<()> {
+    sqlx::query("select devart.finish_tool_call($1, $2, $3, $4, $5, $6)")
+        .bind(task_id)
+        .bind(end.lease_token)
+        .bind(call_id)
+        .bind(&end.result)
+        .bind(end.error.as_ref().map(|text| &text.0))
+        .bind(&end.extra)
+        .execute(db)
+        .await
+        .map(drop)
+}
+
+pub async fn yield_call(
+    db: &mut PgConnection,
+    task_id: Uuid,
+    call_id: Uuid,
+    lease_token: Uuid,
+) -> sqlx::Result<()> {
+    sqlx::query("select devart.yield_tool_call($1, $2, $3)")
+        .bind(task_id)
+        .bind(lease_token)
+        .bind(call_id)
+        .execute(db)
+        .await
+        .map(drop)
+}

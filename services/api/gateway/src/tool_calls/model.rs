@@ -1,0 +1,164 @@
+//! Calls of function tools and of tool servers.
+
+use devart_api_base::model::Validate;
+use devart_api_base::model::json::StorableText;
+use devart_api_base::model::scalar::{Timestamp, Usd};
+use devart_api_base::model::step::StepEffect;
+use serde::{Deserialize, Serialize};
+use sqlx::FromRow;
+use utoipa::{IntoParams, ToSchema};
+use uuid::Uuid;
+
+/// Room for two JSON texts of 8 MiB that are escaped again as strings.
+const BODY_MEBIBYTES: usize = 33;
+
+/// A call of a function tool that an agent is about to make.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewToolCall {
+    pub lease_token: Uuid,
+    #[schema(max_length = 128)]
+    pub tool: String,
+    /// The JSON text of an object, with sorted keys and no spaces; at most 8 MiB.
+    pub arguments: String,
+    /// The call's number among this attempt's calls with the same tool and arguments.
+    #[schema(minimum = 1)]
+    pub occurrence: i32,
+    #[serde(default)]
+    pub effect: StepEffect,
+    /// Whether a user must approve the call. Implies the effect `once`.
+    #[serde(default)]
+    pub approval: bool,
+    /// With `customer`, the task's customer approves the call, as a question.
+    pub approver: Option<String>,
+    /// The seconds to wait in place for an approval. Any value, even 0, allows the verdict
+    /// `pending`.
+    #[schema(minimum = 0, maximum = 86400)]
+    pub wait: Option<i32>,
+    /// With false, the tool runs in every attempt.
+    pub replay: Option<bool>,
+    /// The keys of the enclosing steps, and the ids of the enclosing tool calls.
+    pub within: Option<Vec<String>>,
+    /// The keys of the steps that this attempt has replayed.
+    pub replayed_steps: Option<Vec<String>>,
+}
+
+impl Validate for NewToolCall {
+    const BODY_MEBIBYTES: usize = BODY_MEBIBYTES;
+}
+
+/// Whether to run a tool.
+#[derive(Debug, Serialize, FromRow, ToSchema)]
+pub struct ToolCallPermit {
+    /// `run`: run the tool, then finish the call. `replay`: use `result` or `error`. `rejected`:
+    /// give `error` to the model. `busy`: repeat the request when the task's other steps have
+    /// finished. `pending`: the approval is not decided yet, so repeat the request soon. `waiting`:
+    /// the lease has ended, and the task awaits approval or has failed with `error`.
+    pub verdict: String,
+    pub call_id: Option<Uuid>,
+    pub result: Option<String>,
+    pub error: Option<String>,
+    pub approval_id: Option<Uuid>,
+    /// The call's number among the identical calls of all attempts.
+    #[sqlx(rename = "task_occurrence")]
+    pub occurrence: i32,
+    /// Present if the replayed original wrote to the task's stream. See `POST /api/streams`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub streamed: bool,
+    /// The `extra` that was saved with a replayed outcome.
+    pub extra: Option<String>,
+}
+
+/// The result or error of a function tool.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ToolCallEnd {
+    pub lease_token: Uuid,
+    /// JSON text, at most 8 MiB. A replay returns it unchanged.
+    pub result: Option<String>,
+    /// Cut at 10,000 characters.
+    #[schema(value_type = Option<String>)]
+    pub error: Option<StorableText>,
+    /// JSON text for the SDK's own use, at most 8 MiB. A replay returns it unchanged.
+    pub extra: Option<String>,
+}
+
+impl Validate for ToolCallEnd {
+    const BODY_MEBIBYTES: usize = BODY_MEBIBYTES;
+}
+
+/// The lease under which a tool call runs.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ToolCallYield {
+    pub lease_token: Uuid,
+}
+
+impl Validate for ToolCallYield {}
+
+/// How a tool call ended.
+#[derive(Debug, Clone, Copy, Serialize, sqlx::Type, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[sqlx(type_name = "text", rename_all = "snake_case")]
+pub enum ToolCallOutcome {
+    Running,
+    Succeeded,
+    Failed,
+    /// It was interrupted, and may have run.
+    Unknown,
+    /// It asked for approval. The call after the decision has a record of its own.
+    Waiting,
+    /// An approver rejected it, or the request expired.
+    Rejected,
+    /// devart did not send it; `error` says why.
+    Refused,
+}
+
+/// The record of a tool call.
+#[derive(Debug, Serialize, FromRow, ToSchema)]
+pub struct ToolCall {
+    pub id: Uuid,
+    pub task_id: Option<Uuid>,
+    pub attempt: Option<i32>,
+    pub agent_id: Option<Uuid>,
+    /// The gateway key that made the call.
+    pub key_id: Option<Uuid>,
+    /// Null for a function tool.
+    pub server: Option<String>,
+    pub tool: String,
+    /// JSON text.
+    pub arguments: Option<String>,
+    /// JSON text. From a tool server, it is MCP's `CallToolResult`.
+    pub result: Option<String>,
+    /// The list cut `arguments` or `result` at 4,000 characters.
+    pub truncated: bool,
+    pub error: Option<String>,
+    #[schema(value_type = StepEffect)]
+    pub effect: String,
+    pub outcome: ToolCallOutcome,
+    /// The tool did not run; the outcome is that of `replay_of`.
+    pub replayed: bool,
+    pub replay_of: Option<Uuid>,
+    pub approval_id: Option<Uuid>,
+    /// `customer` if the approval is the customer's confirmation. Null for agents.
+    #[sqlx(default)]
+    pub approver: Option<String>,
+    /// Who answered that confirmation: `customer`, `service:ID` or `user:ID`.
+    #[sqlx(default)]
+    pub decided_by: Option<String>,
+    pub cost_usd: Option<Usd>,
+    pub created_at: Timestamp,
+    pub finished_at: Option<Timestamp>,
+}
+
+/// Which calls to list.
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct ToolCallFilter {
+    pub task_id: Option<Uuid>,
+    #[param(minimum = 1, maximum = 200, default = 50)]
+    pub limit: Option<u32>,
+    /// `next_cursor` of the previous page.
+    pub cursor: Option<Uuid>,
+}

@@ -1,0 +1,60 @@
+//! GitHub, Slack, Telegram, RabbitMQ, webhooks, the outbox, and the realtime and PostgREST proxies.
+
+pub mod broker {
+    mod data;
+    pub mod model;
+    pub mod routes;
+}
+mod github {
+    mod data;
+    mod model;
+    pub mod routes;
+}
+mod outbox {
+    mod data;
+    mod model;
+    pub mod routes;
+}
+mod postgrest {
+    pub mod routes;
+}
+mod realtime {
+    pub mod routes;
+}
+mod slack {
+    mod data;
+    mod model;
+    pub mod routes;
+}
+mod telegram {
+    mod data;
+    pub mod model;
+    pub mod routes;
+}
+mod webhook_endpoints {
+    mod data;
+    mod model;
+    pub mod routes;
+}
+mod webhooks {
+    mod data;
+    mod model;
+    pub mod routes;
+}
+
+use devart_api_base::state::AppState;
+use utoipa_axum::router::OpenApiRouter;
+
+/// The endpoints of this area.
+pub fn router() -> OpenApiRouter<AppState> {
+    OpenApiRouter::new()
+        .merge(outbox::routes::router())
+        .merge(telegram::routes::router())
+        .merge(slack::routes::router())
+        .merge(realtime::routes::router())
+        .merge(postgrest::routes::router())
+        .merge(webhook_endpoints::routes::router())
+        .merge(webhooks::routes::router())
+        .merge(github::routes::router())
+        .merge(broker::routes::router())
+}

@@ -1,0 +1,19 @@
+//! The response to a refused charge.
+
+use devart_api_money::services::model::ChargeOutcome;
+use devart_api_money::services::routes::refusal;
+
+#[test]
+fn a_refusal_says_what_is_left_exactly() {
+    let outcome: ChargeOutcome = serde_json::from_str(
+        r#"{
+            "success": false, "remaining_usd": 0.000001, "reason": "service is suspended",
+            "suspended": true
+        }"#,
+    )
+    .expect("an outcome");
+    let document = refusal(&outcome).document();
+    assert_eq!(document["status"], 402);
+    assert_eq!(document["remaining_usd"].to_string(), "0.000001");
+    assert_eq!(document["reason"], "service is suspended");
+}
