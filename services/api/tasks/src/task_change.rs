@@ -17,7 +17,7 @@ pub enum TaskChange<T> {
     Token(TaskAccess, T),
 }
 
-impl<T: DeserializeOwned + Validate> FromRequest<AppState> for TaskChange<T> {
+impl<T: DeserializeOwned + Validate + Send> FromRequest<AppState> for TaskChange<T> {
     type Rejection = ApiError;
 
     async fn from_request(request: Request, state: &AppState) -> ApiResult<Self> {

@@ -6,6 +6,7 @@ use axum::http::{HeaderMap, HeaderValue, header};
 use devart_core::api_key::Holder;
 use devart_kit::auth::{AUDIENCE, Identity, PresentedKey};
 use devart_kit::db::{self, Caller, Role, Transaction};
+use futures::future::BoxFuture;
 use serde_json::json;
 use sqlx::PgPool;
 use tokio::time::timeout;
@@ -162,6 +163,13 @@ impl FromRequestParts<AppState> for Session {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, state: &AppState) -> ApiResult<Self> {
+        authenticate(parts, state).await
+    }
+}
+
+/// Boxed, so that it is compiled here and not in every crate that has handlers.
+fn authenticate<'a>(parts: &'a Parts, state: &'a AppState) -> BoxFuture<'a, ApiResult<Session>> {
+    Box::pin(async move {
         let is_checked_later = parts.extensions.get::<KeyCheckedLater>().is_some()
             && !parts.headers.contains_key(PROJECT);
         let mut session = match Credential::of(&parts.headers)? {
@@ -176,7 +184,7 @@ impl FromRequestParts<AppState> for Session {
         session.require_lease().await?;
         session.enter_project(&parts.headers).await?;
         Ok(session)
-    }
+    })
 }
 
 /// Extracted before the [`Session`] by a route whose statement refuses a revoked key itself. The

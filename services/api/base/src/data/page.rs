@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::marker::PhantomData;
 
 use futures::TryStreamExt;
+use futures::future::BoxFuture;
 use serde::Serialize;
 use serde_json::value::RawValue;
 use sqlx::postgres::PgRow;
@@ -166,15 +167,27 @@ pub async fn page<T>(
 where
     T: Listed + Serialize + for<'r> FromRow<'r, PgRow> + Send + Unpin,
 {
-    let mut query = after::<T>(query, cursor, limit);
-    let mut rows = query.build_query_as::<T>().fetch(db);
+    let query = after::<T>(query, cursor, limit);
     let mut page = Filling::new(limit);
-    while let Some(row) = rows.try_next().await? {
-        if !page.takes(&row)? {
-            break;
-        }
-    }
+    read_while(db, query, &mut |row| page.takes(&T::from_row(row)?)).await?;
     Ok(page.finish())
+}
+
+/// Passes rows to `takes` until it returns false. Not generic, so that it is compiled once.
+fn read_while<'a>(
+    db: &'a mut PgConnection,
+    mut query: QueryBuilder<Postgres>,
+    takes: &'a mut (dyn FnMut(&PgRow) -> sqlx::Result<bool> + Send),
+) -> BoxFuture<'a, sqlx::Result<()>> {
+    Box::pin(async move {
+        let mut rows = query.build().fetch(db);
+        while let Some(row) = rows.try_next().await? {
+            if !takes(&row)? {
+                break;
+            }
+        }
+        Ok(())
+    })
 }
 
 fn after<T: Listed>(

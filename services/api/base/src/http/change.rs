@@ -1,13 +1,15 @@
 //! A request that changes something: one transaction, at most once per Idempotency-Key.
 
 use axum::extract::{FromRequest, FromRequestParts, Request};
+use axum::http::HeaderMap;
 use axum::response::{IntoResponse, Response};
-use devart_kit::db::{self, AsCaller, OneTrip};
+use devart_kit::db::{self, AsCaller, OneTrip, Transaction};
+use futures::future::BoxFuture;
 use serde::de::DeserializeOwned;
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-use super::idempotency_key::{IdempotencyKey, Reservation};
+use super::idempotency_key::{IdempotencyKey, Reservation, Reserved};
 use super::reply::Reply;
 use super::{nul, service_name};
 use crate::auth::Session;
@@ -19,63 +21,59 @@ use crate::state::AppState;
 
 /// Who wants the change, its body, and the key under which it happens at most once.
 pub struct Change<T> {
+    head: Box<Head>,
+    body: T,
+}
+
+/// The part of a change that does not depend on the type of its body. Its methods return boxed
+/// futures, so that they are compiled once and not for every handler.
+struct Head {
     session: Session,
     key: Option<IdempotencyKey>,
-    body: T,
     /// A member of the body that Postgres may refuse without naming it.
     member_with_nul: Option<String>,
 }
 
-impl<T: DeserializeOwned + Validate> FromRequest<AppState> for Change<T> {
+/// Parses a body and keeps the result.
+type Parse<'a> = &'a mut (dyn FnMut(&HeaderMap, &[u8]) -> ApiResult<()> + Send);
+
+impl<T: DeserializeOwned + Validate + Send> FromRequest<AppState> for Change<T> {
     type Rejection = ApiError;
 
     async fn from_request(request: Request, state: &AppState) -> ApiResult<Self> {
-        let (mut parts, raw_body) = request.into_parts();
-        let session = Session::from_request_parts(&mut parts, state).await?;
-        let target = format!("{} {}\n", parts.method, parts.uri);
-        let bytes = body::read(raw_body, Bounds::mebibytes(T::BODY_MEBIBYTES)).await?;
-        let key = IdempotencyKey::of(&parts.headers, &target, &bytes)?;
-        let refusal = match body::parse(&parts.headers, &bytes) {
-            Ok(body) => return Ok(Self::new(session, key, body, &bytes)),
-            Err(refusal) => refusal,
+        let mut body = None;
+        let mut parse = |headers: &HeaderMap, bytes: &[u8]| {
+            body = Some(body::parse(headers, bytes)?);
+            Ok(())
         };
-        let bytes = service_name::replace_names(&bytes, refusal, &session).await?;
-        let body = body::parse(&parts.headers, &bytes)?;
-        Ok(Self::new(session, key, body, &bytes))
+        let head = Head::read(request, state, T::BODY_MEBIBYTES, &mut parse).await?;
+        let body = body.expect("reading succeeds only after the body was parsed");
+        Ok(Self { head, body })
     }
 }
 
 impl<T> Change<T> {
-    fn new(session: Session, key: Option<IdempotencyKey>, body: T, bytes: &[u8]) -> Self {
-        Self {
-            session,
-            key,
-            body,
-            member_with_nul: nul::member_with_nul(bytes),
-        }
-    }
-
     /// The id of the service that the path refers to.
     ///
     /// # Errors
     /// 404 for an unknown name.
     pub async fn service_id(&self, service: &ServiceRef) -> ApiResult<Uuid> {
-        service.id(&self.session).await
+        service.id(&self.head.session).await
     }
 
     /// The key under which the change happens at most once.
     pub fn idempotency_key(&self) -> Option<&str> {
-        self.key.as_ref().map(IdempotencyKey::as_str)
+        self.head.key.as_ref().map(IdempotencyKey::as_str)
     }
 
     /// For a handler that may answer without running the change itself.
     pub fn parts(&mut self) -> (&mut Session, &T) {
-        (&mut self.session, &self.body)
+        (&mut self.head.session, &self.body)
     }
 
     /// Who wants it.
     pub fn caller_id(&self) -> Uuid {
-        self.session.identity.id()
+        self.head.session.identity.id()
     }
 
     /// Runs the change as the caller in a transaction of any number of statements, and commits it
@@ -88,21 +86,12 @@ impl<T> Change<T> {
     where
         F: AsyncFnOnce(&mut PgConnection, T) -> ApiResult<Reply>,
     {
-        let Some(key) = self.key else {
-            let mut transaction = self.session.begin().await?;
-            let reply = work(&mut transaction, self.body).await;
-            let reply = reply.map_err(|error| nul::name_member(error, self.member_with_nul))?;
-            transaction.commit().await?;
-            return Ok(reply.into_response());
+        let mut open = match self.head.begin().await? {
+            Begun::Open(open) => open,
+            Begun::Done(answer) => return Ok(answer),
         };
-        let mut reserved = match key.reserve(&self.session).await? {
-            Reservation::New(reserved) => reserved,
-            Reservation::Done(answer) => return Ok(answer),
-        };
-        db::assume(&mut reserved.transaction, &self.session.caller).await?;
-        let reply = work(&mut reserved.transaction, self.body).await;
-        let reply = reply.map_err(|error| nul::name_member(error, self.member_with_nul))?;
-        reserved.commit(reply).await
+        let reply = work(open.connection(), self.body).await;
+        open.finish(reply).await
     }
 
     /// Makes the change by one call of a function that takes the caller on itself. Without a key
@@ -115,20 +104,109 @@ impl<T> Change<T> {
     where
         F: AsyncFnOnce(AsCaller<'_>, T) -> ApiResult<Reply>,
     {
-        let caller = &self.session.caller;
-        let Some(key) = self.key else {
-            let connection = OneTrip::Alone(&self.session.pool);
+        let head = *self.head;
+        let caller = &head.session.caller;
+        let Some(key) = head.key else {
+            let connection = OneTrip::Alone(&head.session.pool);
             let reply = work(AsCaller { connection, caller }, self.body).await;
-            let reply = reply.map_err(|error| nul::name_member(error, self.member_with_nul))?;
+            let reply = reply.map_err(|error| nul::name_member(error, head.member_with_nul))?;
             return Ok(reply.into_response());
         };
-        let mut reserved = match key.reserve(&self.session).await? {
+        let mut reserved = match key.reserve(&head.session).await? {
             Reservation::New(reserved) => reserved,
             Reservation::Done(answer) => return Ok(answer),
         };
         let connection = OneTrip::Within(&mut reserved.transaction);
         let reply = work(AsCaller { connection, caller }, self.body).await;
-        let reply = reply.map_err(|error| nul::name_member(error, self.member_with_nul))?;
+        let reply = reply.map_err(|error| nul::name_member(error, head.member_with_nul))?;
         reserved.commit(reply).await
+    }
+}
+
+impl Head {
+    fn read<'a>(
+        request: Request,
+        state: &'a AppState,
+        mebibytes: usize,
+        parse: Parse<'a>,
+    ) -> BoxFuture<'a, ApiResult<Box<Self>>> {
+        Box::pin(async move {
+            let (mut parts, raw_body) = request.into_parts();
+            let session = Session::from_request_parts(&mut parts, state).await?;
+            let target = format!("{} {}\n", parts.method, parts.uri);
+            let mut bytes = body::read(raw_body, Bounds::mebibytes(mebibytes)).await?;
+            let key = IdempotencyKey::of(&parts.headers, &target, &bytes)?;
+            if let Err(refusal) = parse(&parts.headers, &bytes) {
+                bytes = service_name::replace_names(&bytes, refusal, &session).await?;
+                parse(&parts.headers, &bytes)?;
+            }
+            Ok(Box::new(Self {
+                session,
+                key,
+                member_with_nul: nul::member_with_nul(&bytes),
+            }))
+        })
+    }
+
+    fn begin(mut self: Box<Self>) -> BoxFuture<'static, ApiResult<Begun>> {
+        Box::pin(async move {
+            let transaction = match self.key.take() {
+                None => Pending::Plain(self.session.begin().await?),
+                Some(key) => match key.reserve(&self.session).await? {
+                    Reservation::Done(answer) => return Ok(Begun::Done(answer)),
+                    Reservation::New(mut reserved) => {
+                        db::assume(&mut reserved.transaction, &self.session.caller).await?;
+                        Pending::Reserved(reserved)
+                    }
+                },
+            };
+            Ok(Begun::Open(Box::new(Open {
+                transaction,
+                head: self,
+            })))
+        })
+    }
+}
+
+enum Begun {
+    Open(Box<Open>),
+    /// The change was already made under its key, and this is the stored response.
+    Done(Response),
+}
+
+/// A change whose transaction is open.
+struct Open {
+    transaction: Pending,
+    /// Its session counts the request as in flight until the transaction ends.
+    head: Box<Head>,
+}
+
+enum Pending {
+    Plain(Transaction),
+    Reserved(Reserved),
+}
+
+impl Open {
+    fn connection(&mut self) -> &mut PgConnection {
+        match &mut self.transaction {
+            Pending::Plain(transaction) => transaction,
+            Pending::Reserved(reserved) => &mut reserved.transaction,
+        }
+    }
+
+    /// Commits after a reply, and rolls back after an error.
+    fn finish(self: Box<Self>, reply: ApiResult<Reply>) -> BoxFuture<'static, ApiResult<Response>> {
+        Box::pin(async move {
+            let mut open = *self;
+            let member_with_nul = open.head.member_with_nul.take();
+            let reply = reply.map_err(|error| nul::name_member(error, member_with_nul))?;
+            match open.transaction {
+                Pending::Plain(transaction) => {
+                    transaction.commit().await?;
+                    Ok(reply.into_response())
+                }
+                Pending::Reserved(reserved) => reserved.commit(reply).await,
+            }
+        })
     }
 }
