@@ -42,16 +42,18 @@ pub mod sign_in {
     mod signed_in;
 }
 
+use devart_api_base::routing;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
 
 /// The endpoints of this area, except those of [`sign_in`].
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .merge(me::routes::router())
-        .merge(saved_views::routes::router())
-        .merge(people::routes::router())
-        .merge(group_roles::routes::router())
-        .merge(projects::routes::router())
-        .merge(published_keys::routes::router())
+    routing::merge(&[
+        me::routes::router,
+        saved_views::routes::router,
+        people::routes::router,
+        group_roles::routes::router,
+        projects::routes::router,
+        published_keys::routes::router,
+    ])
 }

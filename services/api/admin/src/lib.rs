@@ -39,18 +39,20 @@ mod stops {
     pub mod routes;
 }
 
+use devart_api_base::routing;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
 
 /// The endpoints of this area.
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .merge(health::routes::router())
-        .merge(overview::routes::router())
-        .merge(settings::routes::router())
-        .merge(stops::routes::router())
-        .merge(erasures::routes::router())
-        .merge(configuration::routes::router())
-        .merge(audit::routes::router())
-        .merge(short_ids::routes::router())
+    routing::merge(&[
+        health::routes::router,
+        overview::routes::router,
+        settings::routes::router,
+        stops::routes::router,
+        erasures::routes::router,
+        configuration::routes::router,
+        audit::routes::router,
+        short_ids::routes::router,
+    ])
 }

@@ -16,13 +16,15 @@ mod service_accounts {
     pub mod routes;
 }
 
+use devart_api_base::routing;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
 
 /// The endpoints of this area.
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .merge(agents::routes::router())
-        .merge(sandboxes::routes::router())
-        .merge(service_accounts::routes::router())
+    routing::merge(&[
+        agents::routes::router,
+        sandboxes::routes::router,
+        service_accounts::routes::router,
+    ])
 }

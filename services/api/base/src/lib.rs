@@ -23,6 +23,7 @@ pub mod password;
 pub mod pools;
 mod postgrest;
 mod realtime_proxy;
+pub mod routing;
 pub mod sandbox_proxy;
 mod schema_gate;
 pub mod state;

@@ -31,16 +31,18 @@ mod tools {
     pub mod routes;
 }
 
+use devart_api_base::routing;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
 
 /// The endpoints of this area.
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .merge(tool_calls::routes::router())
-        .merge(tools::routes::router())
-        .merge(models::routes::router())
-        .merge(deployments::routes::router())
-        .merge(gateway_keys::routes::router())
-        .merge(model_calls::routes::router())
+    routing::merge(&[
+        tool_calls::routes::router,
+        tools::routes::router,
+        models::routes::router,
+        deployments::routes::router,
+        gateway_keys::routes::router,
+        model_calls::routes::router,
+    ])
 }

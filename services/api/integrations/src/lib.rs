@@ -42,19 +42,21 @@ mod webhooks {
     pub mod routes;
 }
 
+use devart_api_base::routing;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
 
 /// The endpoints of this area.
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .merge(outbox::routes::router())
-        .merge(telegram::routes::router())
-        .merge(slack::routes::router())
-        .merge(realtime::routes::router())
-        .merge(postgrest::routes::router())
-        .merge(webhook_endpoints::routes::router())
-        .merge(webhooks::routes::router())
-        .merge(github::routes::router())
-        .merge(broker::routes::router())
+    routing::merge(&[
+        outbox::routes::router,
+        telegram::routes::router,
+        slack::routes::router,
+        realtime::routes::router,
+        postgrest::routes::router,
+        webhook_endpoints::routes::router,
+        webhooks::routes::router,
+        github::routes::router,
+        broker::routes::router,
+    ])
 }

@@ -41,18 +41,20 @@ pub mod services {
     pub mod routes;
 }
 
+use devart_api_base::routing;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
 
 /// The endpoints of this area.
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .merge(services::routes::router())
-        .merge(holds::routes::router())
-        .merge(prices::routes::router())
-        .merge(budgets::routes::router())
-        .merge(rate_limits::routes::router())
-        .merge(analytics::routes::router())
-        .merge(cost_report::routes::router())
-        .merge(ledger::routes::router())
+    routing::merge(&[
+        services::routes::router,
+        holds::routes::router,
+        prices::routes::router,
+        budgets::routes::router,
+        rate_limits::routes::router,
+        analytics::routes::router,
+        cost_report::routes::router,
+        ledger::routes::router,
+    ])
 }

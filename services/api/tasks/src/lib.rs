@@ -70,22 +70,24 @@ pub mod tasks {
     mod trace_context;
 }
 
+use devart_api_base::routing;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
 
 /// The endpoints of this area.
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .merge(tasks::routes::router())
-        .merge(boards::routes::router())
-        .merge(records::routes::router())
-        .merge(claims::routes::router())
-        .merge(steps::routes::router())
-        .merge(files::routes::router())
-        .merge(questions::routes::router())
-        .merge(conversations::routes::router())
-        .merge(outputs::routes::router())
-        .merge(streams::routes::router())
-        .merge(task_logs::routes::router())
-        .merge(task_tokens::routes::router())
+    routing::merge(&[
+        tasks::routes::router,
+        boards::routes::router,
+        records::routes::router,
+        claims::routes::router,
+        steps::routes::router,
+        files::routes::router,
+        questions::routes::router,
+        conversations::routes::router,
+        outputs::routes::router,
+        streams::routes::router,
+        task_logs::routes::router,
+        task_tokens::routes::router,
+    ])
 }

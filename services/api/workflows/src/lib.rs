@@ -36,17 +36,19 @@ mod workflows {
     pub mod routes;
 }
 
+use devart_api_base::routing;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
 
 /// The endpoints of this area.
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .merge(marketplace::routes::router())
-        .merge(workflows::routes::router())
-        .merge(runs::routes::router())
-        .merge(schedules::routes::router())
-        .merge(approvals::routes::router())
-        .merge(approval_grants::routes::router())
-        .merge(knowledge::routes::router())
+    routing::merge(&[
+        marketplace::routes::router,
+        workflows::routes::router,
+        runs::routes::router,
+        schedules::routes::router,
+        approvals::routes::router,
+        approval_grants::routes::router,
+        knowledge::routes::router,
+    ])
 }

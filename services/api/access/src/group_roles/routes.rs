@@ -7,15 +7,15 @@ use devart_api_base::error::ApiResult;
 use devart_api_base::http::change::Change;
 use devart_api_base::http::reply::Reply;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{GroupRole, GroupRoles};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new().routes(routes!(list_group_roles, set_group_role))
+    routes![list_group_roles, set_group_role]
 }
 
 /// List group mappings

@@ -4,18 +4,16 @@ use axum::Json;
 use devart_api_base::auth::Session;
 use devart_api_base::error::ApiResult;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use devart_kit::auth::Identity;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{Me, RemainingBudgets};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(me))
-        .routes(routes!(budgets))
+    routes![me, budgets]
 }
 
 /// Who am I

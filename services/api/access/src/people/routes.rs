@@ -11,21 +11,26 @@ use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::{Id, UrlQuery};
 use devart_api_base::intake::body::NoBody;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use devart_kit::{db, mail};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{GivenKeys, Invitation, InvitedPerson, Person, PersonFilter, PersonRole};
 use crate::sign_in::data::links;
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list, invite))
-        .routes(routes!(role, set_role))
-        .routes(routes!(get, remove))
-        .routes(routes!(suspend_user, unsuspend_user))
+    routes![
+        list,
+        invite,
+        role,
+        set_role,
+        get,
+        remove,
+        suspend_user,
+        unsuspend_user
+    ]
 }
 
 /// List users

@@ -10,10 +10,10 @@ use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::{Email, Name};
 use devart_api_base::intake::body::NoBody;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use devart_kit::db;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{
@@ -23,13 +23,19 @@ use super::model::{
 use crate::sign_in::data::links;
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list_projects, create_project))
-        .routes(routes!(get_project, update_project, delete_project))
-        .routes(routes!(list_members))
-        .routes(routes!(set_member, remove_member))
-        .routes(routes!(list_billing_users))
-        .routes(routes!(add_billing_user, remove_billing_user))
+    routes![
+        list_projects,
+        create_project,
+        get_project,
+        update_project,
+        delete_project,
+        list_members,
+        set_member,
+        remove_member,
+        list_billing_users,
+        add_billing_user,
+        remove_billing_user
+    ]
 }
 
 /// List your projects

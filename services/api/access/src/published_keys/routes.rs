@@ -3,14 +3,14 @@
 use axum::Json;
 use axum::extract::State;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::model::{PublishedKey, PublishedKeys};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new().routes(routes!(published_keys))
+    routes![published_keys]
 }
 
 /// Get the token signing keys

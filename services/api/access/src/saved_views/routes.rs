@@ -9,17 +9,15 @@ use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::Id;
 use devart_api_base::intake::body::NoBody;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{NewView, SavedView, SavedViews};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list, save))
-        .routes(routes!(delete))
+    routes![list, save, delete]
 }
 
 /// List my views

@@ -7,18 +7,16 @@ use devart_api_base::error::ApiResult;
 use devart_api_base::http::change::Change;
 use devart_api_base::http::reply::Reply;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use serde_json::Value;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{AppliedConfig, NewConfig};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(export_config, apply_config))
-        .routes(routes!(config_schema))
+    routes![export_config, apply_config, config_schema]
 }
 
 /// Export the configuration

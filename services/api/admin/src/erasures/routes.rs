@@ -9,19 +9,22 @@ use devart_api_base::http::change::Change;
 use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::{Id, UrlQuery};
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{Erasure, ErasureFilter, ErasurePreview, NewErasure, Retention};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list_erasures, erase))
-        .routes(routes!(preview_erasure))
-        .routes(routes!(get_erasure))
-        .routes(routes!(get_retention, set_retention))
+    routes![
+        list_erasures,
+        erase,
+        preview_erasure,
+        get_erasure,
+        get_retention,
+        set_retention
+    ]
 }
 
 /// List erasures

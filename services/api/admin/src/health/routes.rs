@@ -4,11 +4,11 @@ use axum::Json;
 use axum::extract::State;
 use devart_api_base::error::{ApiError, ApiResult};
 use devart_api_base::openapi::{Problem, ProblemsOnTheWay};
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use serde::Serialize;
 use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 /// The health of this process.
 #[derive(Debug, Serialize, ToSchema)]
@@ -20,10 +20,7 @@ pub struct Health {
 const OK: Json<Health> = Json(Health { status: "ok" });
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(healthz))
-        .routes(routes!(readyz))
-        .routes(routes!(metrics))
+    routes![healthz, readyz, metrics]
 }
 
 /// Liveness

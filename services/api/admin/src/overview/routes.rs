@@ -7,19 +7,15 @@ use devart_api_base::error::ApiResult;
 use devart_api_base::http::url::UrlQuery;
 use devart_api_base::model::page_query::PageQuery;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{Alert, Overview, SystemHealth, WebhookDelivery};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(overview))
-        .routes(routes!(health))
-        .routes(routes!(alerts))
-        .routes(routes!(deliveries))
+    routes![overview, health, alerts, deliveries]
 }
 
 /// Get the overview

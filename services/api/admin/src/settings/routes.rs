@@ -10,17 +10,15 @@ use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::{Key, UrlQuery};
 use devart_api_base::intake::body::NoBody;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{Setting, SettingFilter, SettingValue};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list))
-        .routes(routes!(get, put, delete))
+    routes![list, get, put, delete]
 }
 
 /// List settings

@@ -6,15 +6,15 @@ use devart_api_base::auth::Session;
 use devart_api_base::error::ApiResult;
 use devart_api_base::http::url::Key;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::ShortIdMatches;
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new().routes(routes!(find))
+    routes![find]
 }
 
 /// Look up a short id

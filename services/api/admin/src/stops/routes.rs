@@ -11,26 +11,28 @@ use devart_api_base::intake::body::NoBody;
 use devart_api_base::model::service::ServiceRef;
 use devart_api_base::model::stop::StopScope;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 use uuid::Uuid;
 
 use super::data;
 use super::model::{NewPause, NewStop, Resumption, Stop, Stops};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list, stop))
-        .routes(routes!(release))
-        .routes(routes!(pause_agent))
-        .routes(routes!(resume_agent))
-        .routes(routes!(pause_service))
-        .routes(routes!(resume_service))
-        .routes(routes!(pause_run))
-        .routes(routes!(resume_run))
-        .routes(routes!(pause_task))
-        .routes(routes!(resume_task))
+    routes![
+        list,
+        stop,
+        release,
+        pause_agent,
+        resume_agent,
+        pause_service,
+        resume_service,
+        pause_run,
+        resume_run,
+        pause_task,
+        resume_task
+    ]
 }
 
 /// List stops and pauses

@@ -13,11 +13,11 @@ use devart_api_base::http::url::{Id, Key, UrlQuery};
 use devart_api_base::intake::body::{JsonBody, NoBody};
 use devart_api_base::model::agent::HeartbeatAnswer;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use devart_kit::auth::{AGENT_TOKEN_LIFETIME, Identity, TaskLease};
 use devart_kit::db::OneTrip;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 use uuid::Uuid;
 
 use super::data;
@@ -30,16 +30,9 @@ use super::model::{
 const MAX_BATCHED_DETAIL_BYTES: usize = 2048;
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(register))
-        .routes(routes!(list))
-        .routes(routes!(get))
-        .routes(routes!(activity))
-        .routes(routes!(heartbeat))
-        .routes(routes!(activate))
-        .routes(routes!(create_key))
-        .routes(routes!(delete_key))
-        .routes(routes!(token))
+    routes![
+        register, list, get, activity, heartbeat, activate, create_key, delete_key, token
+    ]
 }
 
 /// Register an agent

@@ -18,13 +18,13 @@ use devart_api_base::http::url::{Id, UrlQuery};
 use devart_api_base::intake::body::JsonBody;
 use devart_api_base::model::sandbox::{SandboxCommand, SandboxLogQuery, SandboxPath};
 use devart_api_base::openapi::{Problem, Problems, Stopped};
+use devart_api_base::routes;
 use devart_api_base::sandbox_proxy::{SandboxProxy, until};
 use devart_api_base::state::AppState;
 use devart_kit::auth::{AGENT_TOKEN_LIFETIME, SandboxProgram, TaskLease};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep, sleep_until};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 use uuid::Uuid;
 
 use super::data::{self, SandboxUse};
@@ -47,15 +47,18 @@ const NOT_FOR_THE_CALLER: [StatusCode; 3] = [
 ];
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(request))
-        .routes(routes!(list))
-        .routes(routes!(get, terminate))
-        .routes(routes!(token))
-        .routes(routes!(extend))
-        .routes(routes!(exec))
-        .routes(routes!(logs))
-        .routes(routes!(read_files, write_files))
+    routes![
+        request,
+        list,
+        get,
+        terminate,
+        token,
+        extend,
+        exec,
+        logs,
+        read_files,
+        write_files
+    ]
 }
 
 /// Request a sandbox

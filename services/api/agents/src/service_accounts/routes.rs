@@ -10,9 +10,9 @@ use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::{Id, Key, UrlQuery};
 use devart_api_base::intake::body::NoBody;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{
@@ -21,12 +21,7 @@ use super::model::{
 use crate::agents::model::{IssuedKey, NewKey};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list, create))
-        .routes(routes!(delete))
-        .routes(routes!(adopt))
-        .routes(routes!(create_key))
-        .routes(routes!(delete_key))
+    routes![list, create, delete, adopt, create_key, delete_key]
 }
 
 /// List service accounts

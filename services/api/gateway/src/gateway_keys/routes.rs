@@ -11,9 +11,9 @@ use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::{Id, UrlQuery};
 use devart_api_base::intake::body::NoBody;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{
@@ -22,13 +22,16 @@ use super::model::{
 };
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list, create))
-        .routes(routes!(update, revoke))
-        .routes(routes!(rotate))
-        .routes(routes!(allowance))
-        .routes(routes!(request_allowance))
-        .routes(routes!(set_policy))
+    routes![
+        list,
+        create,
+        update,
+        revoke,
+        rotate,
+        allowance,
+        request_allowance,
+        set_policy
+    ]
 }
 
 /// List gateway keys

@@ -8,17 +8,15 @@ use devart_api_base::data::text_search::search;
 use devart_api_base::error::{ApiError, ApiResult};
 use devart_api_base::http::url::{Id, UrlQuery};
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{ModelCall, ModelCallDetail, ModelCallFilter};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list))
-        .routes(routes!(get))
+    routes![list, get]
 }
 
 /// List model calls

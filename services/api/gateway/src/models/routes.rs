@@ -15,9 +15,9 @@ use devart_api_base::http::url::{Id, UrlQuery};
 use devart_api_base::intake::body::{JsonBody, NoBody};
 use devart_api_base::model::service::ServiceRef;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{
@@ -30,14 +30,16 @@ const TEST_TIMEOUT: Duration = Duration::from_secs(25);
 const TEST_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list, add))
-        .routes(routes!(remove))
-        .routes(routes!(test))
-        .routes(routes!(update_prices))
-        .routes(routes!(catalog))
-        .routes(routes!(address))
-        .routes(routes!(access))
+    routes![
+        list,
+        add,
+        remove,
+        test,
+        update_prices,
+        catalog,
+        address,
+        access
+    ]
 }
 
 /// List models

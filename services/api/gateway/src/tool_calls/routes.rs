@@ -9,9 +9,9 @@ use devart_api_base::http::change::Change;
 use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::{CallId, Id, UrlQuery};
 use devart_api_base::openapi::{Problems, Stopped};
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{
@@ -19,12 +19,7 @@ use super::model::{
 };
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list))
-        .routes(routes!(get))
-        .routes(routes!(begin))
-        .routes(routes!(finish))
-        .routes(routes!(yield_call))
+    routes![list, get, begin, finish, yield_call]
 }
 
 /// List tool calls

@@ -9,18 +9,15 @@ use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::Id;
 use devart_api_base::intake::body::NoBody;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{NewToolRule, ToolCatalog, ToolRule};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list))
-        .routes(routes!(set_rule))
-        .routes(routes!(delete_rule))
+    routes![list, set_rule, delete_rule]
 }
 
 /// List tool servers, tools and rules

@@ -11,9 +11,9 @@ use devart_api_base::http::url::{Id, Key, UrlQuery};
 use devart_api_base::intake::body::NoBody;
 use devart_api_base::model::page_query::PageQuery;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{
@@ -21,12 +21,14 @@ use super::model::{
 };
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(feedback))
-        .routes(routes!(pull_request))
-        .routes(routes!(rules, set_rule))
-        .routes(routes!(delete_rule))
-        .routes(routes!(redeliver))
+    routes![
+        feedback,
+        pull_request,
+        rules,
+        set_rule,
+        delete_rule,
+        redeliver
+    ]
 }
 
 /// Post to a pull request

@@ -9,18 +9,15 @@ use devart_api_base::http::change::Change;
 use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::UrlQuery;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{BuriedRows, HandledRows, OutboxFilter, OutboxRow};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list))
-        .routes(routes!(replay))
-        .routes(routes!(purge))
+    routes![list, replay, purge]
 }
 
 /// List outbox messages

@@ -8,19 +8,22 @@ use devart_api_base::http::change::Change;
 use devart_api_base::http::reply::Reply;
 use devart_api_base::intake::body::NoBody;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{SlackChannel, SlackStatus};
 use crate::telegram::model::LinkCode;
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(link_slack, unlink_slack))
-        .routes(routes!(slack_status))
-        .routes(routes!(set_slack_channel, remove_slack_channel))
+    routes![
+        link_slack,
+        unlink_slack,
+        slack_status,
+        set_slack_channel,
+        remove_slack_channel
+    ]
 }
 
 /// Link my Slack account

@@ -10,9 +10,9 @@ use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::{Id, UrlQuery};
 use devart_api_base::intake::body::NoBody;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{
@@ -21,13 +21,17 @@ use super::model::{
 };
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list_webhooks, create_webhook))
-        .routes(routes!(get_webhook, update_webhook, delete_webhook))
-        .routes(routes!(rotate_webhook))
-        .routes(routes!(test_webhook))
-        .routes(routes!(webhook_messages))
-        .routes(routes!(resend_webhook))
+    routes![
+        list_webhooks,
+        create_webhook,
+        get_webhook,
+        update_webhook,
+        delete_webhook,
+        rotate_webhook,
+        test_webhook,
+        webhook_messages,
+        resend_webhook
+    ]
 }
 
 /// List webhook endpoints

@@ -11,11 +11,11 @@ use devart_api_base::intake::github_delivery::{
     DeliveryForm, Encoding, header, verifier, wrong_signature,
 };
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use serde_json::Value;
 use sqlx::PgPool;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::DeliveryOutcome;
@@ -33,7 +33,7 @@ const BOUNDS: Bounds = Bounds {
 };
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new().routes(routes!(github))
+    routes![github]
 }
 
 /// Receive a GitHub delivery

@@ -10,9 +10,9 @@ use devart_api_base::http::csv::{self, CsvOptions, CsvQuery};
 use devart_api_base::http::url::{Id, UrlQuery};
 use devart_api_base::model::page_query::PageQuery;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{
@@ -20,14 +20,15 @@ use super::model::{
 };
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(task_costs))
-        .routes(routes!(service_usage))
-        .routes(routes!(export_usage))
-        .routes(routes!(waste))
-        .routes(routes!(forecast))
-        .routes(routes!(outliers))
-        .routes(routes!(of_task))
+    routes![
+        task_costs,
+        service_usage,
+        export_usage,
+        waste,
+        forecast,
+        outliers,
+        of_task
+    ]
 }
 
 /// Get task costs

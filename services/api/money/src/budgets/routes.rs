@@ -10,9 +10,9 @@ use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::{Id, UrlQuery};
 use devart_api_base::intake::body::NoBody;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{
@@ -21,11 +21,16 @@ use super::model::{
 };
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list, create))
-        .routes(routes!(update, delete))
-        .routes(routes!(member_default, set_member_default))
-        .routes(routes!(defaults, update_defaults))
+    routes![
+        list,
+        create,
+        update,
+        delete,
+        member_default,
+        set_member_default,
+        defaults,
+        update_defaults
+    ]
 }
 
 /// List budgets

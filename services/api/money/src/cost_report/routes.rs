@@ -8,17 +8,15 @@ use devart_api_base::error::ApiResult;
 use devart_api_base::http::csv::{self, CsvOptions, CsvQuery};
 use devart_api_base::http::url::UrlQuery;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{CostReport, ReportFilter};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(report))
-        .routes(routes!(export_report))
+    routes![report, export_report]
 }
 
 /// Get a cost report

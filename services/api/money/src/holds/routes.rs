@@ -7,9 +7,9 @@ use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::{ChargeId, HoldId};
 use devart_api_base::model::hold::{DispatchOutcome, Settlement};
 use devart_api_base::openapi::{Problem, Problems, Stopped};
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{
@@ -18,13 +18,7 @@ use super::model::{
 };
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(dispatch))
-        .routes(routes!(mark_dispatched))
-        .routes(routes!(extend))
-        .routes(routes!(settle))
-        .routes(routes!(release))
-        .routes(routes!(correct))
+    routes![dispatch, mark_dispatched, extend, settle, release, correct]
 }
 
 /// Reserve money before a call

@@ -9,17 +9,15 @@ use devart_api_base::error::ApiResult;
 use devart_api_base::http::csv::{self, CsvOptions, CsvQuery, Export};
 use devart_api_base::http::url::UrlQuery;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{LedgerEntry, LedgerFilter};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list))
-        .routes(routes!(export))
+    routes![list, export]
 }
 
 /// List charges

@@ -10,18 +10,15 @@ use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::{PriceId, UrlQuery};
 use devart_api_base::model::service::ServiceRef;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{NewServicePrice, PriceCorrection, PriceEnd, PriceFilter, ServicePrice};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list, set))
-        .routes(routes!(correct))
-        .routes(routes!(end))
+    routes![list, set, correct, end]
 }
 
 /// List a service's prices

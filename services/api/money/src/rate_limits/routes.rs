@@ -7,15 +7,15 @@ use devart_api_base::error::ApiResult;
 use devart_api_base::http::change::Change;
 use devart_api_base::http::reply::Reply;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{NewRateLimit, RateLimits};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new().routes(routes!(list_rate_limits, set_rate_limit))
+    routes![list_rate_limits, set_rate_limit]
 }
 
 /// List rate limits and their usage

@@ -12,10 +12,10 @@ use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::UrlQuery;
 use devart_api_base::model::service::ServiceRef;
 use devart_api_base::openapi::{Problem, Problems};
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use serde_json::json;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{
@@ -24,14 +24,17 @@ use super::model::{
 };
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list, create))
-        .routes(routes!(status))
-        .routes(routes!(get, update))
-        .routes(routes!(increase_budget))
-        .routes(routes!(defer))
-        .routes(routes!(share))
-        .routes(routes!(charge))
+    routes![
+        list,
+        create,
+        status,
+        get,
+        update,
+        increase_budget,
+        defer,
+        share,
+        charge
+    ]
 }
 
 /// List services

@@ -10,9 +10,9 @@ use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::{Id, UrlQuery};
 use devart_api_base::model::page_query::PageQuery;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{
@@ -22,13 +22,7 @@ use crate::tasks;
 use crate::tasks::model::Task;
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(counts))
-        .routes(routes!(timeline))
-        .routes(routes!(children))
-        .routes(routes!(messages))
-        .routes(routes!(replay))
-        .routes(routes!(change))
+    routes![counts, timeline, children, messages, replay, change]
 }
 
 /// Count tasks by status

@@ -11,10 +11,10 @@ use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::Id;
 use devart_api_base::intake::body::{JsonBody, NoBody};
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use devart_kit::db::{AsCaller, OneTrip};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 use uuid::Uuid;
 
 use super::claim::Claim;
@@ -28,15 +28,16 @@ use crate::completions;
 use crate::completions::model::{CompletionOutcomes, TaskCompletions};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(claim))
-        .routes(routes!(start))
-        .routes(routes!(set_status))
-        .routes(routes!(complete_tasks))
-        .routes(routes!(report_failure))
-        .routes(routes!(extend_lease))
-        .routes(routes!(release))
-        .routes(routes!(decline))
+    routes![
+        claim,
+        start,
+        set_status,
+        complete_tasks,
+        report_failure,
+        extend_lease,
+        release,
+        decline
+    ]
 }
 
 /// Claim tasks

@@ -12,10 +12,10 @@ use devart_api_base::error::{ApiError, ApiResult};
 use devart_api_base::http::url::{FileId, Id, UrlQuery};
 use devart_api_base::model::file::TaskFile;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use futures::{StreamExt, TryStreamExt, stream};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data::{self, Upload};
 use super::model::{FileName, TaskFiles};
@@ -24,10 +24,7 @@ const PART_BYTES: usize = 512 << 10;
 const FILE_BYTES: usize = 25 << 20;
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(upload_input))
-        .routes(routes!(list_files, upload_output))
-        .routes(routes!(download_file))
+    routes![upload_input, list_files, upload_output, download_file]
 }
 
 /// Upload an input file

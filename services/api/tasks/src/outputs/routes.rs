@@ -7,17 +7,15 @@ use devart_api_base::http::url::Id;
 use devart_api_base::intake::body::JsonBody;
 use devart_api_base::model::output::TaskOutput;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{NewAccessToken, TaskAccessToken};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(task_output))
-        .routes(routes!(create_access_token))
+    routes![task_output, create_access_token]
 }
 
 /// Get a task's output

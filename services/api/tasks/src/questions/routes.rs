@@ -6,9 +6,9 @@ use devart_api_base::http::change::Change;
 use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::{Id, QuestionId};
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{NewQuestion, QuestionAnswer};
@@ -16,9 +16,7 @@ use crate::steps::model::Wait;
 use crate::task_change::TaskChange;
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(ask_question))
-        .routes(routes!(answer_question))
+    routes![ask_question, answer_question]
 }
 
 /// Ask a question

@@ -8,18 +8,16 @@ use devart_api_base::http::change::Change;
 use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::Id;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::TaskFork;
 use crate::tasks::model::Task;
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(fork))
-        .routes(routes!(export))
+    routes![fork, export]
 }
 
 /// Fork a task

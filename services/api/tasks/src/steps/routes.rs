@@ -9,9 +9,9 @@ use devart_api_base::http::change::Change;
 use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::{Id, Key, UrlQuery};
 use devart_api_base::openapi::{Problems, Stopped};
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{
@@ -21,15 +21,7 @@ use super::model::{
 use crate::tasks;
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list))
-        .routes(routes!(begin))
-        .routes(routes!(complete))
-        .routes(routes!(fail))
-        .routes(routes!(confirm))
-        .routes(routes!(wait))
-        .routes(routes!(emit))
-        .routes(routes!(why))
+    routes![list, begin, complete, fail, confirm, wait, emit, why]
 }
 
 /// List a task's steps

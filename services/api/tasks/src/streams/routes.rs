@@ -15,12 +15,12 @@ use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::Id;
 use devart_api_base::keyed_semaphore::KeyedPermit;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use futures::{StreamExt, stream};
 use serde_json::json;
 use tokio::time::{Instant, timeout_at};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{StreamEvent, StreamResults, StreamWrites};
@@ -30,9 +30,7 @@ const KEEP_ALIVE: Duration = Duration::from_secs(15);
 const COMMENT: &str = ":\n\n";
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(write))
-        .routes(routes!(read))
+    routes![write, read]
 }
 
 /// Write to output streams

@@ -8,16 +8,16 @@ use devart_api_base::error::{ApiError, ApiResult};
 use devart_api_base::http::url::Id;
 use devart_api_base::intake::body::JsonBody;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use devart_kit::auth::Identity;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{TaskToken, TaskTokenRequest};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new().routes(routes!(issue))
+    routes![issue]
 }
 
 /// Get a token for a whole attempt

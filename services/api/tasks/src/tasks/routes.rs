@@ -15,10 +15,10 @@ use devart_api_base::http::url::{Id, UrlQuery};
 use devart_api_base::intake::body::NoBody;
 use devart_api_base::model::task::Cancellation;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use devart_kit::auth::Identity;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::history::{HistoryQuery, TaskHistory};
@@ -30,15 +30,9 @@ use crate::outputs;
 use crate::task_change::TaskChange;
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list, create))
-        .routes(routes!(get, update, delete))
-        .routes(routes!(events))
-        .routes(routes!(cancel))
-        .routes(routes!(retry))
-        .routes(routes!(unflag))
-        .routes(routes!(trust))
-        .routes(routes!(outside))
+    routes![
+        list, create, get, update, delete, events, cancel, retry, unflag, trust, outside
+    ]
 }
 
 /// Create a task

@@ -10,9 +10,9 @@ use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::{Id, UrlQuery};
 use devart_api_base::intake::body::NoBody;
 use devart_api_base::openapi::{Problems, Stopped};
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{
@@ -20,13 +20,7 @@ use super::model::{
 };
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list, request))
-        .routes(routes!(inbox))
-        .routes(routes!(snooze))
-        .routes(routes!(acknowledge))
-        .routes(routes!(decide))
-        .routes(routes!(consume))
+    routes![list, request, inbox, snooze, acknowledge, decide, consume]
 }
 
 /// List approvals

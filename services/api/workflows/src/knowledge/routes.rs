@@ -14,10 +14,10 @@ use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::{Id, UrlQuery};
 use devart_api_base::intake::body::{JsonBody, NoBody};
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use tokio::time::{Instant, sleep_until};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{
@@ -32,10 +32,7 @@ const PATIENCE: Duration = Duration::from_secs(2);
 const BETWEEN_LOOKS: Duration = Duration::from_millis(250);
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list, add))
-        .routes(routes!(get, delete))
-        .routes(routes!(search))
+    routes![list, add, get, delete, search]
 }
 
 /// List documents

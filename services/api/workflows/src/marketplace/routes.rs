@@ -12,11 +12,11 @@ use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::{ItemName, UrlQuery, segment};
 use devart_api_base::model::label::Label;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use devart_core::status::ItemStatus;
 use serde_json::Value;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data::{self, Found};
 use super::model::{
@@ -25,14 +25,9 @@ use super::model::{
 };
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(search, publish))
-        .routes(routes!(versions))
-        .routes(routes!(get))
-        .routes(routes!(install))
-        .routes(routes!(yank))
-        .routes(routes!(set_status))
-        .routes(routes!(card))
+    routes![
+        search, publish, versions, get, install, yank, set_status, card
+    ]
 }
 
 /// Search the marketplace

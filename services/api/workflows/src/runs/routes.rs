@@ -11,20 +11,15 @@ use devart_api_base::http::url::{Id, UrlQuery};
 use devart_api_base::intake::body::NoBody;
 use devart_api_base::model::task::Cancellation;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{Fork, Run, RunDetail, RunFilter};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list))
-        .routes(routes!(get))
-        .routes(routes!(cancel))
-        .routes(routes!(retry))
-        .routes(routes!(fork))
+    routes![list, get, cancel, retry, fork]
 }
 
 /// List runs

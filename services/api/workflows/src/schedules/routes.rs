@@ -10,9 +10,9 @@ use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::{Id, UrlQuery};
 use devart_api_base::intake::body::NoBody;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{
@@ -21,12 +21,7 @@ use super::model::{
 };
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list, create))
-        .routes(routes!(get, update, delete))
-        .routes(routes!(preview))
-        .routes(routes!(next))
-        .routes(routes!(starts))
+    routes![list, create, get, update, delete, preview, next, starts]
 }
 
 /// List schedules

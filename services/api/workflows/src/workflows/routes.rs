@@ -10,10 +10,10 @@ use devart_api_base::http::change::Change;
 use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::{Id, UrlQuery};
 use devart_api_base::openapi::{Problems, ProblemsOnTheWay};
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use devart_core::workflow::JSON_SCHEMA;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::data;
 use super::model::{
@@ -23,13 +23,7 @@ use crate::runs;
 use crate::runs::model::{NewRun, Run};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(list, create))
-        .routes(routes!(schema))
-        .routes(routes!(get))
-        .routes(routes!(templates))
-        .routes(routes!(activate))
-        .routes(routes!(trigger))
+    routes![list, create, schema, get, templates, activate, trigger]
 }
 
 /// List workflows

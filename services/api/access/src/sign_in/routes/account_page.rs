@@ -2,14 +2,14 @@
 
 use axum::response::Html;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 const PAGE: &str = include_str!("account_page.html");
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new().routes(routes!(account_page))
+    routes![account_page]
 }
 
 /// Page for email links

@@ -11,12 +11,12 @@ use devart_api_base::intake::client_address::ClientAddress;
 use devart_api_base::issuer::callback::{checked_challenge, refused};
 use devart_api_base::issuer::cookies::{GITHUB, OIDC, cookie};
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use devart_kit::secret::Secret;
 use serde::Deserialize;
 use utoipa::IntoParams;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::sign_in::data::github::{self, Trip};
 use crate::sign_in::providers::IdentityProviders;
@@ -35,7 +35,7 @@ struct AuthorizeQuery {
 }
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new().routes(routes!(authorize))
+    routes![authorize]
 }
 
 /// Log in with GitHub or OpenID Connect

@@ -12,13 +12,13 @@ use devart_api_base::intake::client_address::ClientAddress;
 use devart_api_base::issuer::callback::{refused, with_query};
 use devart_api_base::issuer::cookies::{GITHUB, OIDC, browser_of, forget};
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use devart_kit::secret::Secret;
 use serde::Deserialize;
 use url::Url;
 use utoipa::IntoParams;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::sign_in::data::github::{self, Trip};
 use crate::sign_in::data::oidc;
@@ -35,9 +35,7 @@ struct CallbackQuery {
 }
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(callback))
-        .routes(routes!(oidc_callback))
+    routes![callback, oidc_callback]
 }
 
 /// GitHub OAuth callback

@@ -6,10 +6,10 @@ use axum::http::StatusCode;
 use devart_api_base::error::{ApiError, ApiResult};
 use devart_api_base::intake::client_address::ClientAddress;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use devart_kit::secret::Secret;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::sign_in::body::SignInBody;
 use crate::sign_in::data::devices;
@@ -17,9 +17,7 @@ use crate::sign_in::model::{DeviceConfirmation, DeviceLogin};
 use crate::sign_in::signed_in::SignedIn;
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new()
-        .routes(routes!(begin_device_login))
-        .routes(routes!(confirm_device_login))
+    routes![begin_device_login, confirm_device_login]
 }
 
 /// Start a login from a terminal

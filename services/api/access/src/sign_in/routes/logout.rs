@@ -5,16 +5,16 @@ use axum::http::StatusCode;
 use devart_api_base::error::ApiResult;
 use devart_api_base::http::url::UrlQuery;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::sign_in::data::sessions;
 use crate::sign_in::model::SignOutQuery;
 use crate::sign_in::signed_in::SignedIn;
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new().routes(routes!(logout))
+    routes![logout]
 }
 
 /// Log out

@@ -7,12 +7,12 @@ use devart_api_base::http::url::UrlQuery;
 use devart_api_base::intake::client_address::ClientAddress;
 use devart_api_base::issuer::callback::checked_challenge;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use devart_kit::db::OneTrip;
 use devart_kit::mail;
 use serde_json::{Value, json};
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::require_passwords;
 use crate::sign_in::body::SignInBody;
@@ -20,7 +20,7 @@ use crate::sign_in::data::{accounts, links};
 use crate::sign_in::model::{RecoveryRequest, RedirectQuery};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new().routes(routes!(recover))
+    routes![recover]
 }
 
 /// Request a password reset

@@ -6,16 +6,16 @@ use axum::Json;
 use axum::extract::{Extension, State};
 use devart_api_base::error::ApiResult;
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::sign_in::data::accounts;
 use crate::sign_in::model::{Providers, SignInSettings};
 use crate::sign_in::providers::IdentityProviders;
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new().routes(routes!(settings))
+    routes![settings]
 }
 
 /// List sign-in methods

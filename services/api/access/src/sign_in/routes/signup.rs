@@ -8,13 +8,13 @@ use devart_api_base::intake::client_address::ClientAddress;
 use devart_api_base::issuer::callback::checked_challenge;
 use devart_api_base::openapi::Problems;
 use devart_api_base::password::{self, Applicant};
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use devart_kit::mail;
 use serde_json::{Value, json};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 use uuid::Uuid;
 
 use super::require_passwords;
@@ -25,7 +25,7 @@ use crate::sign_in::data::links::{self, NewUser};
 use crate::sign_in::model::{RedirectQuery, SignUpRequest, UserMetadata};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new().routes(routes!(signup))
+    routes![signup]
 }
 
 /// Sign up

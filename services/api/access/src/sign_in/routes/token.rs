@@ -8,12 +8,12 @@ use devart_api_base::http::url::UrlQuery;
 use devart_api_base::intake::client_address::ClientAddress;
 use devart_api_base::openapi::Problems;
 use devart_api_base::password::{self, Applicant};
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use devart_kit::mail;
 use devart_kit::secret::Secret;
 use secrecy::ExposeSecret;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::{answer, presented, required};
 use crate::sign_in::body::SignInBody;
@@ -22,7 +22,7 @@ use crate::sign_in::data::{accounts, devices, links};
 use crate::sign_in::model::{GrantType, SessionAnswer, SignIn, TokenQuery};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new().routes(routes!(token))
+    routes![token]
 }
 
 /// Log in or refresh a session

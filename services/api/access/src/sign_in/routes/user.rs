@@ -9,11 +9,11 @@ use devart_api_base::http::url::UrlQuery;
 use devart_api_base::intake::client_address::ClientAddress;
 use devart_api_base::openapi::Problems;
 use devart_api_base::password::{self, Applicant};
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use devart_kit::mail;
 use secrecy::SecretString;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::sign_in::account::User;
 use crate::sign_in::body::SignInBody;
@@ -22,7 +22,7 @@ use crate::sign_in::model::{RedirectQuery, UserChanges};
 use crate::sign_in::signed_in::SignedIn;
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new().routes(routes!(get, put))
+    routes![get, put]
 }
 
 /// Get your account

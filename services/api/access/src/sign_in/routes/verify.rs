@@ -8,12 +8,12 @@ use devart_api_base::http::url::UrlQuery;
 use devart_api_base::intake::client_address::ClientAddress;
 use devart_api_base::issuer::callback::{refused, with_query};
 use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
 use devart_api_base::state::AppState;
 use devart_kit::secret::Secret;
 use serde::Deserialize;
 use utoipa::IntoParams;
 use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::{answer, presented, required};
 use crate::sign_in::body::SignInBody;
@@ -29,7 +29,7 @@ struct LinkQuery {
 }
 
 pub fn router() -> OpenApiRouter<AppState> {
-    OpenApiRouter::new().routes(routes!(open, verify))
+    routes![open, verify]
 }
 
 /// Open an email link
