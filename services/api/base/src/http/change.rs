@@ -1,0 +1,212 @@
+//! A request that changes something: one transaction, at most once per Idempotency-Key.
+
+use axum::extract::{FromRequest, FromRequestParts, Request};
+use axum::http::HeaderMap;
+use axum::response::{IntoResponse, Response};
+use devart_kit::db::{self, AsCaller, OneTrip, Transaction};
+use futures::future::BoxFuture;
+use serde::de::DeserializeOwned;
+use sqlx::PgConnection;
+use uuid::Uuid;
+
+use super::idempotency_key::{IdempotencyKey, Reservation, Reserved};
+use super::reply::Reply;
+use super::{nul, service_name};
+use crate::auth::Session;
+use crate::error::{ApiError, ApiResult};
+use crate::intake::body::{self, Bounds};
+use crate::model::Validate;
+use crate::model::service::ServiceRef;
+use crate::state::AppState;
+
+/// Who wants the change, its body, and the key under which it happens at most once.
+pub struct Change<T> {
+    head: Box<Head>,
+    body: T,
+}
+
+/// The part of a change that does not depend on the type of its body. Its methods return boxed
+/// futures, so that they are compiled once and not for every handler.
+struct Head {
+    session: Session,
+    key: Option<IdempotencyKey>,
+    /// A member of the body that Postgres may refuse without naming it.
+    member_with_nul: Option<String>,
+}
+
+/// Parses a body and keeps the result.
+type Parse<'a> = &'a mut (dyn FnMut(&HeaderMap, &[u8]) -> ApiResult<()> + Send);
+
+impl<T: DeserializeOwned + Validate + Send> FromRequest<AppState> for Change<T> {
+    type Rejection = ApiError;
+
+    async fn from_request(request: Request, state: &AppState) -> ApiResult<Self> {
+        let mut body = None;
+        let mut parse = |headers: &HeaderMap, bytes: &[u8]| {
+            body = Some(body::parse(headers, bytes)?);
+            Ok(())
+        };
+        let head = Head::read(request, state, T::BODY_MEBIBYTES, &mut parse).await?;
+        let body = body.expect("reading succeeds only after the body was parsed");
+        Ok(Self { head, body })
+    }
+}
+
+impl<T> Change<T> {
+    /// The id of the service that the path refers to.
+    ///
+    /// # Errors
+    /// 404 for an unknown name.
+    pub async fn service_id(&self, service: &ServiceRef) -> ApiResult<Uuid> {
+        service.id(&self.head.session).await
+    }
+
+    /// The key under which the change happens at most once.
+    pub fn idempotency_key(&self) -> Option<&str> {
+        self.head.key.as_ref().map(IdempotencyKey::as_str)
+    }
+
+    /// For a handler that may answer without running the change itself.
+    pub fn parts(&mut self) -> (&mut Session, &T) {
+        (&mut self.head.session, &self.body)
+    }
+
+    /// Who wants it.
+    pub fn caller_id(&self) -> Uuid {
+        self.head.session.identity.id()
+    }
+
+    /// Runs the change as the caller in a transaction of any number of statements, and commits it
+    /// before anything is answered. An error rolls everything back, the key's reservation
+    /// included, so that the request can be repeated.
+    ///
+    /// # Errors
+    /// What the change answers, or 409 when the key was used for another request.
+    pub async fn run<F>(self, work: F) -> ApiResult<Response>
+    where
+        F: AsyncFnOnce(&mut PgConnection, T) -> ApiResult<Reply>,
+    {
+        let mut open = match self.head.begin().await? {
+            Begun::Open(open) => open,
+            Begun::Done(answer) => return Ok(answer),
+        };
+        let reply = work(open.connection(), self.body).await;
+        open.finish(reply).await
+    }
+
+    /// Makes the change by one call of a function that takes the caller on itself. Without a key
+    /// that is the whole transaction, in one round trip: it has committed when the call returns.
+    /// A client that goes away meanwhile does not stop it.
+    ///
+    /// # Errors
+    /// What the change answers, or 409 when the key was used for another request.
+    pub async fn call<F>(self, work: F) -> ApiResult<Response>
+    where
+        F: AsyncFnOnce(AsCaller<'_>, T) -> ApiResult<Reply>,
+    {
+        let head = *self.head;
+        let caller = &head.session.caller;
+        let Some(key) = head.key else {
+            let connection = OneTrip::Alone(&head.session.pool);
+            let reply = work(AsCaller { connection, caller }, self.body).await;
+            let reply = reply.map_err(|error| nul::name_member(error, head.member_with_nul))?;
+            return Ok(reply.into_response());
+        };
+        let mut reserved = match key.reserve(&head.session).await? {
+            Reservation::New(reserved) => reserved,
+            Reservation::Done(answer) => return Ok(answer),
+        };
+        let connection = OneTrip::Within(&mut reserved.transaction);
+        let reply = work(AsCaller { connection, caller }, self.body).await;
+        let reply = reply.map_err(|error| nul::name_member(error, head.member_with_nul))?;
+        reserved.commit(reply).await
+    }
+}
+
+impl Head {
+    fn read<'a>(
+        request: Request,
+        state: &'a AppState,
+        mebibytes: usize,
+        parse: Parse<'a>,
+    ) -> BoxFuture<'a, ApiResult<Box<Self>>> {
+        Box::pin(async move {
+            let (mut parts, raw_body) = request.into_parts();
+            let session = Session::from_request_parts(&mut parts, state).await?;
+            let target = format!("{} {}\n", parts.method, parts.uri);
+            let mut bytes = body::read(raw_body, Bounds::mebibytes(mebibytes)).await?;
+            let key = IdempotencyKey::of(&parts.headers, &target, &bytes)?;
+            if let Err(refusal) = parse(&parts.headers, &bytes) {
+                bytes = service_name::replace_names(&bytes, refusal, &session).await?;
+                parse(&parts.headers, &bytes)?;
+            }
+            Ok(Box::new(Self {
+                session,
+                key,
+                member_with_nul: nul::member_with_nul(&bytes),
+            }))
+        })
+    }
+
+    fn begin(mut self: Box<Self>) -> BoxFuture<'static, ApiResult<Begun>> {
+        Box::pin(async move {
+            let transaction = match self.key.take() {
+                None => Pending::Plain(self.session.begin().await?),
+                Some(key) => match key.reserve(&self.session).await? {
+                    Reservation::Done(answer) => return Ok(Begun::Done(answer)),
+                    Reservation::New(mut reserved) => {
+                        db::assume(&mut reserved.transaction, &self.session.caller).await?;
+                        Pending::Reserved(reserved)
+                    }
+                },
+            };
+            Ok(Begun::Open(Box::new(Open {
+                transaction,
+                head: self,
+            })))
+        })
+    }
+}
+
+enum Begun {
+    Open(Box<Open>),
+    /// The change was already made under its key, and this is the stored response.
+    Done(Response),
+}
+
+/// A change whose transaction is open.
+struct Open {
+    transaction: Pending,
+    /// Its session counts the request as in flight until the transaction ends.
+    head: Box<Head>,
+}
+
+enum Pending {
+    Plain(Transaction),
+    Reserved(Reserved),
+}
+
+impl Open {
+    fn connection(&mut self) -> &mut PgConnection {
+        match &mut self.transaction {
+            Pending::Plain(transaction) => transaction,
+            Pending::Reserved(reserved) => &mut reserved.transaction,
+        }
+    }
+
+    /// Commits after a reply, and rolls back after an error.
+    fn finish(self: Box<Self>, reply: ApiResult<Reply>) -> BoxFuture<'static, ApiResult<Response>> {
+        Box::pin(async move {
+            let mut open = *self;
+            let member_with_nul = open.head.member_with_nul.take();
+            let reply = reply.map_err(|error| nul::name_member(error, member_with_nul))?;
+            match open.transaction {
+                Pending::Plain(transaction) => {
+                    transaction.commit().await?;
+                    Ok(reply.into_response())
+                }
+                Pending::Reserved(reserved) => reserved.commit(reply).await,
+            }
+        })
+    }
+}
