@@ -29,6 +29,11 @@ statement!(
     [UUIDOID, TEXTOID, TEXTOID, INT4OID]
 );
 statement!(
+    INHERIT,
+    "select devart_private.inherit_step($1, $2)",
+    [UUIDOID, TEXTOID]
+);
+statement!(
     NEEDS_PEOPLE,
     "select 'once' = any (devart.acts_to_approve($1))",
     [UUIDOID]
@@ -94,6 +99,9 @@ fn begin_step(
             task_id,
             key,
         };
+        if effect == StepEffect::Once {
+            step.inherit();
+        }
         let known = step.known();
         // What was for once stays so, whatever this attempt calls it.
         let effect = match known {
@@ -145,6 +153,12 @@ impl Step<'_> {
     fn first<R>(&self, read: impl FnOnce(&Found) -> R) -> Option<R> {
         let keys = [Key::equals(self.task_id), Key::equals(self.key.as_str())];
         STEPS.first(self.session, &keys, read)
+    }
+
+    /// An original and its forks share their `once` steps.
+    fn inherit(&self) {
+        let arguments = [self.task_id.into(), self.key.as_str().into()];
+        INHERIT.with(|statement| statement.rows(self.session, &arguments).len());
     }
 
     fn known(&self) -> Option<Known> {

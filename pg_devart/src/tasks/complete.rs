@@ -50,11 +50,18 @@ statement!(
     [UUIDARRAYOID, UUIDARRAYOID, UUIDOID]
 );
 
+statement!(
+    ASK,
+    "select devart_private.ask_before_completing($1, $2, $3, $4)",
+    [UUIDOID, UUIDOID, JSONBOID, UUIDOID]
+);
+
 changes_leased_task! {
     /// Marks the task DONE and keeps `result` (at most 256 KiB, and readable: see
     /// docs/design/api.md). What depended on it may go.
     ///
-    /// Asking again under the same lease is answered the same; the first result stays.
+    /// Asking again under the same lease is answered the same; the first result stays. The status
+    /// is AWAITING_APPROVAL if a user must first decide about an approved call that was not made.
     /// Errors: P0002 no such task, 42501 another agent's, 55P03 not the current lease, 22023
     /// `result`.
     fn complete_task(
@@ -77,11 +84,14 @@ changes_leased_task! {
                     &[
                         task_id.into(),
                         lease_token::seal(lease_token).into(),
-                        result.into(),
+                        result.clone().into(),
                         agent.into(),
                     ],
                 );
-                let row = rows.first().map(|row| outcome::read(&row));
+                let row = rows.first().map(|row| outcome::read(&row)).or_else(|| {
+                    let status = TaskStatus::AwaitingApproval.as_str().to_owned();
+                    asks(session, task_id, lease_token, result, agent).then_some((status, None, None))
+                });
                 row.ok_or_else(|| lease_refusal::explain(session, task_id, agent))
             });
             trust::writing(session, caller, &[task_id], complete)
@@ -91,7 +101,8 @@ changes_leased_task! {
 }
 
 /// Completes many tasks in one statement. Each answers for itself: `DONE`; `LEASE_LOST` for one
-/// that does not exist, is another agent's, or whose lease is not the current one;
+/// that does not exist, is another agent's, whose lease is not the current one, or that now awaits
+/// approval (see `complete_task`);
 /// `RESULT_REFUSED` for one whose result is too long or not readable, which its agent still has.
 ///
 /// `results`: null, or one result (or null) per task.
@@ -123,20 +134,27 @@ fn complete_tasks(
     let agent = caller.on_each(&task_ids)?;
     let done: HashSet<Uuid> = spi::connect(|session| {
         lock(session, &finished, &lease_tokens, agent);
-        let sealed: Vec<Uuid> = lease_tokens.into_iter().map(lease_token::seal).collect();
+        let sealed = lease_tokens.iter().copied().map(lease_token::seal);
+        let sealed: Vec<Uuid> = sealed.collect();
         trust::writing(session, caller, &finished, || {
-            COMPLETE_MANY.with(|statement| {
+            let done: HashSet<Uuid> = COMPLETE_MANY.with(|statement| {
                 let arguments = [
                     finished.clone().into(),
                     sealed.into(),
-                    results.into(),
+                    results.clone().into(),
                     agent.into(),
                 ];
                 let rows = batch::gather(session, finished.len(), || {
                     statement.rows(session, &arguments)
                 });
                 rows.iter().map(|row| row.required(1)).collect()
-            })
+            });
+            for ((task_id, token), result) in finished.iter().zip(lease_tokens).zip(results) {
+                if !done.contains(task_id) {
+                    asks(session, *task_id, token, result, agent);
+                }
+            }
+            done
         })
     });
     Ok(TableIterator::new(task_ids.into_iter().map(
@@ -169,6 +187,26 @@ fn lock(session: &Session, task_ids: &[Uuid], lease_tokens: &[Uuid], agent: Opti
         ];
         LOCK.with(|statement| statement.rows(session, &arguments).len());
     }
+}
+
+/// Suspends a task that was not completed because it ends in doubt. Returns whether it did.
+fn asks(
+    session: &Session,
+    task_id: Uuid,
+    lease_token: Uuid,
+    result: Option<RawJsonb>,
+    agent: Option<Uuid>,
+) -> bool {
+    let arguments = [
+        task_id.into(),
+        lease_token.into(),
+        result.into(),
+        agent.into(),
+    ];
+    ASK.with(|statement| {
+        let rows = statement.rows(session, &arguments);
+        rows.first().is_some_and(|row| row.required(1))
+    })
 }
 
 fn can_be_kept(result: Option<&RawJsonb>) -> bool {

@@ -1,7 +1,7 @@
 -- Completes the tasks that the query `finished` names (complete.rs), each under its sealed token
 -- and with its result; only agent $4's when given. What it returns, complete.rs adds.
 -- A task already completed under the same lease counts as completed: a worker that lost the answer
--- may ask again.
+-- may ask again. Only a task that replays a record can end in doubt.
 update devart.tasks t
 set status = 'DONE',
     result = case t.status when 'DONE' then t.result else f.result end,
@@ -10,4 +10,6 @@ set status = 'DONE',
 from finished f
 where t.id = f.task_id and t.lease_token = f.lease_token
   and t.status in ('IN_PROGRESS', 'DONE') and ($4 is null or t.agent_id = $4)
+  and (t.attempt <= 1 and t.replay_of is null or t.status = 'DONE'
+       or not devart_private.ends_in_doubt(t.id))
 returning

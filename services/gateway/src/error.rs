@@ -123,6 +123,7 @@ impl GatewayError {
             "model_not_allowed" => forbidden("model_not_allowed"),
             "object_not_allowed" => forbidden("object_not_allowed"),
             "customer_not_allowed" => forbidden("customer_not_allowed"),
+            "attempt_differs" => Self::attempt_differs(refusal),
             "call_limit" => Self {
                 message: format!("The model {model} was not called: {reason}."),
                 ..Self::over_budget(refusal, model)
@@ -198,15 +199,26 @@ impl GatewayError {
              least ${needed} ({}). {next}",
             refusal.reason
         );
+        Self::new(StatusCode::PAYMENT_REQUIRED, OVER_BUDGET, message).with_wait_of(refusal)
+    }
+
+    fn attempt_differs(refusal: &Refusal) -> Self {
+        let message = "The model was not called: this attempt differs from the task's record. The \
+                       task waits in the inbox until a user says whether it is the same work.";
+        Self::new(StatusCode::FORBIDDEN, "attempt_differs", message).with_wait_of(refusal)
+    }
+
+    /// Tells the client that its task was suspended, if it was.
+    fn with_wait_of(mut self, refusal: &Refusal) -> Self {
         let headers = [
             ("x-devart-task-status", refusal.task_status.clone()),
             ("x-devart-approval-id", refusal.approval_id.map(Into::into)),
         ];
-        let headers = headers.into_iter();
-        Self {
-            headers: headers.filter_map(|(name, it)| Some((name, it?))).collect(),
-            ..Self::new(StatusCode::PAYMENT_REQUIRED, OVER_BUDGET, message)
-        }
+        let given = headers
+            .into_iter()
+            .filter_map(|(name, it)| Some((name, it?)));
+        self.headers.extend(given);
+        self
     }
 
     /// Codex retries a 402 or 403, and shows its own text for a 429. It prints a 400 and stops.

@@ -160,6 +160,11 @@ impl ModelRequest {
             .collect()
     }
 
+    /// The body as the client sent it.
+    pub fn text(&self) -> &str {
+        &self.body
+    }
+
     /// In bytes.
     pub fn size(&self) -> usize {
         self.body.len()

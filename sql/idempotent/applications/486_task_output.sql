@@ -10,7 +10,9 @@ begin
             'task_id', t.id, 'status', t.status, 'question', q.question,
             'waits_for', case when q.question is not null then 'question'
                 when t.status in ('WAITING', 'AWAITING_APPROVAL')
-                    then devart_private.awaited_by(t.id) end,
+                    then devart_private.awaited_by(t.id)
+                when t.status = 'IN_PROGRESS'
+                    and (devart_private.open_change_request(t)).id is not null then 'people' end,
             'result', case when t.status = 'DONE' then devart.readable_json(t.result) end,
             'files', devart_private.files_of(t.id, 'output'))
         from devart.tasks t, devart_private.open_question(t.id) q (question)

@@ -179,7 +179,7 @@ create or replace function devart_private.check_decision_of(
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_decisions text[] := devart_private.decisions_of(p_approval.subject);
+    v_decisions text[] := devart_private.decisions_of(p_approval);
 begin
     if p_decision <> all (v_decisions) then
         perform devart_private.refuse_argument('decision', format(
@@ -191,16 +191,18 @@ begin
 end
 $$;
 
--- What people can decide about this subject, beside giving their vote away.
-create or replace function devart_private.decisions_of(p_subject devart.approval_subject)
+-- What people can decide about this approval, beside giving their vote away.
+drop function if exists devart_private.decisions_of(devart.approval_subject);
+create or replace function devart_private.decisions_of(p_approval devart.approvals)
 returns text[] language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_decisions text[];
 begin
-    execute format('select %s()', devart_private.approval_handler('decisions', p_subject))
+    execute format('select %s()', devart_private.approval_handler('decisions', p_approval.subject))
         into v_decisions;
-    return v_decisions;
+    -- No agent reads the comment on a question about a changed attempt.
+    return case when p_approval.detail ? 'changed' then '{approve,reject}' else v_decisions end;
 end
 $$;
 

@@ -158,7 +158,7 @@ begin
         (select count(*)::int from devart_private.votes_for(a.id)),
         case when a.id is null then '{}'
              when o.objection is null
-                 then devart_private.decisions_of(a.subject) || '{delegate}'
+                 then devart_private.decisions_of(a) || '{delegate}'
              when o.is_own then '{reject}'::text[] else '{}' end,
         o.objection,
         case w.kind

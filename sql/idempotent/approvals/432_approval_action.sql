@@ -243,9 +243,15 @@ $$;
 create or replace function devart_private.approval_granted_action(
     p_approval devart.approvals, p_substitute uuid
 )
-returns void language sql
+returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.wake_with_decision(p_approval)
+begin
+    if p_approval.detail ? 'changed' then
+        perform devart_private.conclude_change_request(p_approval);
+    else
+        perform devart_private.wake_with_decision(p_approval);
+    end if;
+end
 $$;
 
 create or replace function devart_private.approval_rejected_action(
@@ -254,7 +260,11 @@ create or replace function devart_private.approval_rejected_action(
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if p_approval.decision = 'expire' and p_approval.on_expiry = 'cancel' then
+    if p_approval.decision = 'expire' and p_approval.detail ?| '{changed,repeats}' then
+        perform devart_private.fail_undecided_task(p_approval);
+    elsif p_approval.detail ? 'changed' then
+        perform devart_private.conclude_change_request(p_approval);
+    elsif p_approval.decision = 'expire' and p_approval.on_expiry = 'cancel' then
         perform devart_private.end_refused_task(p_approval, p_why);
     else
         perform devart_private.wake_with_decision(p_approval);

@@ -257,9 +257,12 @@ $$;
 create or replace function devart_private.approval_granted_grant(
     p_approval devart.approvals, p_substitute uuid
 )
-returns void language sql
+returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
-    update devart.approval_grants g set granted_at = now() where g.id = p_approval.subject_id
+begin
+    update devart.approval_grants g set granted_at = now() where g.id = p_approval.subject_id;
+    perform devart_private.release_tasks_of_field(p_approval.subject_id);
+end
 $$;
 
 create or replace function devart_private.approval_rejected_grant(

@@ -6,12 +6,15 @@ comment on function devart.begin_tool_call is
     'now awaits approval). arguments is canonical JSON text, and occurrence numbers identical '
     'calls within the attempt. With wait, the verdict is pending (call again soon) for up to that '
     'many seconds before the task is suspended. With the approver customer, the customer confirms '
-    'the call instead of a user.';
+    'the call instead of a user. context has a digest of each field of the tool''s context: if '
+    'one differs from the recorded call''s, a user decides whether this is the same work.';
 comment on function devart.yield_tool_call is
     'Lets the task be suspended while this call of a function tool is running. The next attempt '
     'treats the call as interrupted.';
 comment on function devart.finish_tool_call is
-    'Saves the result (JSON text, up to 8 MiB) or the error of a call of a function tool.';
+    'Saves the result (JSON text, up to 8 MiB) or the error of a call of a function tool. '
+    'context has the fields that the call changed. With had_no_effect, a failed once tool may be '
+    'called again without a user''s decision.';
 comment on function devart.set_tool_rule is
     'Sets the action (allow, ask or deny) for the tools that match a pattern, such as '
     'github/create_*. For admins.';
@@ -28,7 +31,11 @@ comment on column devart.tool_calls.outcome is
     'running, succeeded, failed, unknown (it may have run), waiting (it suspended the task), '
     'rejected (by an approver) or refused (by devart).';
 comment on column devart.tool_calls.replay_of is
-    'The call whose outcome was returned. That row has the arguments and the result.';
+    'The call whose outcome was returned. That row has the arguments and the result, unless this '
+    'one has its own.';
+comment on column devart.tool_calls.attempt_occurrence is
+    'The call''s number among the identical calls of its attempt.';
+comment on column devart.tool_calls.had_no_effect is 'The tool failed before it did anything.';
 comment on column devart.tool_calls.abandoned is 'The client did not wait for the result.';
 comment on column devart.tool_calls.extra is
     'JSON text with which an SDK restores the type of the result and the changes to a context.';

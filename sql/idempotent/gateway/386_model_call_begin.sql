@@ -225,7 +225,8 @@ $$;
 -- gateway's providers and their kinds. p_failed: deployments or models that have failed this call.
 -- p_options: tiers (the service tiers that it asks for), tags, is_retry, conversation, turn,
 -- offered, ticket (for release_unsent_calls), objects and other_models (that the request names),
--- and test_of (the model whose test this is; it needs no key and has no fallback).
+-- test_of (the model whose test this is; it needs no key and has no fallback), and request (its
+-- text after the verdict send_request, and otherwise null).
 --
 -- Answers an object whose `verdict` is one of:
 --   admitted           money is held: call_id, service_id, model, provider, upstream, output_cap
@@ -233,7 +234,8 @@ $$;
 --                      deployment could take over), pin (for finish_model_call)
 --   replay             call_id, model, response, stream
 --   wait_for_holds     ask again soon; only if p_may_wait, or after a lost race for a rate limit
---   wait_for_response  an identical call is still running: ask again soon
+--   wait_for_response  an identical call is still running, or a user is deciding: ask again soon
+--   send_request       ask again with the request, which differs from the recorded one
 --   refused            code, and for budgets what reserve_charge and dispatch_task answer
 drop function if exists devart_private.begin_model_call(
     uuid, text, bytea, text, text, boolean, uuid, text, bigint, int, int, int, jsonb, uuid[],
@@ -292,7 +294,7 @@ begin
     v_call.turn := nullif(p_options -> 'turn', 'null');
     if p_task_id is not null and p_failed = '{}'
         and (v_is_retry or devart_private.may_replay(v_call)) then
-        v_answer := devart_private.replay_model_call(v_call, v_is_retry, p_options -> 'offered');
+        v_answer := devart_private.replay_model_call(v_call, p_options);
         if v_answer is not null then
             return v_answer;
         end if;

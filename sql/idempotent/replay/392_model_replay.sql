@@ -220,24 +220,90 @@ begin
 end
 $$;
 
--- Pay once. p_offered: the names of the request's tools. Returns the verdict replay or
--- wait_for_response, or null if the model must be asked.
+-- The verdict for a model call that waits for a user's answer about these differences.
+create or replace function devart_private.ask_about_model_call(p_task_id uuid, p_changed jsonb)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_verdict constant jsonb :=
+        devart_private.ask_about_changes_for_gateway(p_task_id, p_changed, true);
+begin
+    return case when v_verdict ->> 'verdict' <> 'waiting' then '{"verdict": "wait_for_response"}'
+        else v_verdict || '{"verdict": "refused", "code": "attempt_differs",
+            "task_status": "AWAITING_APPROVAL"}' end;
+end
+$$;
+
+-- The difference to ask about if this attempt gave the request's own response to a changed one.
+create or replace function devart_private.claimed_response(p_call devart.model_calls)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_array(jsonb_build_object('kind', 'claimed', 'key', k.key, 'call_id', o.id))
+    from devart.model_calls o, concat('claimed:', o.id) k (key)
+    where o.task_id = p_call.task_id and o.request_digest = p_call.request_digest
+      and coalesce(o.replay_of, o.id) in (
+          select r.replay_of from devart.model_calls r
+          where r.task_id = p_call.task_id and r.attempt = p_call.attempt
+            and r.request_changes is not null)
+      and not devart_private.is_same_work(p_call.task_id, k.key)
+    limit 1
+$$;
+
+-- The difference to ask about if a changed request's response quotes values that are gone.
+-- p_difference: from compare_requests.
+create or replace function devart_private.lost_values(
+    p_old devart.model_calls, p_new devart.model_calls, p_difference jsonb
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key text;
+begin
+    if p_difference -> 'values' <> '[]' then
+        select 'turn:' || coalesce(s.replay_of, s.id) into v_key
+        from devart_private.turn_start(p_old) s;
+    end if;
+    return case when v_key is not null and not devart_private.is_same_work(p_new.task_id, v_key)
+        then jsonb_build_array(jsonb_build_object(
+            'kind', 'request', 'key', v_key, 'call_id', p_old.id,
+            'changes', devart_private.request_changes(p_old, p_new)
+        ) || case when devart_private.shows_prompts(p_new.task_id) then p_difference else '{}' end)
+    end;
+end
+$$;
+
+-- Pay once. p_options: as for begin_model_call. Returns the verdict replay, wait_for_response,
+-- send_request or refused, or null if the model must be asked.
 drop function if exists
     devart_private.replay_model_call(devart.model_calls),
-    devart_private.replay_model_call(devart.model_calls, boolean);
+    devart_private.replay_model_call(devart.model_calls, boolean),
+    devart_private.replay_model_call(devart.model_calls, boolean, jsonb);
 create or replace function devart_private.replay_model_call(
-    p_call devart.model_calls, p_is_retry boolean, p_offered jsonb
+    p_call devart.model_calls, p_options jsonb
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_id uuid := coalesce(
-        devart_private.identical_call(p_call, p_is_retry),
-        devart_private.corresponding_call(p_call, p_offered));
+    v_offered constant jsonb := p_options -> 'offered';
+    -- Gateways before 0.7.0 neither send requests nor know the refusal.
+    v_can_ask constant boolean := p_options ? 'request';
+    v_id uuid := devart_private.identical_call(p_call, p_options @> '{"is_retry": true}');
     v_original devart.model_calls;
     v_body devart_private.model_bodies;
     v_response text;
+    v_difference jsonb;
+    v_changed jsonb;
 begin
+    if v_id is null and v_can_ask then
+        v_changed := coalesce((
+            select (devart_private.open_change_request(t)).detail -> 'changed'
+            from devart.tasks t where t.id = p_call.task_id
+        ), devart_private.claimed_response(p_call));
+        if v_changed is not null then
+            return devart_private.ask_about_model_call(p_call.task_id, v_changed);
+        end if;
+    end if;
+    v_id := coalesce(v_id, devart_private.corresponding_call(p_call, v_offered));
     select c.* into v_original from devart.model_calls c where c.id = v_id;
     if not found then
         return null;
@@ -247,8 +313,18 @@ begin
     -- Also if it has ended since it was chosen: the next request chooses again.
     if v_original.outcome <> 'succeeded' or v_response is null
        or v_original.request_digest <> p_call.request_digest
-          and not p_offered @> (v_original.turn -> 'calls') then
+          and not v_offered @> (v_original.turn -> 'calls') then
         return '{"verdict": "wait_for_response"}';
+    elsif v_original.request_digest <> p_call.request_digest and v_can_ask then
+        if p_options ->> 'request' is null then
+            return '{"verdict": "send_request"}';
+        end if;
+        v_difference := devart_private.compare_requests(
+            v_original, v_response, p_call, p_options ->> 'request');
+        v_changed := devart_private.lost_values(v_original, p_call, v_difference);
+        if v_changed is not null then
+            return devart_private.ask_about_model_call(p_call.task_id, v_changed);
+        end if;
     end if;
     insert into devart.model_calls as c (
         task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
@@ -265,6 +341,10 @@ begin
             then devart_private.request_changes(v_original, p_call) end
     )
     returning c.id into v_id;
+    insert into devart_private.model_bodies (
+        call_id, day, known_messages, member_parts, message_parts, difference)
+    select v_id, now() at time zone 'UTC', 0, '{}', '{}', v_difference - 'values'
+    where v_difference is not null and devart_private.setting('record_model_bodies') = 'true';
     return jsonb_build_object(
         'verdict', 'replay', 'call_id', v_id, 'model', v_original.model_used,
         'response', v_response,

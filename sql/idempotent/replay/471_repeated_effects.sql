@@ -1,4 +1,4 @@
--- The guard: a `once` call that may repeat an earlier one with other arguments needs a user.
+-- The guard: a `once` call that may repeat an earlier one needs a user.
 
 -- The responses that may have reached an attempt, and how often each calls this tool.
 create or replace function devart_private.responses_of(p_call devart.tool_calls, p_attempt int)
@@ -33,7 +33,7 @@ begin
     return array(
         with calls as materialized (
             select c.id, c.replay_of, c.digest, c.occurrence, c.attempt, c.effect, c.outcome,
-                c.asked_by, c.nested_in, c.approval_id, c.created_at
+                c.asked_by, c.nested_in, c.approval_id, c.created_at, c.had_no_effect
             from devart.tool_calls c
             where c.task_id = p_call.task_id and c.tool = p_call.tool
               and c.server is not distinct from p_call.server
@@ -53,7 +53,7 @@ begin
             select distinct on (c.digest, c.occurrence) c.* from calls c
             where c.replay_of is null and c.outcome <> 'rejected'
             order by c.digest, c.occurrence, c.created_at desc) r
-        where r.effect = 'once'
+        where r.effect = 'once' and r.had_no_effect is not true
           and (r.approval_id is not null or not p_options @> '{"replay": false}')
           and (r.digest, r.occurrence) not in (select s.digest, s.occurrence from seen s)
           and r.id not in (select coalesce(s.replay_of, s.id) from seen s));
@@ -80,7 +80,8 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- The runs that this call may repeat, oldest first. The model or the customer has been asked anew
--- since the run, or the response that asked for the run now leads to other arguments.
+-- since the run, or the response that asked for the run now leads to other arguments, or a
+-- user has said that an identical call is other work.
 create or replace function devart_private.repeated_runs(p_call devart.tool_calls, p_options jsonb)
 returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -96,7 +97,9 @@ begin
         with received as materialized (
             select r.* from devart_private.responses_of(p_call, p_call.attempt) r
         ), runs as materialized (
-            select c.id, c.attempt, c.created_at,
+            select c.id, c.attempt, c.created_at, c.digest = p_call.digest
+                    and c.created_at < (select devart_private.other_work_since(p_call.task_id))
+                    as is_replaced,
                 devart_private.may_repeat_for_customer(p_call, c) as is_for_customer,
                 c.asked_by in (select r.id from received r) as is_asked_again
             from devart.tool_calls c where c.id = any (v_runs)
@@ -109,60 +112,129 @@ begin
                 select e.id from devart_private.responses_of(p_call, a.attempt) e)
         )
         select r.id from runs r
-        where r.attempt in (select d.attempt from diverged d) or r.is_for_customer
+        where r.is_replaced or r.attempt in (select d.attempt from diverged d)
+           or r.is_for_customer
            or r.is_asked_again and v_to_come < (select count(*) from runs o where o.is_asked_again)
         order by r.created_at);
 end
 $$;
 
--- A user's decision about a run: approve (later calls run too), reject (they get its result), or
--- none. An approval ends when the run is replayed, since it is then part of the conversation again.
--- p_similarity: how many arguments the new call shares with the run. A decision about a call to Bob
--- says nothing about a call to Ada, so it counts only if the user saw a case that was no clearer.
+-- Whether a call has another context or user message than a recorded one.
+create or replace function devart_private.is_about_other_item(
+    p_recorded devart.tool_calls, p_call devart.tool_calls, p_context jsonb
+)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.differing_fields(p_recorded, p_call.task_id, p_context) <> '{}'
+        or devart_private.follow_other_messages(p_recorded.asked_by, p_call.asked_by)
+$$;
+
+-- A user's decision about a run that holds for this call: approve (it runs too), reject (it gets the
+-- run's result), or none. p_similarity: how many arguments the call shares with the run.
+--
+-- A decision about a call to Bob says nothing about a call to Ada, so it counts only if the user saw
+-- a case that was no clearer. An approval ends when an unreplayed run is replayed, since it is then
+-- part of the conversation again. A rejection covers the call shown and, for an unreplayed run, a
+-- rewording of it. If the user message varies anyway, a shared argument must identify that.
+drop function if exists devart_private.decision_about_run(uuid, uuid, int);
 create or replace function devart_private.decision_about_run(
-    p_task_id uuid, p_run_id uuid, p_similarity int
+    p_call devart.tool_calls, p_context jsonb, p_run devart.tool_calls, p_reason text,
+    p_similarity int
 )
 returns table (approval_id uuid, decision text) language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select a.id, a.decision from devart.approvals a
-    where a.subject_id = p_task_id and a.detail -> 'repeats' ? p_run_id::text
-      and case a.decision
-          when 'reject' then p_similarity >= (a.detail -> 'similarity')::int
-          when 'approve' then p_similarity <= (a.detail -> 'similarity')::int and not exists (
-              select from devart.tool_calls c
-              where c.task_id = p_task_id and c.replay_of = p_run_id
-                and c.created_at > a.decided_at) end
+    select a.id, a.decision
+    from devart.approvals a join devart.tool_calls shown
+        on shown.id = (a.detail ->> 'tool_call_id')::uuid
+    where a.subject_id = p_call.task_id and a.detail -> 'repeats' ? p_run.id::text
+      and a.decision in ('approve', 'reject') and case
+        when (shown.digest, shown.occurrence) = (p_call.digest, p_call.occurrence)
+            and (a.decision = 'reject' or a.consumed_at is null) then true
+        when a.decision = 'approve' then p_similarity <= (a.detail -> 'similarity')::int
+            and (not a.detail ?| '{fields,has_other_message}'
+                 or devart_private.is_about_other_item(p_run, p_call, p_context))
+            and (p_reason is not null or not exists (
+                select from devart.tool_calls c
+                where c.task_id = p_call.task_id and c.replay_of = p_run.id
+                  and c.created_at > a.decided_at))
+        else p_reason is null and not a.detail ?| '{reason,fields}'
+            and p_similarity >= (a.detail -> 'similarity')::int
+            and devart_private.differing_fields(shown, p_call.task_id, p_context) = '{}'
+            and (a.detail ? 'has_other_message' and p_similarity > 0
+                 or not devart_private.follow_other_messages(shown.asked_by, p_call.asked_by)) end
     order by a.id desc limit 1
 $$;
 
--- Null if the call repeats nothing. Otherwise the verdict is ask (with repeats, the runs to decide
--- about), replay or running.
+-- Gives a call a success that is its own, so that a failed run stays failed and a run of another
+-- task can be deleted.
+create or replace function devart_private.succeed_in_place_of(
+    p_call devart.tool_calls, p_run devart.tool_calls
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    p_call.replay_of := p_run.id;
+    if p_run.outcome = 'succeeded' and (p_run.server is null) = (p_call.server is null) then
+        p_call.result := coalesce(p_run.result, 'null');
+        p_call.extra := p_run.extra;
+        perform devart_private.mark_external(array[p_call.task_id], t.repository)
+        from devart.tasks t
+        where t.id = p_run.task_id and t.id <> p_call.task_id and t.trust = 'external';
+    else
+        p_call.result := devart_private.confirmed_result(p_call.server, case
+            when p_call.asked_by is not null
+            then '"A user confirmed that this call succeeded."'::jsonb end);
+    end if;
+    perform devart_private.write_tool_step(p_call, 'DONE');
+    return devart_private.record_tool_call(p_call, 'replay', 'succeeded')
+        || jsonb_build_object('result', p_call.result, 'extra', p_call.extra);
+end
+$$;
+
+-- Null if the call repeats nothing. Otherwise the verdict is replay, running, or ask. That one has
+-- the members of the request's detail: repeats (the runs to decide about), their reason, and how
+-- the most similar one (closest) differs.
 create or replace function devart_private.guard_tool_call(p_call devart.tool_calls, p_options jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_ids uuid[] := devart_private.repeated_runs(p_call, p_options);
+    v_context constant jsonb := p_options -> 'context';
     v_best record;
     v_run devart.tool_calls;
 begin
-    select c.id, s.similarity, d.approval_id into v_best
-    from devart.tool_calls c
-    cross join lateral devart_private.equal_arguments(c.arguments, p_call.arguments) s (similarity)
-    left join lateral devart_private.decision_about_run(c.task_id, c.id, s.similarity) d on true
-    where c.id = any (v_ids) and d.decision is distinct from 'approve'
-    order by s.similarity desc, c.created_at limit 1;
-    select c.* into v_run from devart.tool_calls c where c.id = v_best.id;
+    select r.* into v_best from (
+        select c.id, c.created_at, u.reason, s.similarity, d.approval_id, d.decision,
+            array_agg(c.id) over (partition by u.reason order by c.created_at
+                rows between unbounded preceding and unbounded following) as ids
+        from devart_private.suspect_runs(p_call, p_options) u
+        join devart.tool_calls c on c.id = u.id
+        cross join devart_private.equal_arguments(c.arguments, p_call.arguments) s (similarity)
+        left join devart_private.decision_about_run(p_call, v_context, c, u.reason, s.similarity) d
+            on true) r
+    where r.decision is distinct from 'approve'
+    order by r.similarity desc, r.approval_id is null, r.created_at limit 1;
     if not found then
         return null;
-    elsif v_best.approval_id is null then
-        return jsonb_build_object(
-            'verdict', 'ask', 'repeats', v_ids, 'similarity', v_best.similarity);
+    end if;
+    select c.* into v_run from devart.tool_calls c where c.id = v_best.id;
+    if v_best.approval_id is null then
+        return jsonb_strip_nulls(jsonb_build_object(
+            'verdict', 'ask', 'repeats', v_best.ids, 'similarity', v_best.similarity,
+            'reason', v_best.reason, 'closest', v_run.id,
+            'fields', nullif(
+                (devart_private.differing_fields(v_run, p_call.task_id, v_context))[:50], '{}'),
+            'has_other_message', nullif(
+                devart_private.follow_other_messages(v_run.asked_by, p_call.asked_by), false)))
+            || devart_private.differing_messages(p_call.task_id, v_run.asked_by, p_call.asked_by);
     elsif v_run.outcome = 'running' and v_run.server is not null then
         return jsonb_build_object('verdict', 'running', 'call_id', v_run.id);
+    end if;
+    p_call.approval_id := v_best.approval_id;
+    if v_best.reason is not null then
+        return devart_private.succeed_in_place_of(p_call, v_run);
     elsif v_run.outcome in ('running', 'unknown') then
         v_run := devart_private.confirm_tool_run(v_run.id, null);
     end if;
-    p_call.approval_id := v_best.approval_id;
     return devart_private.reuse_tool_run(p_call, v_run);
 end
 $$;

@@ -21,7 +21,15 @@ begin
             from devart.tool_calls w join devart.approvals a on a.id = w.approval_id
             where w.task_id = p_call.task_id and w.outcome = 'waiting' and a.subject = 'command'
               and a.decision is not null
-              and not (a.detail ? 'repeats' and a.decision in ('approve', 'reject'))
+              and a.created_at > (select devart_private.other_work_since(p_call.task_id))
+              and case when a.detail ? 'repeats' and a.decision in ('approve', 'reject')
+                  -- Such a decision can also serve another call, or follow a passing failure.
+                  then a.decision = 'reject'
+                      and coalesce(a.detail ->> 'reason', '') not in ('failed', 'restarted')
+                      and not exists (
+                          select from devart.tool_calls c
+                          where c.task_id = w.task_id and c.approval_id = a.id and c.id <> w.id)
+                  else true end
               and devart_private.is_same_life(w.task_id, a.created_at)
         ), unused as (
             select d.* from decided d
@@ -84,7 +92,31 @@ begin
 end
 $$;
 
--- The request for a call, with what the same tool has already done in this task.
+-- Why a call may be a repetition, and what tells it from the run p_run.
+create or replace function devart_private.repetition_in_words(p_detail jsonb, p_run devart.tool_calls)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select left(concat_ws(' ',
+        format(case p_detail ->> 'reason'
+            when 'failed' then 'An earlier call of %s failed, but may have taken effect.'
+            when 'restarted' then 'The conversation started over after a call of %s.'
+            when 'renamed' then 'This may repeat a call of %s under a new name.'
+            when 'earlier_turn' then 'An earlier turn that did not finish called %s.'
+            else 'This may repeat an earlier call of %s.' end, devart_private.tool_name(p_run)),
+        'Approve to run this one too, or reject',
+        case when p_detail ? 'reason' and p_run.outcome <> 'succeeded'
+            then 'if the earlier one took effect.' else 'to use the earlier result.' end,
+        'Earlier arguments: ' || left(nullif(p_run.arguments, '{}'), 100) || '.',
+        'The context differs in ' || left((
+            select string_agg(f, ', ') from jsonb_array_elements_text(p_detail -> 'fields') f
+        ), 80) || '.',
+        case when p_detail ? 'message' then format('Earlier message: "%s". Now: "%s".',
+                left(p_detail ->> 'earlier_message', 80), left(p_detail ->> 'message', 80))
+            when p_detail ? 'has_other_message' then 'The user message differs.' end), 500)
+$$;
+
+-- The request for a call, with what the same tool has already done in this task, and in turns of
+-- its conversation that did not finish.
 create or replace function devart_private.described_tool_request(
     p_call devart.tool_calls, p_decision jsonb
 )
@@ -93,31 +125,34 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_request devart.approvals := devart_private.tool_approval_request(p_call);
     v_runs uuid[] := array(
+        select devart_private.runs_of_earlier_turns(p_call) where p_decision ? 'approver' order by 1
+    ) || array(
         select c.id from devart.tool_calls c
         where c.task_id = p_call.task_id and c.tool = p_call.tool and c.replay_of is null
           and c.server is not distinct from p_call.server
           and c.outcome in ('running', 'succeeded', 'failed', 'unknown')
         order by c.created_at);
+    v_run devart.tool_calls := (
+        select c from devart.tool_calls c
+        where c.id = coalesce((p_decision ->> 'closest')::uuid, v_runs[cardinality(v_runs)]));
     v_times text := case cardinality(v_runs)
         when 1 then 'once' else cardinality(v_runs) || ' times' end;
 begin
     if p_decision ? 'approver' then
         v_request := devart_private.for_customer(v_request);
     end if;
-    if v_runs = '{}' then
+    if v_run.id is null then
         return v_request;
     end if;
-    v_request.detail := v_request.detail || jsonb_strip_nulls(jsonb_build_object(
-        'earlier_calls', v_runs[cardinality(v_runs) - 19:], 'repeats', p_decision -> 'repeats',
-        'similarity', p_decision -> 'similarity'));
+    v_request.detail := v_request.detail || (p_decision - 'verdict')
+        || jsonb_build_object('earlier_calls', v_runs[cardinality(v_runs) - 19:]);
     v_request.summary := case
-        when p_decision ? 'approver'
-        then v_request.summary || ' again'
-        when not p_decision ? 'repeats'
+        when p_decision ? 'repeats' then devart_private.repetition_in_words(p_decision, v_run)
+        when not p_decision ? 'approver'
         then format('%s, which was already called %s in this task', v_request.summary, v_times)
-        else format(
-            'This may repeat an earlier call of %s. Approve to run this one too, or reject to use '
-            'the earlier result.', v_request.detail ->> 'tool') end;
+        when v_run.task_id = p_call.task_id then v_request.summary || ' again'
+        else format('%s again. An earlier message already led to a call with %s',
+            v_request.summary, left(v_run.arguments, 250)) end;
     return v_request;
 end
 $$;
@@ -158,6 +193,40 @@ set search_path = pg_catalog, pg_temp as $$
     where p_seconds > 0 and w.until > clock_timestamp()
 $$;
 
+-- A task has one pending request at a time. If it has this key, or belongs to a parallel call, the
+-- caller waits for it too. Returns the verdict of ask_about_tool_call, or null if there is none.
+create or replace function devart_private.join_pending_request(
+    p_task devart.tasks, p_key text, p_can_wait boolean
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_request devart.approvals;
+    v_is_busy boolean;
+begin
+    select a.* into v_request from devart.approvals a
+    where a.subject_id = p_task.id and a.status = 'PENDING' and a.detail ? 'waits_until'
+      and (a.key in (p_key, p_key || ':customer') or (a.detail -> 'attempt')::int = p_task.attempt)
+      and devart_private.is_same_life(p_task.id, a.created_at);
+    if not found then
+        return null;
+    end if;
+    v_is_busy := devart_private.running_step(p_task.id) is not null;
+    if p_can_wait and (case when v_request.detail ? 'changed' then v_is_busy
+        else (v_request.detail ->> 'waits_until')::timestamptz > clock_timestamp() end) then
+        update devart.approvals a
+        set detail = a.detail || jsonb_build_object('attempt', p_task.attempt)
+        where a.id = v_request.id and (a.detail -> 'attempt')::int <> p_task.attempt;
+        return jsonb_build_object('verdict', 'pending', 'approval_id', v_request.id);
+    elsif v_is_busy then
+        return '{"verdict": "busy"}';
+    end if;
+    perform devart_private.await_approval(
+        v_request, devart_private.unseal_lease_token(p_task.lease_token));
+    return jsonb_build_object('verdict', 'waiting', 'approval_id', v_request.id);
+end
+$$;
+
 -- Acts on the verdict ask or ask_again. p_wait: the seconds for which the client waits in place, or
 -- null if it cannot. The verdict is pending (the lease continues), waiting (the task is suspended),
 -- or busy while other steps of the attempt run, whose results would be lost.
@@ -173,28 +242,13 @@ declare
     v_key text := devart_private.tool_step_key(p_call);
     v_is_busy boolean := devart_private.running_step(p_call.task_id) is not null;
     v_request devart.approvals;
+    v_joined jsonb := devart_private.join_pending_request(v_task, v_key, p_wait is not null);
     v_unused int := 0;
     v_until timestamptz;
 begin
-    -- A task has one pending request at a time: this call's, or that of a parallel call.
-    select a.* into v_request from devart.approvals a
-    where a.subject_id = p_call.task_id and a.status = 'PENDING' and a.detail ? 'waits_until'
-      and (a.key in (v_key, v_key || ':customer') or (a.detail -> 'attempt')::int = p_call.attempt)
-      and devart_private.is_same_life(p_call.task_id, a.created_at);
-    if found then
-        v_until := v_request.detail ->> 'waits_until';
-        if v_until > clock_timestamp() and p_wait is not null then
-            update devart.approvals a
-            set detail = a.detail || jsonb_build_object('attempt', p_call.attempt)
-            where a.id = v_request.id and (a.detail -> 'attempt')::int <> p_call.attempt;
-            return jsonb_build_object('verdict', 'pending', 'approval_id', v_request.id);
-        elsif v_is_busy then
-            return '{"verdict": "busy"}';
-        end if;
-        perform devart_private.await_approval(v_request, v_lease_token);
-        return jsonb_build_object('verdict', 'waiting', 'approval_id', v_request.id);
+    if v_joined is not null then
+        return v_joined;
     end if;
-
     if p_decision ->> 'verdict' = 'ask' then
         v_unused := devart_private.unused_approvals(p_call, p_wait is not null);
         v_until := devart_private.in_place_until(v_task, case

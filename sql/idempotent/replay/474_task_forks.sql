@@ -7,6 +7,8 @@ create or replace function devart_private.inherit_tool_call(
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_original_id constant uuid := p_call.id;
 begin
     if exists (
         select from devart.tool_calls c
@@ -31,6 +33,9 @@ begin
     p_call.cost_usd := null;
     p_call.abandoned := false;
     insert into devart.tool_calls values (p_call.*);
+    insert into devart_private.tool_contexts
+    select p_call.id, x.fields, x.changed_fields from devart_private.tool_contexts x
+    where x.call_id = v_original_id;
 end
 $$;
 
@@ -58,12 +63,55 @@ begin
 end
 $$;
 
+-- related_tasks, after waiting for any of them that is beginning an effect just now.
+create or replace function devart_private.lock_related_tasks(p_task_id uuid)
+returns uuid[] language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_related constant uuid[] := devart_private.related_tasks(p_task_id);
+begin
+    if v_related <> '{}' then
+        perform from devart_private.replay_attempts a
+        where a.root_task_id = devart_private.root_of_forks(p_task_id)
+        order by a.task_id limit 1 for no key update;
+    end if;
+    return v_related;
+end
+$$;
+
+-- Copies a `once` step that a related task has begun (pg_devart/src/steps/begin.rs). One that has
+-- not finished there counts as failed, so a user decides about it.
+create or replace function devart_private.inherit_step(p_task_id uuid, p_key text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_related constant uuid[] := devart_private.lock_related_tasks(p_task_id);
+begin
+    if v_related = '{}' then
+        return;
+    end if;
+    insert into devart.task_steps as own (
+        task_id, key, effect, status, attempt, result, result_json, error, trust, repository,
+        started_at, finished_at)
+    select p_task_id, s.key, s.effect, case s.status when 'DONE' then s.status else 'FAILED' end,
+        0, s.result, s.result_json, s.error, s.trust, s.repository, now(), now()
+    from devart.task_steps s
+    where s.task_id = any (v_related) and s.key = p_key and s.effect = 'once' and s.tries > 0
+    order by s.status = 'DONE' desc limit 1
+    on conflict (task_id, key) do update
+        set (status, attempt, tries, result, result_json, error, trust, repository, finished_at) = (
+            excluded.status, 0, 1, excluded.result, excluded.result_json, excluded.error,
+            excluded.trust, excluded.repository, excluded.finished_at)
+        where own.status not in ('DONE', 'RUNNING') and (own.tries = 0 or excluded.status = 'DONE');
+end
+$$;
+
 -- Copies the `once` runs of related tasks, which may still be running, so that none is repeated.
 create or replace function devart_private.inherit_effects(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_related uuid[] := devart_private.related_tasks(p_task_id);
+    v_related uuid[] := devart_private.lock_related_tasks(p_task_id);
     v_run devart.tool_calls;
 begin
     for v_run in

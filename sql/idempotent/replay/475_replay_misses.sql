@@ -1,5 +1,5 @@
--- Why an attempt paid again for model calls that an earlier attempt had made. Computed from the
--- stored requests when devart.why is called, so it adds nothing to a call.
+-- What changed between attempts, and why one paid again for model calls that an earlier one had
+-- made. Computed when devart.why is called, so it adds nothing to a call.
 
 -- The tool whose result differs between two versions of a message, in the format of any route. Null
 -- if the message has no tool result.
@@ -97,4 +97,33 @@ set search_path = pg_catalog, pg_temp as $$
         format('Attempt %s paid again from call %s: %s', x.attempt, x.n, x.cause))
         order by x.attempt)
     from explained x where x.cause is not null
+$$;
+
+-- What differed between attempts, oldest first: the last 20 distinct changes to replayed requests,
+-- and each question about a change. An element has attempt, explanation, and call_id or
+-- approval_id. Only a caller who may read prompts gets the passages that were removed and added.
+create or replace function devart_private.replay_changes(p_task_id uuid)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_agg(x.change order by x.at) from (
+        (select r.* from (
+            select distinct on (c.attempt, c.request_changes, b.difference) c.created_at as at,
+                jsonb_build_object('attempt', c.attempt, 'call_id', c.id, 'explanation', format(
+                    'Attempt %s replayed a call although %s changed.', c.attempt, c.request_changes
+                )) || coalesce(
+                    case when (select devart.reads_prompts()) then b.difference end, '{}') as change
+            from devart.model_calls c left join devart_private.model_bodies b on b.call_id = c.id
+            where c.task_id = p_task_id and c.request_changes is not null
+            order by c.attempt, c.request_changes, b.difference, c.created_at) r
+         order by r.at desc limit 20)
+        union all
+        select a.created_at, jsonb_build_object(
+            'attempt', a.detail -> 'attempt', 'approval_id', a.id, 'explanation', concat_ws(' ',
+                format('Attempt %s differed from the record.', a.detail -> 'attempt'), (
+                    select string_agg(devart_private.change_in_words(
+                        case when devart.reads_prompts() then c else c - 'values' end), ' ')
+                    from jsonb_path_query(a.detail, '$.changed[0 to 2]') c
+                ), case a.decision when 'approve' then 'The answer: it is other work.'
+                    when 'reject' then 'The answer: it is the same work.' end))
+        from devart.approvals a where a.subject_id = p_task_id and a.detail ? 'changed') x
 $$;

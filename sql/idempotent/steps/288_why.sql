@@ -250,6 +250,8 @@ set search_path = pg_catalog, pg_temp as $$
                 'Waiting for budget: %s. It continues when budget is available or an increase '
                 'is approved.',
                 left(a.detail ->> 'reason', 1000))
+            when a.detail ? 'changed' then
+                'Waiting for a user to say whether this attempt does the same work as its record.'
             when a.subject = 'step' and a.detail ? 'tool' then 'Waiting for approval. ' || a.summary
             when a.detail ? 'approver' then format(
                 'Waiting for the customer to confirm a call of %s.', a.detail ->> 'tool')
@@ -371,15 +373,18 @@ begin
     end if;
     if v_task.status in ('TODO', 'IN_PROGRESS') then
         v_why := v_why || coalesce((
-            select jsonb_build_object('approval_id', a.id, 'why', format(
-                '%s A call of %s is waiting for approval.', v_why ->> 'why', a.detail ->> 'tool'))
+            select jsonb_build_object('approval_id', a.id, 'why', concat(
+                v_why ->> 'why', ' ', coalesce(
+                    'A call of ' || (a.detail ->> 'tool') || ' is waiting for approval.',
+                    'It waits for a user to say whether it does the same work as its record.')))
             from devart.approvals a
             where a.subject_id = v_task.id and a.status = 'PENDING' and a.detail ? 'waits_until'
         ), '{}');
     end if;
     if v_task.attempt > 1 or v_task.replay_of is not null then
-        v_why := v_why
-            || jsonb_build_object('replay_misses', devart_private.replay_misses(v_task.id));
+        v_why := v_why || jsonb_build_object(
+            'replay_misses', devart_private.replay_misses(v_task.id),
+            'replay_changes', devart_private.replay_changes(v_task.id));
     end if;
     return jsonb_build_object(
             'task_id', v_task.id, 'status', v_task.status, 'trust', v_task.trust, 'stops', v_stops)

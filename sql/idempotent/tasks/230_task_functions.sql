@@ -84,11 +84,17 @@ begin
                 else create_task.idempotency_key::devart.task_idempotency_key
             end,
             create_task.idempotency_key);
-        if create_task.parent_task_id is not null then
-            select c.* into v_task
-            from devart.child_of_earlier_attempt(create_task.parent_task_id, v_key) c;
-            v_is_known := found;
+    end if;
+    if create_task.parent_task_id is not null then
+        -- An SDK derives such a key from the child's content, without the parts that vary. The
+        -- attempt at its end keeps the API from answering with a stored response.
+        if v_key operator(pg_catalog.~) 'devart:child:.*@[0-9]+$' then
+            v_key := pg_catalog.regexp_replace(v_key, '@[0-9]+$', '');
+            v_digest := pg_catalog.sha256(pg_catalog.convert_to(v_key, 'UTF8'));
         end if;
+        select c.* into v_task
+        from devart.child_of_earlier_attempt(create_task.parent_task_id, v_key) c;
+        v_is_known := found;
     end if;
     if not v_is_known then
         insert into devart.tasks as t (
@@ -162,13 +168,42 @@ begin
 end
 $$;
 
+-- Frees the derived key of a child that failed or was cancelled before its parent was retried,
+-- unless the child has begun something irreversible.
+create or replace function devart_private.release_child_key(p_parent_task_id uuid, p_key text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.tasks t set idempotency_key = null
+    where t.id = any (array(select k.id from devart.tasks k where k.idempotency_key = p_key))
+      and t.parent_task_id = p_parent_task_id and t.status in ('FAILED', 'CANCELLED')
+      and exists (
+          select from devart.task_events e
+          where e.task_id = p_parent_task_id and e.at >= t.finished_at and (
+              e.from_status in ('FAILED', 'CANCELLED')
+              or e.from_status = 'IN_PROGRESS' and e.to_status = 'SCHEDULED' and (
+                  select p.retry_count > 0 from devart.tasks p where p.id = p_parent_task_id)))
+      and not exists (
+          select from devart.task_steps s
+          where s.task_id = t.id and s.effect = 'once' and s.tries > 0);
+end
+$$;
+
 -- The child that an agent made under this key; only for the agent that works on the parent now. Two
--- do not make it at once, since each has the parent in hand. Errors: 55000 it was erased.
+-- do not make it at once, since each has the parent in hand. A child is an effect, so this commits
+-- the parent's model calls. Errors: 55000 it was erased.
 create or replace function devart.child_of_earlier_attempt(p_parent_task_id uuid, p_key text)
-returns setof devart.tasks language plpgsql stable security definer
+returns setof devart.tasks language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     if devart.is_my_task_in_progress(p_parent_task_id) then
+        if exists (select from devart.model_calls c where c.task_id = p_parent_task_id) then
+            perform from devart.tasks t where t.id = p_parent_task_id for no key update;
+            perform devart_private.commit_calls(p_parent_task_id);
+        end if;
+        if strpos(p_key, 'devart:child:') > 0 then
+            perform devart_private.release_child_key(p_parent_task_id, p_key);
+        end if;
         return query
         -- By the key, which few tasks share; a parent can have thousands of children.
         select t.* from (select * from devart.tasks k where k.idempotency_key = p_key offset 0) t

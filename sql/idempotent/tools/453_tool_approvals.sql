@@ -64,6 +64,19 @@ begin
 end
 $$;
 
+-- Whether the call's tool has started a `once` run in its task since a time.
+create or replace function devart_private.has_run_since(p_call devart.tool_calls, p_since timestamptz)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.tool = p_call.tool and c.effect = 'once'
+          and c.created_at > p_since and c.replay_of is null
+          and c.outcome in ('running', 'succeeded', 'failed', 'unknown'));
+end
+$$;
+
 -- Decides about a call that has not run yet. The verdict is run (with the approval_id to use, if
 -- any), ask, rejected, or one of guard_tool_call. A rejection stands even if the call no longer
 -- needs approval. p_options: as for decide_tool_call.
@@ -79,10 +92,14 @@ declare
     v_request devart.approvals;
     v_is_first boolean :=
         p_call.attempt = 1 and devart_private.related_tasks(p_call.task_id) = '{}';
+    v_is_guarded boolean := p_call.effect = 'once' and (
+        not v_is_first or devart_private.has_run_since(p_call, '-infinity')
+        or exists (
+            select from devart_private.conversation_turns t where t.task_id = p_call.task_id));
     v_approval devart.approvals;
     v_decision jsonb;
 begin
-    if not v_is_needed and v_is_first then
+    if not v_is_needed and v_is_first and not v_is_guarded then
         return '{"verdict": "run"}';
     end if;
     v_request := devart_private.tool_approval_request(p_call);
@@ -96,9 +113,11 @@ begin
           and (c.attempt = 0 or devart_private.is_committed(c))
         limit 1;
     end if;
-    if not v_is_first and (
+    if v_is_guarded and (
         v_approval.id is null or v_approval.detail ? 'repeats' and v_approval.decision = 'reject'
-    ) and p_call.effect = 'once' then
+        or v_approval.status = 'APPROVED'
+           and devart_private.has_run_since(p_call, v_approval.decided_at)
+    ) then
         v_decision := devart_private.guard_tool_call(p_call, p_options);
         if v_decision is not null then
             return v_decision;

@@ -1,14 +1,15 @@
 -- Whether a task's tool call is replayed, runs, or needs a user. Function tools and tool servers
 -- share these rules. The caller has locked the task.
 
--- The latest run of the call's step, or the run whose result the step was given.
+-- The latest run of the call's step, or the call whose result the step was given.
 create or replace function devart_private.last_tool_run(p_call devart.tool_calls)
 returns devart.tool_calls language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     return (
         select o from devart.tool_calls o where o.id = (
-            select coalesce(c.replay_of, c.id) from devart.tool_calls c
+            select case when c.result is null then coalesce(c.replay_of, c.id) else c.id end
+            from devart.tool_calls c
             where c.task_id = p_call.task_id and c.digest = p_call.digest
               and c.occurrence = p_call.occurrence
               and c.outcome in ('running', 'succeeded', 'failed', 'unknown')
@@ -18,7 +19,7 @@ $$;
 
 -- An error is replayed after a crash or a wait, but not after a reported failure or a manual retry,
 -- which it may have caused. Nor is the error of a function tool that met a rate limit.
--- An error that a committed model call has seen is always replayed.
+-- An error that a committed model call has seen, or a user has decided about, is always replayed.
 create or replace function devart_private.is_error_replayed(
     p_call devart.tool_calls, p_run devart.tool_calls
 )
@@ -31,7 +32,11 @@ set search_path = pg_catalog, pg_temp as $$
             where r.task_id = p_run.task_id and r.attempt = p_run.attempt and p_run.server is null
               and r.attempt < p_call.attempt
               and r.refused_at between p_run.created_at and p_run.finished_at)
-        or devart_private.is_committed(p_run))
+        or devart_private.is_committed(p_run)
+        or exists (
+            select from devart.approvals a
+            where a.subject_id = p_call.task_id and a.decision in ('approve', 'reject')
+              and a.detail ->> 'reason' = 'failed' and a.detail -> 'repeats' ? p_run.id::text))
 $$;
 
 -- A server is read again whenever the model is asked again, since the data may have been fixed.
@@ -78,7 +83,8 @@ $$;
 --   ask, ask_again    pass it to ask_about_tool_call
 --   running           call_id is this call, and has not finished
 -- p_options: replay (if false, calls of earlier attempts run again unless they needed approval),
--- resumed (the attempt continues a session) and replayed_steps.
+-- resumed (the attempt continues a session), and replayed_steps, context and approver as for
+-- begin_tool_call. For a `once` call, the caller has called inherit_effects.
 drop function if exists devart_private.decide_tool_call(devart.tool_calls, boolean, boolean);
 create or replace function devart_private.decide_tool_call(
     p_call devart.tool_calls, p_needs_approval boolean, p_options jsonb
@@ -91,9 +97,6 @@ declare
     v_step devart.task_steps;
     v_run devart.tool_calls;
 begin
-    if p_call.effect = 'once' then
-        perform devart_private.inherit_effects(p_call.task_id);
-    end if;
     select s.* into v_step from devart.task_steps s
     where s.task_id = p_call.task_id and s.key = v_key;
     if found then

@@ -19,6 +19,7 @@ $$;
 -- wait: the seconds for which the caller waits in place for an approval; null if it cannot.
 -- nested_in: the keys of the enclosing steps, and the ids of the enclosing tool calls.
 -- replayed_steps: the keys of the steps that this attempt has replayed.
+-- context: a digest of each field of the tool's context, by name (see digests_fit).
 -- The verdict is one of:
 --   run       run it, then call finish_tool_call
 --   replay    an earlier attempt ran it, with this result or error
@@ -30,11 +31,13 @@ $$;
 drop function if exists devart.begin_tool_call(uuid, uuid, text, text, int, text, boolean);
 drop function if exists devart.begin_tool_call(
     uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[]);
+drop function if exists devart.begin_tool_call(
+    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text);
 create or replace function devart.begin_tool_call(
     task_id uuid, lease_token uuid, tool text, arguments text default '{}',
     occurrence int default 1, effect text default 'idempotent', approval boolean default false,
     wait int default null, replay boolean default true, nested_in text[] default null,
-    replayed_steps text[] default null, approver text default null
+    replayed_steps text[] default null, approver text default null, context jsonb default null
 )
 returns table (
     verdict text, call_id uuid, result text, error text, approval_id uuid, extra text,
@@ -45,6 +48,7 @@ set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
     v_call devart.tool_calls;
+    v_changed jsonb;
     v_decision jsonb;
 begin
     v_call.attempt := devart_private.lock_lease(task_id, lease_token);
@@ -71,6 +75,7 @@ begin
     elsif cardinality(nested_in) > 100 then
         perform devart_private.refuse_argument('nested_in', 'must have at most 100 elements');
     end if;
+    perform devart_private.check_context(context);
     select t.id, t.agent_id, t.retry_count, t.project_id
     into v_call.task_id, v_call.agent_id, v_call.retry_count, v_call.project_id
     from devart.tasks t where t.id = task_id;
@@ -78,7 +83,7 @@ begin
     v_call.arguments := arguments;
     v_call.digest := devart_private.tool_digest(v_call);
     v_call.asked_by := devart_private.asking_response(v_call);
-    v_call.occurrence := devart_private.occurrence_in_task(v_call, occurrence, replayed_steps);
+    v_call.attempt_occurrence := occurrence;
     if cardinality(nested_in) > 0 then
         v_call.nested_in := array(
             select case when c.id is null then left(n.key, 200)
@@ -87,10 +92,23 @@ begin
             left join devart.tool_calls c on c.task_id = task_id and c.id::text = n.key);
     end if;
     v_call.effect := case when approval then 'once' else effect end;
+    if v_call.effect = 'once' then
+        perform devart_private.inherit_effects(task_id);
+    end if;
+    v_call.occurrence := devart_private.occurrence_in_task(v_call, occurrence, replayed_steps);
+    select p.occurrence, p.changed into v_call.occurrence, v_changed
+    from devart_private.place_tool_call(v_call, context, replayed_steps) p;
+    if v_changed is not null then
+        v_decision := devart_private.ask_about_changes(task_id, v_changed, wait is not null);
+        return query select v_decision ->> 'verdict', null::uuid, null::text, null::text,
+            (v_decision ->> 'approval_id')::uuid, null::text, occurrence, false;
+        return;
+    end if;
 
     v_decision := devart_private.decide_tool_call(
-        v_call, approval and approver is null,
-        jsonb_build_object('replay', replay, 'replayed_steps', coalesce(replayed_steps, '{}')));
+        v_call, approval and approver is null, jsonb_strip_nulls(jsonb_build_object(
+            'replay', replay, 'replayed_steps', coalesce(replayed_steps, '{}'), 'context', context,
+            'approver', approver)));
     if approver is not null then
         v_decision := devart_private.require_confirmation(v_call, v_decision);
     end if;
@@ -106,6 +124,10 @@ begin
     elsif v_decision ->> 'verdict' = 'running' then
         -- The response to the first request was lost.
         v_decision := v_decision || '{"verdict": "run"}';
+    end if;
+    if context <> '{}' and v_decision ->> 'call_id' is not null then
+        insert into devart_private.tool_contexts (call_id, fields)
+        values ((v_decision ->> 'call_id')::uuid, context) on conflict do nothing;
     end if;
     return query select d.*, v_call.occurrence,
         d.verdict = 'replay' and devart_private.has_streamed(task_id, d.call_id::text)
@@ -148,12 +170,14 @@ end
 $$;
 
 -- Saves the outcome of a call that begin_tool_call let run: its result as JSON text, or its error.
--- extra: JSON text that a replay returns beside them.
+-- extra: JSON text that a replay returns beside them. context: the fields that the call changed, as
+-- for begin_tool_call. had_no_effect: the tool failed before it did anything.
 -- The first outcome stays. Errors: those of complete_step, P0002 no such call.
-drop function if exists devart.finish_tool_call(uuid, uuid, uuid, text, text);
+drop function if exists devart.finish_tool_call(uuid, uuid, uuid, text, text),
+    devart.finish_tool_call(uuid, uuid, uuid, text, text, text);
 create or replace function devart.finish_tool_call(
     task_id uuid, lease_token uuid, call_id uuid, result text default null, error text default null,
-    extra text default null
+    extra text default null, context jsonb default null, had_no_effect boolean default false
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -163,6 +187,7 @@ declare
 begin
     perform devart_private.check_json_text('result', result);
     perform devart_private.check_json_text('extra', extra);
+    perform devart_private.check_context(context);
     if v_call.outcome <> 'running' then
         return;
     elsif error is null then
@@ -172,7 +197,14 @@ begin
     end if;
     update devart.tool_calls c
     set outcome = case when error is null then 'succeeded' else 'failed' end, result = result,
-        error = left(error, 10000), extra = extra, finished_at = clock_timestamp()
+        error = left(error, 10000), extra = extra, finished_at = clock_timestamp(),
+        had_no_effect = case when error is not null then had_no_effect end
     where c.id = call_id;
+    if context <> '{}' then
+        insert into devart_private.tool_contexts (call_id, fields, changed_fields)
+        values (call_id, '{}', context)
+        on conflict on constraint tool_contexts_pkey
+            do update set changed_fields = excluded.changed_fields;
+    end if;
 end
 $$;

@@ -14,7 +14,8 @@ begin
         where c.task_id = p_call.task_id and c.digest = p_call.digest
           and (p_resumed or c.attempt = p_call.attempt)
           and c.outcome in ('running', 'succeeded', 'failed', 'rejected')
-        order by c.occurrence desc, c.created_at desc limit 1);
+        order by case when p_resumed then c.occurrence else c.attempt_occurrence end desc nulls last,
+            c.created_at desc limit 1);
 end
 $$;
 
@@ -121,6 +122,7 @@ declare
     v_call devart.tool_calls;
     v_previous devart.tool_calls;
     v_decision jsonb := '{"verdict": "run"}';
+    v_changed jsonb;
     v_problem text;
 begin
     if v_caller.project_id is null then
@@ -172,11 +174,23 @@ begin
 
     if p_task_id is not null then
         v_call.digest := devart_private.tool_digest(v_call);
+        if v_call.effect = 'once' then
+            perform devart_private.inherit_effects(p_task_id);
+        end if;
         v_previous := devart_private.previous_tool_call(v_call, p_state @> '{"resumed": true}');
         v_call.asked_by := devart_private.asking_response(v_call);
         v_call.occurrence := coalesce(v_previous.occurrence, 0) + 1;
-        if v_previous.id is null and not p_state @> '{"resumed": true}' then
-            v_call.occurrence := devart_private.occurrence_in_task(v_call, 1, null);
+        if not p_state @> '{"resumed": true}' then
+            v_call.attempt_occurrence :=
+                coalesce(v_previous.attempt_occurrence, v_previous.occurrence, 0) + 1;
+            if v_previous.id is null then
+                v_call.occurrence := devart_private.occurrence_in_task(v_call, 1, null);
+            end if;
+            select p.occurrence, p.changed into v_call.occurrence, v_changed
+            from devart_private.place_tool_call(v_call, null, null) p;
+        end if;
+        if v_changed is not null then
+            return devart_private.ask_about_changes_for_gateway(p_task_id, v_changed, false);
         end if;
         v_decision := coalesce(
             devart_private.repeat_tool_call(v_call, v_previous, (p_state ->> 'awaited_id')::uuid),
@@ -186,8 +200,8 @@ begin
     if v_decision ->> 'verdict' in ('ask', 'ask_again') then
         return devart_private.as_devart(
             'select devart_private.ask_about_tool_call(
-                 jsonb_populate_record(null::devart.tool_calls, $1), $1, null)',
-            to_jsonb(v_call) || v_decision);
+                 jsonb_populate_record(null::devart.tool_calls, $1 -> 0), $1 -> 1, null)',
+            jsonb_build_array(v_call, v_decision));
     elsif v_decision ->> 'verdict' <> 'run' then
         return v_decision;
     elsif not p_state @> '{"connected": true}' then

@@ -17,10 +17,12 @@ end
 $$;
 
 -- p_outcome: succeeded, failed, or unknown if the server did not respond. p_abandoned: the client
--- did not wait for the result. Needs no lease, so the call of a crashed agent is not lost. Calling
--- it again changes nothing.
+-- did not wait for the result. p_had_no_effect: the tool did not start. Needs no lease, so the call
+-- of a crashed agent is not lost. Calling it again changes nothing.
+drop function if exists devart_private.finish_server_call(uuid, text, text, text, boolean);
 create or replace function devart_private.finish_server_call(
-    p_id uuid, p_outcome text, p_result text, p_error text, p_abandoned boolean
+    p_id uuid, p_outcome text, p_result text, p_error text, p_abandoned boolean,
+    p_had_no_effect boolean default false
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
@@ -43,7 +45,7 @@ begin
         error = case when c.key_id is not null and c.arguments is null and p_outcome = 'failed'
             then 'The tool returned an error, which is not stored.' else left(p_error, 10000) end,
         abandoned = p_abandoned and p_outcome <> 'unknown', cost_usd = v_cost_usd,
-        finished_at = clock_timestamp()
+        had_no_effect = p_had_no_effect, finished_at = clock_timestamp()
     where c.id = p_id and c.outcome in ('running', 'unknown')
     returning c.* into v_call;
     if v_call.task_id is not null then

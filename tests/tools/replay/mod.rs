@@ -5,8 +5,11 @@ mod conversation;
 mod forks;
 mod guard;
 mod in_place;
+mod lists;
 mod matching;
+mod questions;
 mod random;
+mod repetitions;
 
 use std::collections::HashMap;
 
@@ -36,6 +39,34 @@ fn unmatched() -> Conversation {
     Conversation::new(&format!("It is {}.\n{PLAN}", Uuid::now_v7()))
 }
 
+/// An assistant's message with one tool call.
+fn tool_call(tool: &str, arguments: &Value) -> Value {
+    let function = json!({"name": tool, "arguments": arguments.to_string()});
+    let call = json!({"id": Uuid::now_v7(), "type": "function", "function": function});
+    json!({"role": "assistant", "tool_calls": [call]})
+}
+
+/// Calls a model that would give this reply. Returns the message, or `None` if the task now waits.
+async fn ask_scripted(
+    attempt: &Attempt<'_>,
+    messages: &[Value],
+    tools: &[&str],
+    reply: Value,
+) -> Result<Option<Value>> {
+    let response = json!({"choices": [{"message": reply}]});
+    attempt.world.provider.respond_once(response.to_string());
+    let tool = |name: &&str| json!({"type": "function", "function": {"name": name}});
+    let tools: Value = tools.iter().map(tool).collect();
+    let request =
+        json!({"model": "smart", "max_tokens": 200, "messages": messages, "tools": tools});
+    let response = attempt.client.post("/v1/chat/completions", request).await?;
+    if response.header("x-devart-error") == "attempt_differs" {
+        assert_eq!(response.header("x-devart-task-status"), "AWAITING_APPROVAL");
+        return Ok(None);
+    }
+    Ok(Some(response.expect(200)["choices"][0]["message"].take()))
+}
+
 /// An agent's attempt at a task.
 struct Attempt<'a> {
     world: &'a World,
@@ -44,6 +75,8 @@ struct Attempt<'a> {
     /// Whether its tools are those of the server `mail`, or functions.
     uses_server: bool,
     wait: Option<i32>,
+    /// The digests of the context that its function tools have.
+    context: Value,
     occurrences: HashMap<String, i32>,
 }
 
@@ -57,6 +90,7 @@ impl<'a> Attempt<'a> {
             client,
             uses_server,
             wait: None,
+            context: json!({}),
             occurrences: HashMap::new(),
         })
     }
@@ -130,11 +164,24 @@ impl<'a> Attempt<'a> {
     }
 
     async fn begin(&mut self, tool: &str, arguments: &Value) -> Result<Value> {
+        let effect = if tool == "look_up" { "pure" } else { "once" };
+        self.begin_as(tool, arguments, effect, tool == "delete_all")
+            .await
+    }
+
+    async fn begin_as(
+        &mut self,
+        tool: &str,
+        arguments: &Value,
+        effect: &str,
+        asks: bool,
+    ) -> Result<Value> {
         let key = format!("'{tool}', '{arguments}'");
         let occurrence = self.occurrences.get(&key).unwrap_or(&0) + 1;
-        let effect = if tool == "look_up" { "pure" } else { "once" };
-        let (asks, wait) = (tool == "delete_all", json!(self.wait));
-        let call = format!("TASK, LEASE, {key}, {occurrence}, '{effect}', {asks}, {wait}");
+        let (wait, context) = (json!(self.wait), &self.context);
+        let call = format!(
+            "TASK, LEASE, {key}, {occurrence}, '{effect}', {asks}, {wait}, context => '{context}'"
+        );
         let permit = self
             .value(&format!("select devart.begin_tool_call({call})"))
             .await?;

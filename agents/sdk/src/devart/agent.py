@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import os
-from collections.abc import Callable
+from collections.abc import Iterable, Callable
 from typing import Any, TypedDict, TypeVar
 
 from devart._core import arguments
@@ -32,12 +32,14 @@ class AgentSDK(Client):
         retry_seconds: how long a call retries when the API does not respond.
         json_hook: converts values that are not JSON serializable; see `json_form`.
         project: the name of the project. The key of another project gets `Forbidden`.
+        volatile: the fields of tools' contexts that differ between attempts at the same work, such
+            as `request_id`. A user is asked when any other field differs from the recorded call's.
 
     Raises:
         TypeError, ValueError: a URL, the key or a proxy variable is invalid.
     """
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - keyword options
         self,
         api_url: str,
         api_key: str,
@@ -46,22 +48,27 @@ class AgentSDK(Client):
         retry_seconds: float = 30.0,
         json_hook: Hook | None = None,
         project: str | None = None,
+        volatile: Iterable[str] = (),
     ) -> None:
         super().__init__(
-            api_url, api_key, retry_seconds=retry_seconds, json_hook=json_hook, project=project
+            api_url, api_key, retry_seconds=retry_seconds, json_hook=json_hook, project=project, volatile=volatile
         )
         self._rabbitmq_url = None if rabbitmq_url is None else arguments.broker_url(rabbitmq_url)
 
     @classmethod
-    def from_env(cls: type[_AgentT]) -> _AgentT:
+    def from_env(cls: type[_AgentT], *, volatile: Iterable[str] = ()) -> _AgentT:
         """Create a client from DEVART_API_URL, DEVART_API_KEY and, if set, RABBITMQ_URL.
 
         DEVART_PROJECT, if set, is the `project`.
 
+        Args:
+            volatile: as for the constructor.
+
         Raises:
             ValueError: a required variable is missing or empty, or a URL is invalid.
         """
-        return cls(**environment())
+        # A subclass may have a constructor without it.
+        return cls(**environment(), volatile=volatile) if volatile else cls(**environment())
 
     def start_consuming(
         self,

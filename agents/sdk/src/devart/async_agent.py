@@ -69,7 +69,7 @@ class AsyncAgentSDK(Tools):
         sdk: the underlying blocking client.
     """
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - keyword options
         self,
         api_url: str,
         api_key: str,
@@ -78,6 +78,7 @@ class AsyncAgentSDK(Tools):
         retry_seconds: float = 30.0,
         json_hook: Hook | None = None,
         project: str | None = None,
+        volatile: Iterable[str] = (),
     ) -> None:
         self.sdk = AgentSDK(
             api_url,
@@ -86,20 +87,25 @@ class AsyncAgentSDK(Tools):
             retry_seconds=retry_seconds,
             json_hook=json_hook,
             project=project,
+            volatile=volatile,
         )
         self._threads: ThreadPoolExecutor | None = None
         self._process_id = os.getpid()
 
     @classmethod
-    def from_env(cls: type[_AgentT]) -> _AgentT:
+    def from_env(cls: type[_AgentT], *, volatile: Iterable[str] = ()) -> _AgentT:
         """Create a client from DEVART_API_URL, DEVART_API_KEY and, if set, RABBITMQ_URL.
 
         DEVART_PROJECT, if set, is the `project`.
 
+        Args:
+            volatile: as for the constructor.
+
         Raises:
             ValueError: a required variable is missing or empty, or a URL is invalid.
         """
-        return cls(**environment())
+        # A subclass may have a constructor without it.
+        return cls(**environment(), volatile=volatile) if volatile else cls(**environment())
 
     async def __aenter__(self: _AgentT) -> _AgentT:
         return self

@@ -17,6 +17,7 @@ from typing import Any, NoReturn, TypeVar, cast
 from urllib.parse import quote
 
 from devart._core import arguments
+from devart._core.child_keys import derived_key
 from devart._core.errors import Conflict, DevartError, ServerError
 from devart._core.events import refuse_in_event_loop
 from devart._core.json_form import Hook, json_form, marked
@@ -81,6 +82,8 @@ class Client(
         retry_seconds: how long a call retries when the API does not respond.
         json_hook: converts values that are not JSON serializable; see `json_form`.
         project: the name of the project. The key of another project gets `Forbidden`.
+        volatile: the fields of tools' contexts that differ between attempts at the same work, such
+            as `request_id`. A user is asked when any other field differs from the recorded call's.
 
     Raises:
         TypeError, ValueError: the URL, the key, `retry_seconds` or a proxy variable is invalid.
@@ -94,10 +97,12 @@ class Client(
         retry_seconds: float = 30.0,
         json_hook: Hook | None = None,
         project: str | None = None,
+        volatile: Iterable[str] = (),
     ) -> None:
         if json_hook is not None:
             arguments.function("json_hook", json_hook)
         self._json_hook = json_hook
+        self._volatile = frozenset(arguments.names("volatile", volatile))
         api_url, api_key = arguments.api_url(api_url), arguments.api_key(api_key)
         self._transport = Transport(api_url, api_key, json_hook, arguments.project(project))
         self._patience = Patience(retry_seconds=arguments.seconds("retry_seconds", retry_seconds))
@@ -430,7 +435,8 @@ class Client(
             budget_usd: the most that the task and its children may spend.
             files: its input files; see `Tasks.create`.
             key: an idempotency key among the parent's children, so that a retry of the parent finds
-                this task again. Up to 150 printable ASCII characters.
+                this task again. Up to 150 printable ASCII characters. Without one, the child is
+                identified by its content and by the enclosing step or tool call.
 
         Raises:
             Forbidden: there is no parent, or this agent is not running it.
@@ -466,11 +472,17 @@ class Client(
             body["concurrency_limit"] = arguments.whole("concurrency_limit", concurrency_limit, 1)
         if budget_usd is not None:
             body["budget_usd"] = estimated_usd("budget_usd", budget_usd)
-        if uploads := self._file_routes().upload_inputs(files):
-            body["files"] = uploads
+        uploads = self._file_routes().upload_inputs(files)
+        content = {**body, "files": list(uploads.values())}
+        if run_at is not None and run_at.microsecond:  # It was computed from the clock.
+            del content["run_at"]
+        if uploads:
+            body["files"] = list(uploads)
         # A lost answer is asked for again, so there is a key in any case.
         arguments.idempotency_key("key", key)
         name = None if key is None else f"child-{parent.id if parent else None}-{key}"
+        if key is None and parent is not None:
+            name = derived_key(parent, content)
         headers = _key("key, prefixed with the parent's id,", name)
         if traceparent := traceparent_for_child(parent):
             headers["traceparent"] = traceparent

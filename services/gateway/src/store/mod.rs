@@ -170,14 +170,33 @@ impl Store {
         failed: &[Uuid],
         may_wait: bool,
     ) -> sqlx::Result<Verdict> {
-        let (caller, request) = (&call.caller, &call.request);
-        let options = json!({
+        let request = &call.request;
+        let mut options = json!({
+            "request": null,
             "tiers": request.tiers(), "is_retry": call.is_retry, "test_of": call.test_of,
             "tags": call.tags, "conversation": conversation, "ticket": ticket,
             "objects": call.objects, "other_models": call.other_models,
             "turn": identity.map(|it| &it.turn), "offered": identity.map(|it| &it.turn.offered),
         });
-        let answer: Value = sqlx::query_scalar(BEGIN)
+        loop {
+            let answer = self.ask(call, identity, failed, may_wait, &options).await?;
+            if answer["verdict"] != "send_request" || options["request"].is_string() {
+                return Verdict::read(&answer);
+            }
+            options["request"] = request.text().into();
+        }
+    }
+
+    async fn ask(
+        &self,
+        call: &Call,
+        identity: Option<&Identity>,
+        failed: &[Uuid],
+        may_wait: bool,
+        options: &Value,
+    ) -> sqlx::Result<Value> {
+        let (caller, request) = (&call.caller, &call.request);
+        sqlx::query_scalar(BEGIN)
             .bind(caller.task_id)
             .bind(&caller.key_id)
             .bind(&caller.secret[..])
@@ -196,8 +215,7 @@ impl Store {
             .bind(self.hold_seconds)
             .bind(options)
             .fetch_one(OneTrip::Alone(&self.pool))
-            .await?;
-        Verdict::read(&answer)
+            .await
     }
 
     /// Settles and records a call. Returns its cost. Safe to repeat. A repetition runs alone, since

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use rmcp::model::{CallToolRequestParams, CallToolResult, JsonObject};
+use rmcp::model::{CallToolRequestParams, CallToolResult, ErrorCode, JsonObject};
 use rmcp::service::ServiceError;
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
@@ -149,10 +149,11 @@ impl Call {
             Err(ServiceError::McpError(error)) if http::is_interruption(&error) => {
                 self.unknown("its session ended during the call")
             }
-            Err(ServiceError::McpError(error)) => (
-                "failed",
-                Reply::error(server.config.secrets.redact(&error.message)),
-            ),
+            Err(ServiceError::McpError(error)) => {
+                let mut reply = Reply::error(server.config.secrets.redact(&error.message));
+                reply.had_no_effect = error.code == ErrorCode::INVALID_PARAMS;
+                ("failed", reply)
+            }
             Err(ServiceError::TransportClosed) => {
                 self.unknown("it exited or closed the connection")
             }
@@ -184,6 +185,7 @@ impl Call {
             outcome,
             Reply {
                 result: Some(text),
+                had_no_effect: error.as_deref().is_some_and(is_about_arguments),
                 error,
             },
         )
@@ -196,6 +198,15 @@ impl Call {
         let text = format!("The server {name} returned no result: {cause}. The tool may have run.");
         ("unknown", Reply::error(text))
     }
+}
+
+/// The official SDKs for TypeScript and Python report invalid arguments as the tool's own error.
+fn is_about_arguments(error: &str) -> bool {
+    let first_line = error.lines().next().unwrap_or_default();
+    first_line.starts_with("MCP error -32602: Input validation error")
+        || first_line.starts_with("Error executing tool ")
+            && first_line.contains(" validation error")
+            && first_line.ends_with("Arguments")
 }
 
 fn too_large() -> (&'static str, Reply) {

@@ -16,7 +16,7 @@ const REPORT: &str = "select devart_private.report_tool_server($1, $2, $3, $4, $
 const OFFERED: &str = "select devart_private.gateway_tools($1, $2, $3, $4)";
 const SERVERS: &str = "select devart_private.gateway_tool_servers($1, $2, $3, $4)";
 const BEGIN: &str = "select devart_private.begin_server_call($1, $2, $3, $4, $5, $6, $7)";
-const FINISH: &str = "select devart_private.finish_server_call($1, $2, $3, $4, $5)";
+const FINISH: &str = "select devart_private.finish_server_call($1, $2, $3, $4, $5, $6)";
 
 /// What `begin_server_call` needs to know about the gateway's side of a call.
 #[derive(Default, Serialize)]
@@ -57,6 +57,9 @@ pub struct Reply {
     /// The server's result, as JSON.
     pub result: Option<String>,
     pub error: Option<String>,
+    /// Whether the server refused the call before the tool started.
+    #[serde(skip)]
+    pub had_no_effect: bool,
 }
 
 impl Reply {
@@ -64,6 +67,7 @@ impl Reply {
         Self {
             result: None,
             error: Some(text),
+            had_no_effect: false,
         }
     }
 }
@@ -163,6 +167,7 @@ impl Store {
             .bind(&reply.result)
             .bind(&reply.error)
             .bind(abandoned)
+            .bind(reply.had_no_effect)
             .execute(OneTrip::Alone(&self.0))
             .await
             .map(drop)

@@ -181,7 +181,7 @@ class Tasks:
             "timeout_seconds": timeout_seconds,
             "concurrency_key": concurrency_key,
             "concurrency_limit": concurrency_limit,
-            "files": self._api.files.upload_inputs(files) or None,
+            "files": list(self._api.files.upload_inputs(files)) or None,
         }
         trace = traceparent_for_child(None)
         return self._api.post("/api/tasks", given(body), self._handle, key, trace)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import itertools
 import os
 import threading
+import time
 from collections.abc import Callable, Iterator
 from contextvars import ContextVar
 from typing import Any
@@ -12,10 +13,20 @@ from typing import Any
 _enclosing: ContextVar[tuple[Work, ...]] = ContextVar("devart_enclosing", default=())
 
 
-class Attempt:
+class _Numbering:
+    def __init__(self) -> None:
+        self._occurrences: dict[bytes, Iterator[int]] = {}
+
+    def next_occurrence(self, digest: bytes) -> int:
+        """Return the number of a tool call or a child among those with the same digest."""
+        return next(self._occurrences.setdefault(digest, itertools.count(1)))
+
+
+class Attempt(_Numbering):
     """One attempt at a task. It uses no locks, because a process may fork at any time.
 
     Attributes:
+        started: when it began, from `time.time`.
         waits: whether the task has started to wait.
         gateway_key: this attempt's key, once it was requested.
         running: the steps and tool calls that are starting or running, and have not yielded.
@@ -25,12 +36,15 @@ class Attempt:
         replayed_steps: the keys of the steps that were replayed.
         journals: what tools changed in each of a framework's contexts, by the context's id.
         has_older_api: whether the API is too old for tool calls that wait in place.
+        compares_contexts: whether the API is new enough to compare the contexts of tool calls.
         is_draining: returns whether the worker is shutting down.
         process_id: the process that claimed the task; None in a pickled copy.
         outputs: holds the state of the attempt's stream, once it has one.
     """
 
     def __init__(self) -> None:
+        super().__init__()
+        self.started = time.time()
         self.waits = False
         self.gateway_key: str | None = None
         self.running: set[Work] = set()
@@ -40,14 +54,10 @@ class Attempt:
         self.replayed_steps: list[str] = []
         self.journals: dict[int, Any] = {}
         self.has_older_api = False
+        self.compares_contexts = True
         self.is_draining: Callable[[], bool] = lambda: False
         self.process_id: int | None = os.getpid()
         self.outputs: dict[object, Any] = {}
-        self._occurrences: dict[bytes, Iterator[int]] = {}
-
-    def next_occurrence(self, digest: bytes) -> int:
-        """Return a tool call's number among the calls with the same digest."""
-        return next(self._occurrences.setdefault(digest, itertools.count(1)))
 
     def enclosing(self) -> list[Work]:
         """Return the steps and tool calls that the caller is a part of, the outermost first."""
@@ -95,7 +105,7 @@ class Attempt:
         return Attempt, (), {"process_id": None}
 
 
-class Work:
+class Work(_Numbering):
     """A step or a tool call, which must finish or yield before its task can wait.
 
     Attributes:
@@ -118,6 +128,7 @@ class Work:
         *,
         is_once: bool = False,
     ) -> None:
+        super().__init__()
         self.attempt = attempt
         self.key = key
         self.send_yield = send_yield

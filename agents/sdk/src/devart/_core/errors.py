@@ -236,6 +236,13 @@ class ToolRejected(ToolError):
     """A tool call was rejected or its request expired. The message has the approver's comment."""
 
 
+class NoEffect(ToolError):
+    """Raise this in a `once` tool that has done nothing, so that it may be called again.
+
+    After most other exceptions the tool may have taken effect, and a user decides first.
+    """
+
+
 class TaskStopped(Exception):
     """Raise this in a handler when `task.should_stop` is true.
 

@@ -34,7 +34,7 @@ class GatewayRefusal:
 def gateway_refusal(error: BaseException) -> GatewayRefusal | None:
     """Return the gateway's refusal behind an exception, which a framework may have wrapped."""
     refusals = []
-    for cause in _causes(error):
+    for cause in causes(error):
         headers = headers_of(getattr(cause, "response", None))
         if code := headers.get("x-devart-error"):
             refusals.append(GatewayRefusal(code, headers.get("x-devart-task-status")))
@@ -59,7 +59,8 @@ def is_permanent(error: BaseException) -> bool:
     return hasattr(error, "body") and getattr(error, "status_code", None) in _PERMANENT_STATUSES
 
 
-def _causes(error: BaseException) -> Iterator[BaseException]:
+def causes(error: BaseException) -> Iterator[BaseException]:
+    """Yield an exception and those behind it."""
     pending = [error]
     for _ in range(_MAX_ERRORS):
         if not pending:

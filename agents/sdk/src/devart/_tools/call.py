@@ -32,6 +32,7 @@ from devart._money.provider_errors import gateway_refusal
 from devart._steps.parallel import Busy, when_idle, when_idle_async
 from devart._tools import exceptions
 from devart._tools.context import Contexts
+from devart._tools.fields import Fields
 from devart._tools.injected import Injected
 from devart._tools.permit import Permit
 from devart._tools.values import Values, json_text
@@ -50,9 +51,18 @@ class ToolCall:
         values: converts the result.
         injected: the framework's arguments.
         raises: whether a rejection is raised instead of returned.
+        volatile: the fields of the context that are not compared.
     """
 
-    def __init__(self, permit: Permit, values: Values, injected: Injected, *, raises: bool) -> None:
+    def __init__(
+        self,
+        permit: Permit,
+        values: Values,
+        injected: Injected,
+        *,
+        raises: bool,
+        volatile: frozenset[str],
+    ) -> None:
         self._permit = permit
         self._values = values
         self._injected = injected
@@ -61,6 +71,10 @@ class ToolCall:
         self._task = permit.task
         self._work = permit.work
         self._attempt = permit.task.attempt_state
+        self._fields = Fields(injected.contexts, values.home, volatile, self._attempt.started)
+        if permit.replay:
+            permit.context = self._fields.digests()
+        self._changed_fields: dict[str, str] = {}
         self._contexts = Contexts(self._attempt, self._work, injected.contexts, values.home)
         self._extra: dict[str, Any] = {}
         self._asking = threading.Lock()
@@ -166,6 +180,9 @@ class ToolCall:
         with contextlib.suppress(StepRefused), self._exactly():
             if changed := self._contexts.finish():
                 self._extra["contexts"] = changed
+                if self._permit.replay:
+                    fields = self._fields.digests().items() - self._permit.context.items()
+                    self._changed_fields = dict(fields)
 
     def _restore(self) -> Iterator[float]:
         result = self._permit.response.get("result") or ""
@@ -227,7 +244,8 @@ class ToolCall:
         else:
             text, description = exceptions.record(error)
             with contextlib.suppress(DevartError):  # The tool's own error says more.
-                self._finish({"error": text, "result": description})
+                had_no_effect = self._permit.is_once and exceptions.had_no_effect(error)
+                self._finish({"error": text, "result": description}, had_no_effect=had_no_effect)
             if text != text_of(error) and self._permit.replay:
                 raise exceptions.rebuild(text, description) from error
 
@@ -236,7 +254,8 @@ class ToolCall:
         self._attempt.has_unfinished_call |= self._work in self._attempt.running
         self._work.finish()
 
-    def _finish(self, outcome: dict[str, str]) -> None:
+    def _finish(self, outcome: dict[str, str], *, had_no_effect: bool = False) -> None:
+        newest = {"context": self._changed_fields, "had_no_effect": had_no_effect}
         if self._work.steps and not self._attempt.has_older_api:
             self._extra["steps"] = self._work.steps
         try:
@@ -245,9 +264,9 @@ class ToolCall:
                 extra["extra"] = json_text(
                     self._extra, "the typed result and the context's changes"
                 )
-            self._permit.finish({**outcome, **extra})
+            self._permit.finish({**outcome, **extra}, newest)
         except (InvalidArgument, ValueError) as error:
-            self._permit.finish({**outcome, "result": self._unsaved(error)})
+            self._permit.finish({**outcome, "result": self._unsaved(error)}, newest)
         finally:
             self._work.finish()
 

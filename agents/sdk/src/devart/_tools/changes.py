@@ -4,13 +4,16 @@ from __future__ import annotations
 
 import hashlib
 import io
+import time
 from collections import UserDict, UserList, deque
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from decimal import Decimal
 from typing import Any
 
 from devart._core.models import Task
+from devart._core.present import Present
+from devart._tools import list_items
 from devart._tools.objects import attributes, is_own, is_record
 from devart._tools.typed_json import Decoder, Encoder, is_scalar
 
@@ -86,6 +89,22 @@ class Snapshot:
                     change.before, change.after = _fingerprint(before), _fingerprint(after)
         return found
 
+    def changed_items(self, later: Snapshot) -> list[list[Any]]:
+        """Describe each item of a list that has changed inside, by its unchanged members."""
+        found, by_path = {}, {path: content for _, path, content in self._objects.values()}
+        for identity, (_, path, old) in self._objects.items():
+            if identity not in later._objects:
+                continue
+            changed = [key for _, key, _ in _differences(old, later._objects[identity][2])]
+            for end in range(1, len(path) + 1) if changed else ():
+                siblings, item = by_path[path[: end - 1]], by_path[path[:end]]
+                if isinstance(siblings, list) and isinstance(item, dict):
+                    kept = {key: it for key, it in item.items() if item is not old or key not in changed}
+                    place = ".".join(map(str, (self._name, *path[:end])))
+                    form = Encoder(self._home).encode(path[:end])
+                    found[place] = [place, form, len(siblings), list_items.describe(kept)]
+        return list(found.values())
+
     def adopt(self, later: Snapshot, made: list[list[Any]]) -> None:
         """Take in replayed changes, but not what running calls have changed at the same time."""
         contents = {identity: content for identity, (_, _, content) in self._objects.items()}
@@ -127,11 +146,7 @@ def decode(changes: list[Change], root: object, home: str) -> list[Any]:
     """Return the operands of each change. Their paths are valid until the first one is made."""
 
     def resolve(path: Any) -> object:
-        value: Any = root
-        for key in Decoder(home, resolve).decode(path):
-            is_container = isinstance(value, (*_DICTS, *_LISTS, tuple))
-            value = value[key] if is_container else getattr(value, key)
-        return value
+        return _follow(root, Decoder(home, resolve).decode(path))
 
     decoder = Decoder(home, resolve)
     return [None if it.action == "unsaved" else decoder.decode(it.form) for it in changes]
@@ -146,8 +161,7 @@ def make(change: Change, operands: list[Any], *, raced: bool) -> None:
     if change.before not in (None, found := _fingerprint(current)):
         if found == change.after and not raced and _is_made(change, current, value):
             return  # The context outlives the attempt.
-        # A float that differs at the start of each attempt is usually the time.
-        if not (change.action == "extend" if raced else isinstance(value, float)):
+        if not (change.action == "extend" if raced else _is_time(current)):
             raise ValueError(f"it changed {change.place}, which now starts from another value")
     if change.action == "update":
         target.difference_update(key)
@@ -164,6 +178,26 @@ def make(change: Change, operands: list[Any], *, raced: bool) -> None:
         target[key] = value
     else:
         target.pop(key, None)
+
+
+def check_items(items: list[list[Any]], root: object, home: str) -> None:
+    """Raise if the items of lists that `Snapshot.changed_items` described have moved."""
+    for place, path, length, members in items:
+        *outer, index = Decoder(home, lambda _: None).decode(path)
+        if list_items.has_moved(list(_follow(root, outer)), index, length, members):
+            raise ValueError(f"it changed {place}, which is now another item of its list")
+
+
+def _follow(value: Any, path: Iterable[Any]) -> Any:
+    for key in path:
+        is_container = isinstance(value, (*_DICTS, *_LISTS, tuple))
+        value = value[key] if is_container else getattr(value, key)
+    return value
+
+
+def _is_time(value: object) -> bool:
+    """Return whether a value is a recent time, which differs at the start of each attempt."""
+    return isinstance(value, float) and Present(time.time() - 86_400).has_number(value)
 
 
 def _is_made(change: Change, current: Any, value: Any) -> bool:

@@ -22,8 +22,8 @@ from devart._tools.typed_json import is_scalar
 _ORDER_SECONDS = 5.0
 _PAUSE_SECONDS = 0.01
 
-# Has an `id`, its `changes`, the keys of the `calls` that may have made them, and the id and calls
-# of the entry that it comes `after`.
+# Has an `id`, its `changes`, the `items` of lists that they are in, the keys of the `calls` that may
+# have made them, and the id and calls of the entry that it comes `after`.
 Entry = dict[str, Any]
 
 
@@ -133,7 +133,8 @@ class _Journal:
             for change in self._replayed.get(call, ()):
                 self._is_redone(change, [call])
         stored = [vars(change) for change in found]
-        self._add({"id": uuid.uuid4().hex, "calls": calls, "changes": stored})
+        items = earlier.changed_items(self._snapshot)
+        self._add({"id": uuid.uuid4().hex, "calls": calls, "changes": stored, "items": items})
 
     def _add(self, entry: Entry) -> None:
         entry = {**entry, "after": self._last}
@@ -164,6 +165,7 @@ class _Journal:
 
     def _apply(self, entry: Entry) -> None:
         found = [Change(**it) for it in entry["changes"]]
+        changes.check_items(entry.get("items", []), self._root, self._home)
         decoded = changes.decode(found, self._root, self._home)
         for change, operands in zip(found, decoded, strict=True):
             if self._is_redone(change, entry["calls"]):

@@ -10,10 +10,27 @@ import json
 import sys
 from typing import Any, cast
 
-from devart._core.errors import ToolError
+from devart._core.errors import NoEffect, ToolError
 from devart._core.text import storable, text_of
+from devart._money.provider_errors import causes
+from devart._tools.objects import package_of
 
 _MAX_CHARACTERS = 10_000
+# With these, a framework's tool asks the model to correct its call.
+_FRAMEWORK_ERRORS = frozenset({("langchain_core", "ToolException"), ("pydantic_ai", "ModelRetry")})
+
+
+def had_no_effect(error: Exception) -> bool:
+    """Return whether an exception says that the tool did nothing."""
+    classes = {(package_of(cls), cls.__name__) for cls in type(error).__mro__}
+    # A subclass of ValueError may be about a response, such as JSONDecodeError.
+    if type(error) is ValueError or isinstance(error, NoEffect) or classes & _FRAMEWORK_ERRORS:
+        return True
+    # The refusal must be the error's own cause, not an earlier one that the tool handled.
+    is_about_connecting = any("Connect" in name or name == "URLError" for _, name in classes)
+    return is_about_connecting and any(
+        isinstance(cause, ConnectionRefusedError) for cause in causes(error)
+    )
 
 
 def record(error: Exception) -> tuple[str, str]:

@@ -26,6 +26,7 @@ from devart._transport.calls import Calls
 _log = get_logger("devart.tools")
 
 _NEWER = "tools that wait, or whose types and context are replayed"
+_NEWEST = "comparing the contexts of tool calls, and tools that fail without an effect"
 
 
 class Permit:
@@ -40,6 +41,7 @@ class Permit:
 
     Attributes:
         work: the call as a part of its attempt.
+        context: the digests of the context's fields when the call began.
         response: the API's latest verdict, and what came with it.
     """
 
@@ -56,6 +58,7 @@ class Permit:
         self.tool: str = request["tool"]
         self.is_once: bool = request["effect"] == "once"
         self.replay = replay
+        self.context: Mapping[str, str] = {}
         self.response: Mapping[str, Any] = {}
         self._client = client
         self._wait = wait
@@ -107,9 +110,21 @@ class Permit:
         if self._attempt.interruption is not None:
             raise self._attempt.interrupt(self._attempt.interruption)
 
-    def finish(self, outcome: Mapping[str, str]) -> None:
-        """Record the call's `result`, `error` and `extra`."""
-        self._send(f"/{self.work.call_id}/finish", outcome)
+    def finish(self, outcome: Mapping[str, str], newest: Mapping[str, Any]) -> None:
+        """Record the call's `result`, `error` and `extra`, its `context` and `had_no_effect`."""
+        self._send_newest(f"/{self.work.call_id}/finish", outcome, newest)
+
+    def _send_newest(self, path: str, body: Mapping[str, Any], newest: Mapping[str, Any]) -> Any:
+        """Send a request, with the fields of 0.7.0 unless the API is older."""
+        newest = {name: value for name, value in newest.items() if value}
+        if newest and self._attempt.compares_contexts:
+            try:
+                return self._send(path, {**body, **newest})
+            except InvalidArgument as refusal:
+                if not self._client._newer_api.lacks(_NEWEST, refusal):
+                    raise
+                self._attempt.compares_contexts = False
+        return self._send(path, body)
 
     def _ask(self, *, in_place: bool) -> Any:
         newer: dict[str, Any] = {} if self.replay else {"replay": False}
@@ -121,7 +136,7 @@ class Permit:
             newer["replayed_steps"] = self._attempt.replayed_steps[-1000:]
         if not self._attempt.has_older_api:
             try:
-                return self._send("", {**self._request, **newer})
+                return self._send_newest("", {**self._request, **newer}, {"context": self.context})
             except InvalidArgument as refusal:
                 if not self._client._newer_api.lacks(_NEWER, refusal):
                     raise

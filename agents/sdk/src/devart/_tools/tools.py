@@ -202,7 +202,8 @@ class _Tool:
             if asks and self._approver:
                 request["approver"] = self._approver
             permit = self._permit(task, request)
-            return ToolCall(permit, self._values, injected, raises=self._raises)
+            volatile = self._client._volatile
+            return ToolCall(permit, self._values, injected, raises=self._raises, volatile=volatile)
         if self._client._is_consuming():
             raise RuntimeError(
                 f"tool {self._name} was called in a thread that has no current task: wrap it "

@@ -33,6 +33,7 @@ class Calls:
     """Calls of the API, and threads to wait for them in. A part of `Client`."""
 
     _newer_api: NewerApi
+    _volatile: frozenset[str]
 
     def json_form(self, value: object, name: str = "the value", *, escape: bool = False) -> Any:
         """Return what a value is sent as; see `Client.json_form`."""

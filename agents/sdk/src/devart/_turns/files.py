@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import hashlib
 import mimetypes
 import os
 from collections.abc import Iterable, Mapping
@@ -91,8 +92,8 @@ class Files:
         body, read = _as_bytes(name, content), TaskFile.from_json
         return cast(TaskFile, self._call("POST", path, body, self._patience, headers, read=read))
 
-    def upload_inputs(self, files: Uploads) -> list[str]:
-        """Send the files of a new task, and return their ids."""
+    def upload_inputs(self, files: Uploads) -> dict[str, str]:
+        """Send the files of a new task. Return a digest of each name and content, by id."""
         if isinstance(files, (str, bytes)) or not isinstance(files, Iterable):
             raise TypeError("files must be a list of paths, or a dict of contents by name")
         named = (
@@ -100,7 +101,12 @@ class Files:
             if isinstance(files, Mapping)
             else [(path.name, path) for path in map(Path, files)]
         )
-        return [self.upload("/api/files", name, content, {}).id for name, content in named]
+        digests = {}
+        for name, content in named:
+            data = _as_bytes(name, content)
+            file = self.upload("/api/files", name, data, {})
+            digests[file.id] = f"{name} {hashlib.sha256(data).hexdigest()}"
+        return digests
 
 
 def _as_bytes(name: str, content: object) -> bytes:

@@ -415,6 +415,8 @@ class _Stage(AgentSDK):
         is_archive = isinstance(body, bytes)
         sent = {"archive": body} if is_archive else exact_json.decode(exact_json.encode(body))
         key = (headers or {}).get("Idempotency-Key")
+        if key and key.startswith("devart:child:"):
+            key = key.rpartition("@")[0]
         answer = self._answer(path, {"idempotency_key": key, **(sent or {})})
         if isinstance(answer, bytes):
             return read(answer)

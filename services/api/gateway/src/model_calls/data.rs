@@ -17,7 +17,7 @@ macro_rules! call_columns {
          (select k.name from devart.gateway_keys k where k.id = c.key_id) as key,
          devart.gateway_key_owner(key_id) as owner,
          nullif(tags - 'devart:customer', '{}') as tags, customer,
-         deployment_id, provider, request_changes, erased_at, number"
+         deployment_id, provider, request_changes, dropped_thinking, erased_at, number"
     };
 }
 

@@ -69,6 +69,8 @@ pub struct ModelCall {
     pub replay_of: Option<Uuid>,
     /// What had changed in a request that was replayed nevertheless, such as "the system prompt".
     pub request_changes: Option<String>,
+    /// The provider was told to drop thinking blocks that are bound to a changed conversation.
+    pub dropped_thinking: Option<bool>,
     /// Its number among the task's successful calls; a replay has its original's. A list has it
     /// only with `task_id`.
     pub number: Option<i32>,

@@ -1,6 +1,7 @@
 //! Calls of function tools and of tool servers.
 
 use devart_api_base::data::page::{Limit, Listed, Page, page};
+use sqlx::types::Json;
 use sqlx::{PgConnection, Postgres, QueryBuilder};
 use uuid::Uuid;
 
@@ -18,8 +19,10 @@ macro_rules! select_calls {
                  then 'unknown' else outcome end as outcome, key_id, ",
             $texts,
             " from devart.tool_calls c left join lateral (
-                  select r.arguments, r.result from devart.tool_calls r
-                  where r.id = coalesce(c.replay_of, c.id)) o on true"
+                  select coalesce(r.arguments, c.arguments) as arguments,
+                      coalesce(c.result, r.result) as result
+                  from (select) n
+                  left join devart.tool_calls r on r.id = coalesce(c.replay_of, c.id)) o on true"
         )
     };
 }
@@ -82,7 +85,8 @@ pub async fn begin(
     call: &NewToolCall,
 ) -> sqlx::Result<ToolCallPermit> {
     sqlx::query_as(
-        "select * from devart.begin_tool_call($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12)",
+        "select * from devart.begin_tool_call(
+             $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)",
     )
     .bind(task_id)
     .bind(call.lease_token)
@@ -96,6 +100,7 @@ pub async fn begin(
     .bind(&call.within)
     .bind(&call.replayed_steps)
     .bind(&call.approver)
+    .bind(call.context.as_ref().map(Json))
     .fetch_one(db)
     .await
 }
@@ -106,13 +111,15 @@ pub async fn finish(
     call_id: Uuid,
     end: &ToolCallEnd,
 ) -> sqlx::Result<()> {
-    sqlx::query("select devart.finish_tool_call($1, $2, $3, $4, $5, $6)")
+    sqlx::query("select devart.finish_tool_call($1, $2, $3, $4, $5, $6, $7, $8)")
         .bind(task_id)
         .bind(end.lease_token)
         .bind(call_id)
         .bind(&end.result)
         .bind(end.error.as_ref().map(|text| &text.0))
         .bind(&end.extra)
+        .bind(end.context.as_ref().map(Json))
+        .bind(end.had_no_effect)
         .execute(db)
         .await
         .map(drop)

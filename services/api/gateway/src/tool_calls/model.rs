@@ -1,5 +1,7 @@
 //! Calls of function tools and of tool servers.
 
+use std::collections::BTreeMap;
+
 use devart_api_base::model::Validate;
 use devart_api_base::model::json::StorableText;
 use devart_api_base::model::scalar::{Timestamp, Usd};
@@ -41,6 +43,10 @@ pub struct NewToolCall {
     pub within: Option<Vec<String>>,
     /// The keys of the steps that this attempt has replayed.
     pub replayed_steps: Option<Vec<String>>,
+    /// A digest of each field of the tool's context, by name. If one differs from the recorded
+    /// call's, a user decides whether this is the same work. A value can be several digests,
+    /// separated by spaces, of which one must be equal.
+    pub context: Option<BTreeMap<String, String>>,
 }
 
 impl Validate for NewToolCall {
@@ -81,6 +87,10 @@ pub struct ToolCallEnd {
     pub error: Option<StorableText>,
     /// JSON text for the SDK's own use, at most 8 MiB. A replay returns it unchanged.
     pub extra: Option<String>,
+    /// The digests of the context's fields that the call changed.
+    pub context: Option<BTreeMap<String, String>>,
+    /// With `error`: the tool did nothing, so calling it again needs no user.
+    pub had_no_effect: Option<bool>,
 }
 
 impl Validate for ToolCallEnd {

@@ -227,6 +227,9 @@ pub struct Why {
     /// The last five attempts that paid again for model calls of an earlier attempt.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub replay_misses: Vec<ReplayMiss>,
+    /// What differed between attempts, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub replay_changes: Vec<ReplayChange>,
     /// Present for an unfinished task with a concurrency key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub concurrency: Option<Concurrency>,
@@ -262,6 +265,21 @@ pub struct ReplayMiss {
     /// The first model call that was paid again.
     pub call_id: Uuid,
     pub explanation: String,
+}
+
+/// A replay of a changed request, or a question about an attempt that differed from the record.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct ReplayChange {
+    pub attempt: i32,
+    pub explanation: String,
+    /// The first replayed model call with this change.
+    pub call_id: Option<Uuid>,
+    /// The question.
+    pub approval_id: Option<Uuid>,
+    /// Passages that only the recorded request had. Null unless the caller may read prompts.
+    pub removed: Option<Vec<String>>,
+    /// Passages that only the new request has.
+    pub added: Option<Vec<String>>,
 }
 
 /// Something that can unblock a task.

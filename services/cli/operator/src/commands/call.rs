@@ -53,6 +53,7 @@ const FIELDS: &[Column] = &[
     ("outcome", "outcome"),
     ("replay of", "replay_of"),
     ("changed", "request_changes"),
+    ("dropped thinking", "dropped_thinking"),
     ("status", "status_code"),
     ("error", "error"),
     ("usage", "usage"),

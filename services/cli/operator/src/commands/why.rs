@@ -50,6 +50,8 @@ struct Answer {
     approval_id: Option<Uuid>,
     #[serde(default)]
     replay_misses: Vec<Value>,
+    #[serde(default)]
+    replay_changes: Vec<Value>,
     concurrency: Option<Concurrency>,
 }
 
@@ -191,6 +193,14 @@ impl Answer {
             ));
             for Holder { id, name } in &it.holders {
                 lines.push(format!("    held by task {name:?} {id}"));
+            }
+        }
+        for change in &self.replay_changes {
+            lines.push(output::one_line(&table::plain(&change["explanation"])));
+            for (sign, member) in [('-', "removed"), ('+', "added")] {
+                let passages = change[member].as_array().into_iter().flatten();
+                let line = |it| format!("  {sign} {}", output::one_line(&table::plain(it)));
+                lines.extend(passages.map(line));
             }
         }
         for miss in &self.replay_misses {

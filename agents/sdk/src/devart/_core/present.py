@@ -1,0 +1,67 @@
+"""Recognizing the current time in values, which differs between attempts at the same work."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+import time
+from datetime import date, datetime, timedelta, timezone
+
+# The clock may have been read a little before the attempt began, or be a little ahead.
+_EARLIER_SECONDS = 120
+_LATER_SECONDS = 60
+_IN_TEXT = re.compile(
+    r"(?<![\d:-])(?:(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?::\d\d(?:\.\d+)?)?(Z|[+-]\d\d:\d\d)?)?"
+    r"|(\d\d:\d\d)(?::\d\d(?:\.\d+)?)?)(?![\d:])"
+)
+
+
+class Present:
+    """The time from the start of an attempt until now.
+
+    Args:
+        started: when the attempt began, from `time.time`.
+    """
+
+    def __init__(self, started: float) -> None:
+        self._from = started - _EARLIER_SECONDS
+        self._now = time.time()
+        self._to = self._now + _LATER_SECONDS
+
+    def has_number(self, number: float) -> bool:
+        """Return whether a number is a Unix time in seconds or milliseconds, or a monotonic one."""
+        if self._from <= number <= self._to or self._from * 1000 <= number <= self._to * 1000:
+            return True
+        # An amount can be near the monotonic clock too, but has few digits.
+        return (
+            isinstance(number, float)
+            and round(number, 4) != number
+            and self._from <= number - time.monotonic() + self._now <= self._to
+        )
+
+    def masked(self, text: str) -> str:
+        """Return a text with a placeholder for each date or time that is the current one."""
+        return _IN_TEXT.sub(lambda it: "<now>" if self._has_match(*it.groups()) else it[0], text)
+
+    def _has_match(
+        self, day: str | None, clock: str | None, zone: str | None, clock_alone: str | None
+    ) -> bool:
+        ends = [datetime.fromtimestamp(it, timezone.utc) for it in (self._from, self._to)]
+        days = {it.date() for end in ends for it in (end, end.astimezone())}
+        with contextlib.suppress(ValueError, OverflowError):
+            if day and not clock:
+                return date.fromisoformat(day) in days
+            offset = (zone or "").replace("Z", "+00:00")
+            return any(
+                self._has_minute(datetime.fromisoformat(f"{it}T{clock or clock_alone}{offset}"))
+                for it in ([day] if day else days)
+            )
+        return False
+
+    def _has_minute(self, minute: datetime) -> bool:
+        """A time without a zone may be local or UTC."""
+        readings = [minute] if minute.tzinfo else [minute, minute.replace(tzinfo=timezone.utc)]
+        return any(
+            self._from <= (it + timedelta(minutes=1)).timestamp() and it.timestamp() <= self._to
+            for it in readings
+        )

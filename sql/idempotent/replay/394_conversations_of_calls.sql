@@ -1,0 +1,160 @@
+-- Follows a task's model calls back to the user message that began their turn.
+
+-- The call that began the turn of this one, or the earliest that is recorded.
+create or replace function devart_private.turn_start(p_call devart.model_calls)
+returns devart.model_calls language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_earlier devart.model_calls;
+begin
+    if p_call.turn ? 'answers' then
+        for v_earlier in
+            select c.* from devart.model_calls c
+            where c.task_id = p_call.task_id and c.created_at < p_call.created_at
+            order by c.created_at desc
+        loop
+            if v_earlier.turn -> 'ids' ? (p_call.turn ->> 'answers') then
+                p_call := v_earlier;
+                exit when not p_call.turn ? 'answers';
+            end if;
+        end loop;
+    end if;
+    return p_call;
+end
+$$;
+
+create or replace function devart_private.turn_start_of(p_response_id uuid)
+returns devart.model_calls language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.turn_start(c) from devart.model_calls c where c.id = p_response_id
+$$;
+
+-- Whether two responses are known to follow different user messages.
+create or replace function devart_private.follow_other_messages(p_earlier_id uuid, p_later_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_earlier jsonb;
+    v_later jsonb;
+begin
+    if p_earlier_id <> p_later_id then
+        v_earlier := (devart_private.turn_start_of(p_earlier_id)).turn;
+        v_later := (devart_private.turn_start_of(p_later_id)).turn;
+    end if;
+    return (not v_earlier ? 'answers' and not v_later ? 'answers' and (
+        v_earlier -> 'position' <> v_later -> 'position'
+        or not v_later -> 'after' @> (v_earlier #> '{after,-1}'))) is true;
+end
+$$;
+
+-- Whether everyone who sees a task's approvals may read its prompts.
+create or replace function devart_private.shows_prompts(p_task_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p.prompt_role = 'viewer'
+    from devart.tasks t join devart.projects p on p.id = t.project_id where t.id = p_task_id
+$$;
+
+-- The user message that a response follows. Null if it is not stored.
+create or replace function devart_private.user_message_of(p_response_id uuid)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select array_to_string(devart_private.request_lines(jsonb_build_object('input', coalesce(
+        jsonb_path_query_first(m.content, 'strict $ ? (@.type() == "string")'),
+        jsonb_path_query_array(m.content, '$[*].text')))), ' ')
+    from devart_private.stored_request(devart_private.turn_start_of(p_response_id)) r (request),
+        coalesce(r.request -> 'messages', r.request -> 'input') l (list),
+        coalesce(jsonb_path_query_array(l.list, '$[*] ? (@.role == "user").content') -> -1, l.list)
+            m (content)
+    where r.request is not null
+$$;
+
+-- Up to 200 characters of a text, from shortly before it departs from another.
+create or replace function devart_private.differing_part(p_text text, p_other text)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select case when d.at > 1 then '... ' else '' end
+        || left(array_to_string(w.words[d.at:], ' '), 200)
+    from string_to_array(p_text, ' ') w (words), lateral (
+        select greatest(min(p.n)::int - 8, 1) as at
+        from rows from (
+            pg_catalog.unnest(w.words), pg_catalog.unnest(string_to_array(p_other, ' '))
+        ) with ordinality p (own, other, n)
+        where p.own is distinct from p.other and p_other is not null) d
+$$;
+
+-- The user messages of two responses, as earlier_message and message, if they differ and an
+-- approval may show them.
+create or replace function devart_private.differing_messages(
+    p_task_id uuid, p_earlier_id uuid, p_later_id uuid
+)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce((
+        select jsonb_strip_nulls(jsonb_build_object(
+            'earlier_message', devart_private.differing_part(e.text, l.text),
+            'message', devart_private.differing_part(l.text, e.text)))
+        from devart_private.user_message_of(p_earlier_id) e (text),
+            devart_private.user_message_of(p_later_id) l (text)
+        where devart_private.shows_prompts(p_task_id) and e.text is distinct from l.text), '{}')
+$$;
+
+-- Whether the request of a response offered a tool. Null if the request is not stored.
+create or replace function devart_private.offered_tool(p_response_id uuid, p_server text, p_tool text)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select 0 < devart_private.times_called(jsonb_build_object('calls', jsonb_path_query_array(
+            devart_private.as_jsonb('{' || devart_private.read_parts(
+                r, devart_private.expand_parts(r, r.members)) || '}'),
+            'lax $.tools.**.name ? (@.type() == "string")')), p_server, p_tool)
+        from devart_private.stored_requests r where r.call_id = p_response_id);
+end
+$$;
+
+-- The responses of a turn that broke off before p_next began, given the turn's first call. Empty if
+-- it went on, or came to an end: with a text, a final-output tool, or tools that all succeeded.
+create or replace function devart_private.broken_turn(
+    p_start devart.model_calls, p_next devart.model_calls
+)
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_last devart.model_calls := p_start;
+    v_ids jsonb := p_start.turn -> 'ids';
+    v_responses uuid[] := array[coalesce(p_start.replay_of, p_start.id)];
+    v_call devart.model_calls;
+begin
+    for v_call in
+        select c.* from devart.model_calls c
+        where c.task_id = p_start.task_id and c.attempt = p_start.attempt
+          and c.created_at > p_start.created_at
+        order by c.created_at
+    loop
+        if v_ids ? (v_call.turn ->> 'answers') then
+            v_last := v_call;
+            if v_call.outcome = 'succeeded' then
+                v_ids := v_call.turn -> 'ids';
+                v_responses := v_responses || coalesce(v_call.replay_of, v_call.id);
+            end if;
+        else
+            -- Some servers reuse the ids of tool calls.
+            exit when v_ids ?| array(select jsonb_array_elements_text(v_call.turn -> 'ids'));
+        end if;
+    end loop;
+    if v_last.created_at > p_next.created_at or v_last.outcome = 'running' then
+        return '{}';
+    end if;
+    -- Frameworks name a final-output tool final_something, or after its class.
+    return case when v_last.outcome <> 'succeeded' or (
+        select count(*) from jsonb_array_elements_text(v_last.turn -> 'calls') n (name)
+        where n.name !~ '^(final|[A-Z])'
+    ) > (
+        select count(*) from devart.tool_calls c
+        where c.task_id = v_last.task_id and c.attempt = v_last.attempt
+          and c.asked_by = coalesce(v_last.replay_of, v_last.id)
+          and c.outcome in ('running', 'succeeded')
+    ) then v_responses else '{}' end;
+end
+$$;

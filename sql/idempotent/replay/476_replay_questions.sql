@@ -1,0 +1,339 @@
+-- The question whether an attempt does the same work as its record, or other work. It is an
+-- approval whose detail.changed lists the differences: approve means other work, and reject the
+-- same. Each difference has a kind, and a key that the answer "the same work" covers:
+--   request     call_id is the recorded call, whose response quotes values that are gone
+--   claimed     call_id was replayed for a changed request, and now its own request has come
+--   field       a field of a tool's context differs from that of call_id
+--   message     call_id was asked for after another user message
+--   unmade      the handler returned without the call that approval_id approved
+
+create or replace function devart_private.is_same_work(p_task_id uuid, p_key text)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart.approvals a
+        where a.subject_id = p_task_id and a.decision = 'reject'
+          and a.detail -> 'changed' @> jsonb_build_array(jsonb_build_object('key', p_key)));
+end
+$$;
+
+-- When a user last said that the task does other work than its record.
+create or replace function devart_private.other_work_since(p_task_id uuid)
+returns timestamptz language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce((
+        select max(a.decided_at) from devart.approvals a
+        where a.subject_id = p_task_id and a.decision = 'approve' and a.detail ? 'changed'
+    ), '-infinity');
+end
+$$;
+
+create or replace function devart_private.change_in_words(p_change jsonb)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select case p_change ->> 'kind'
+        when 'request' then format(
+            'A request changed (%s), and its recorded response mentions %s.',
+            p_change ->> 'changes', coalesce((
+                select string_agg(left(v, 60), ', ') || ', which the new request lacks'
+                from jsonb_array_elements_text(p_change -> 'values') v
+            ), 'a value that the new request lacks'))
+        when 'claimed' then
+            'A recorded response went to a changed request, and now the request that it was '
+            'recorded for has come too.'
+        when 'field' then format(
+            'The field %s of the context differs from that of the recorded call of %s.',
+            p_change ->> 'field', p_change ->> 'tool')
+        when 'message' then format(
+            'The recorded call of %s followed another user message.', p_change ->> 'tool')
+        when 'unmade' then format(
+            'After a changed request, the handler returned without the approved call of %s.',
+            p_change ->> 'tool') end
+$$;
+
+-- The text of the request, for chats and the command line.
+create or replace function devart_private.changes_in_words(p_task_id uuid, p_changed jsonb)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select concat_ws(e'\n', (
+        select string_agg(concat_ws(e'\n', devart_private.change_in_words(c),
+            'Before: ' || left(coalesce(c ->> 'earlier_message', c #>> '{removed,0}'), 150),
+            'Now: ' || left(coalesce(c ->> 'message', c #>> '{added,0}'), 150)), e'\n')
+        from jsonb_path_query(p_changed, '$[0 to 2]') c
+    ), 'Done so far: ' || coalesce((
+        select string_agg(d.text, '; ' order by d.at) filter (where d.place <= 3)
+            || case when count(*) > 3 then format('; and %s earlier', count(*) - 3) else '' end
+        from (
+            select e.*, row_number() over (order by e.at desc) as place from (
+                select left(devart_private.tool_name(c) || ' ' || c.arguments, 110) as text,
+                    c.created_at as at
+                from devart.tool_calls c
+                where c.task_id = p_task_id and c.effect = 'once' and c.replay_of is null
+                  and c.outcome in ('running', 'succeeded', 'failed', 'unknown')
+                union all
+                select 'the step ' || left(s.key, 100), s.started_at
+                from devart_private.plain_steps(p_task_id) s
+                where s.effect = 'once' and s.tries > 0) e) d
+    ), 'nothing irreversible') || '.')
+$$;
+
+create or replace function devart_private.change_request(p_task devart.tasks, p_changed jsonb)
+returns devart.approvals language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_request devart.approvals;
+begin
+    v_request.subject := 'command';
+    v_request.subject_id := p_task.id;
+    v_request.key := 'changed:' || md5(jsonb_path_query_array(p_changed, '$[*].key')::text);
+    v_request.action := convert_to(devart_private.changes_in_words(p_task.id, p_changed), 'UTF8');
+    v_request.digest := sha256(v_request.action);
+    v_request.summary := 'This attempt differs from the task''s record. Approve if it is other '
+        'work, or reject if it is the same work.';
+    v_request.preconditions := '{}';
+    v_request.quorum := devart_private.setting_number('approval_quorum');
+    v_request.on_expiry := 'reject';
+    v_request.requested_by := p_task.agent_id;
+    v_request.detail := jsonb_build_object('changed', p_changed, 'attempt', p_task.attempt);
+    return v_request;
+end
+$$;
+
+-- Asks about the differences. The verdict is that of ask_about_tool_call. The task waits in place
+-- only while a step keeps it from being suspended, and if p_can_wait.
+create or replace function devart_private.ask_about_changes(
+    p_task_id uuid, p_changed jsonb, p_can_wait boolean
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task devart.tasks := (select t from devart.tasks t where t.id = p_task_id);
+    v_request devart.approvals := devart_private.change_request(v_task, p_changed);
+    v_verdict jsonb := devart_private.join_pending_request(v_task, v_request.key, p_can_wait);
+    v_expires_in interval := least(
+        make_interval(secs => devart_private.setting_number('approval_expiry_seconds')::float8),
+        case when v_task.conversation is not null then interval '10 minutes' end);
+begin
+    if v_verdict is not null then
+        return v_verdict;
+    elsif devart_private.running_step(p_task_id) is not null then
+        if not p_can_wait then
+            return '{"verdict": "busy"}';
+        end if;
+        v_request.detail := v_request.detail
+            || jsonb_build_object('waits_until', now() + v_expires_in);
+    end if;
+    v_request := devart_private.ask_for_action(
+        v_request, devart_private.unseal_lease_token(v_task.lease_token), v_expires_in);
+    return jsonb_build_object('approval_id', v_request.id,
+        'verdict', case when v_request.detail ? 'waits_until' then 'pending' else 'waiting' end);
+end
+$$;
+
+-- ask_about_changes for the gateway, which does not hold the lease.
+create or replace function devart_private.ask_about_changes_for_gateway(
+    p_task_id uuid, p_changed jsonb, p_can_wait boolean
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.as_devart(
+        'select devart_private.ask_about_changes(
+             ($1 ->> 0)::uuid, $1 -> 1, ($1 -> 2)::boolean)',
+        jsonb_build_array(p_task_id, p_changed, p_can_wait));
+end
+$$;
+
+-- The approved tool calls that this attempt has left out after a changed replay, as differences.
+-- A call that only followed a failure need not come again.
+create or replace function devart_private.unmade_calls(p_task devart.tasks)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_agg(jsonb_build_object(
+        'kind', 'unmade', 'key', 'approval:' || a.id, 'approval_id', a.id,
+        'tool', a.detail -> 'tool', 'call_id', w.id) order by a.id)
+    from devart.approvals a join devart.tool_calls w on w.id = (a.detail ->> 'tool_call_id')::uuid
+    where a.subject_id = p_task.id and a.subject = 'command' and a.status = 'APPROVED'
+      and a.consumed_at is null and a.detail ->> 'reason' is distinct from 'restarted'
+      and a.created_at > devart_private.other_work_since(p_task.id)
+      and devart_private.is_same_life(p_task.id, a.created_at)
+      and not devart_private.is_same_work(p_task.id, 'approval:' || a.id)
+      and exists (
+          select from devart.model_calls m
+          where m.task_id = p_task.id and m.attempt = p_task.attempt
+            and m.request_changes is not null)
+      -- The call came again, or a rewording that needed another decision took its place.
+      and not exists (
+          select from devart.tool_calls c
+          where c.task_id = p_task.id and c.tool = w.tool and c.created_at > w.created_at and (
+              (c.digest, c.occurrence) = (w.digest, w.occurrence)
+              or c.outcome = 'waiting' and w.asked_by <> c.asked_by
+                 and not devart_private.follow_other_messages(w.asked_by, c.asked_by)))
+$$;
+
+-- Whether a user must decide before a running task ends (pg_devart/src/tasks/complete.sql).
+create or replace function devart_private.ends_in_doubt(p_task_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_task devart.tasks;
+begin
+    if not exists (select from devart.approvals a where a.subject_id = p_task_id) then
+        return false;
+    end if;
+    select t.* into v_task from devart.tasks t where t.id = p_task_id;
+    return devart_private.unmade_calls(v_task) is not null
+        or (devart_private.open_change_request(v_task)).id is not null;
+end
+$$;
+
+-- The question for which this attempt waits in place.
+create or replace function devart_private.open_change_request(p_task devart.tasks)
+returns devart.approvals language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select a from devart.approvals a
+    where a.subject_id = p_task.id and a.status = 'PENDING' and a.detail ? 'changed'
+      and (a.detail -> 'attempt')::int = p_task.attempt
+$$;
+
+-- Suspends a task that ends in doubt, if this is its lease. Returns whether it did.
+create or replace function devart_private.ask_before_completing(
+    p_task_id uuid, p_lease_token uuid, p_result jsonb, p_agent_id uuid
+)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task devart.tasks;
+    v_open devart.approvals;
+begin
+    select t.* into v_task from devart.tasks t
+    where t.id = p_task_id and t.lease_token = devart_private.seal_lease_token(p_lease_token)
+      and t.status = 'IN_PROGRESS' and t.agent_id = coalesce(p_agent_id, t.agent_id)
+    for no key update;
+    if not found or not devart_private.ends_in_doubt(p_task_id) then
+        return false;
+    end if;
+    update devart.task_steps s
+    set status = 'FAILED', error = 'The handler returned before this step ended.',
+        finished_at = clock_timestamp()
+    where s.task_id = p_task_id and s.attempt = v_task.attempt and s.status = 'RUNNING'
+      and s.hold_id is null;
+    v_open := devart_private.open_change_request(v_task);
+    if v_open.id is not null then
+        -- The handler gave up waiting and went on, so its result does not count.
+        perform devart_private.await_approval(v_open, p_lease_token);
+        return true;
+    end if;
+    perform devart_private.withdraw_tool_request(p_task_id, null);
+    perform devart_private.commit_calls(p_task_id);
+    update devart_private.replay_attempts a set result = p_result
+    where a.task_id = p_task_id and a.attempt = v_task.attempt;
+    perform devart_private.ask_about_changes(p_task_id, devart_private.unmade_calls(v_task), false);
+    return true;
+end
+$$;
+
+-- Acts on a decision. The caller has locked the task.
+create or replace function devart_private.conclude_change_request(p_approval devart.approvals)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_approval.decision = 'approve' then
+        perform devart_private.match_exactly(t.id, t.attempt)
+        from devart.tasks t where t.id = p_approval.subject_id;
+        -- An attempt that waits in place has built on responses that belong to other work.
+        update devart.tasks t
+        set status = 'TODO', agent_id = null, lease_token = null, lease_expires_at = null
+        where t.id = p_approval.subject_id and t.status = 'IN_PROGRESS';
+    elsif p_approval.detail -> 'changed' @> '[{"kind": "unmade"}]' then
+        update devart.tasks t
+        set status = 'DONE', finished_at = now(), agent_id = p_approval.requested_by, result = (
+            select a.result from devart_private.replay_attempts a
+            where a.task_id = t.id and a.attempt = t.attempt)
+        where t.id = p_approval.subject_id and t.status = 'AWAITING_APPROVAL';
+    end if;
+    perform devart_private.wake_with_decision(p_approval);
+end
+$$;
+
+-- A task never goes on without an effect because nobody decided about it.
+create or replace function devart_private.fail_undecided_task(p_approval devart.approvals)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    update devart.tasks t
+    set status = 'FAILED', finished_at = now(), lease_token = null, lease_expires_at = null,
+        last_error = format('Nobody decided in time whether %s. Retry the task to ask again.',
+            coalesce('the call of ' || (p_approval.detail ->> 'tool') || ' repeats an earlier one',
+                'this attempt does the same work as the earlier ones'))
+    where t.id = p_approval.subject_id
+      and devart_private.is_same_life(t.id, p_approval.created_at)
+$$;
+
+-- Counts a use of the standing grant "context field NAME" for each difference, if all have one.
+-- Returns whether they had.
+create or replace function devart_private.use_field_grants(p_task devart.tasks, p_changed jsonb)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_ids uuid[] := array(
+        select (
+            select g.id from devart.approval_grants g
+            where g.project_id = p_task.project_id and g.subject = 'command'
+              and g.pattern = 'context field ' || (c ->> 'field') and g.uses < g.max_uses
+              and coalesce(g.agent_id = p_task.agent_id, g.agent_id is null)
+              and devart_private.grant_is_in_force(g.id)
+            order by g.expires_at limit 1 for no key update)
+        from jsonb_array_elements(p_changed) c);
+begin
+    if array_position(v_ids, null) is not null then
+        return false;
+    end if;
+    update devart.approval_grants g set uses = g.uses + 1 where g.id = any (v_ids);
+    return true;
+end
+$$;
+
+-- Records the answer "the same work" if standing grants give it. Returns whether they did.
+create or replace function devart_private.answer_by_field_grants(p_task_id uuid, p_changed jsonb)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task devart.tasks := (select t from devart.tasks t where t.id = p_task_id);
+begin
+    if not devart_private.use_field_grants(v_task, p_changed) then
+        return false;
+    end if;
+    perform devart_private.withdraw_tool_request(p_task_id, r.key)
+    from devart_private.change_request(v_task, p_changed) r;
+    insert into devart.approvals (
+        subject, subject_id, digest, action, key, summary, requested_by, detail, status, decision,
+        decided_at, note)
+    select r.subject, r.subject_id, r.digest, r.action, r.key, r.summary, r.requested_by, r.detail,
+        'REJECTED', 'reject', now(), 'A standing grant covers this field.'
+    from devart_private.change_request(v_task, p_changed) r;
+    return true;
+end
+$$;
+
+-- Requeues the tasks that wait because of a new grant's field. Their next attempts use the grant.
+-- The caller has locked an approval, so a task that is locked keeps its request.
+create or replace function devart_private.release_tasks_of_field(p_grant_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.wake_task(w.id, '{"reason": "approval", "decision": "reject"}')
+    from (
+        select t.id
+        from devart.approval_grants g
+        join devart.approvals a on a.project_id = g.project_id and a.status = 'PENDING'
+        join devart.tasks t on t.id = a.subject_id
+        where g.id = p_grant_id and g.subject = 'command' and g.pattern ^@ 'context field '
+          and a.detail -> 'changed'
+              @> jsonb_build_array(jsonb_build_object('field', substr(g.pattern, 15)))
+          and t.status = 'AWAITING_APPROVAL'
+        order by t.id for no key update of t skip locked) w;
+end
+$$;
