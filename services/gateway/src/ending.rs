@@ -34,6 +34,8 @@ pub struct Ending {
     pub reasoning_tokens: Option<u32>,
     pub estimated: bool,
     pub cut_by_cap: bool,
+    /// The gateway added the option to drop thinking blocks.
+    pub dropped_thinking: bool,
     pub status_code: Option<u16>,
     pub error: Option<String>,
     pub defer_seconds: Option<f64>,

@@ -31,6 +31,8 @@ pub struct Held {
     pub request: Arc<ModelRequest>,
     pub admission: Admission,
     pub flight: Flight,
+    /// The gateway added the option to drop thinking blocks.
+    pub dropped_thinking: bool,
     started: Instant,
     first_byte: Option<Duration>,
 }
@@ -42,6 +44,7 @@ impl Held {
             gateway: Arc::clone(gateway),
             request: Arc::clone(request),
             admission,
+            dropped_thinking: false,
             started: Instant::now(),
             first_byte: None,
         }
@@ -109,6 +112,7 @@ impl Held {
     /// retried in the background, and the client does not wait.
     pub async fn finish(self, mut ending: Ending) -> Option<Decimal> {
         let milliseconds = |time: Duration| time.as_millis().min(i32::MAX as u128) as u32;
+        ending.dropped_thinking = self.dropped_thinking;
         ending.first_byte_ms = self.first_byte.map(milliseconds);
         ending.duration_ms = milliseconds(self.started.elapsed());
         if let Some(error) = &mut ending.error {

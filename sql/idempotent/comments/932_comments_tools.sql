@@ -45,5 +45,7 @@ comment on column devart.tool_calls.nested_in is 'The keys of the enclosing step
 comment on column devart.tool_calls.yielded is 'The task could be suspended during this call.';
 comment on column devart.model_calls.turn is
     'Digests that locate a task''s call in its conversation. The format may change.';
+comment on column devart.model_calls.dropped_thinking is
+    'True if the gateway told Anthropic to drop thinking blocks that no longer match the request.';
 comment on column devart.model_calls.request_changes is
     'What had changed in a request that was replayed nevertheless.';

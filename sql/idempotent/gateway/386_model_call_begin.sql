@@ -209,8 +209,23 @@ create or replace function devart_private.admission(
 )
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_drops_thinking boolean := false;
 begin
+    -- Only where the option has been accepted, since another model may refuse it.
+    if p_call.task_id is not null and p_call.route = 'messages' then
+        v_drops_thinking := exists (
+            select from devart.model_calls c
+            where c.task_id = any (array[p_call.task_id, (
+                    select previous.task_id from devart_private.conversation_turns t
+                    join devart_private.conversation_turns previous
+                        on previous.key_id = t.key_id and previous.turn = t.turn - 1
+                    where t.task_id = p_call.task_id and not previous.is_copy)])
+              and c.dropped_thinking and c.status_code = 200
+              and c.deployment_id = p_deployment.id and c.model_asked = p_call.model_asked);
+    end if;
     return jsonb_build_object(
+        'drops_thinking', v_drops_thinking,
         'verdict', 'admitted', 'call_id', p_call.id, 'output_cap', p_call.output_cap,
         'service_id', p_model.id, 'model', p_call.model_used, 'deployment_id', p_deployment.id,
         'has_alternative', p_has_alternative, 'pin', p_pin, 'provider', p_deployment.provider,
@@ -231,7 +246,8 @@ $$;
 -- Answers an object whose `verdict` is one of:
 --   admitted           money is held: call_id, service_id, model, provider, upstream, output_cap
 --                      (null: leave the request as it is), deployment_id, has_alternative (another
---                      deployment could take over), pin (for finish_model_call)
+--                      deployment could take over), pin (for finish_model_call), drops_thinking
+--                      (the task or the turn before it needed the option to drop thinking blocks)
 --   replay             call_id, model, response, stream
 --   wait_for_holds     ask again soon; only if p_may_wait, or after a lost race for a rate limit
 --   wait_for_response  an identical call is still running, or a user is deciding: ask again soon

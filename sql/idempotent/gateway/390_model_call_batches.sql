@@ -173,7 +173,8 @@ begin
         v_call.turn := v_request.turn;
         v_plan.place := v_request.ordinality;
         if v_call.task_id is not null and devart_private.may_replay(v_call) then
-            v_plan.verdict := devart_private.replay_model_call(v_call, false, v_request.offered);
+            v_plan.verdict := devart_private.replay_model_call(
+                v_call, jsonb_build_object('offered', v_request.offered, 'request', null));
             if v_plan.verdict ->> 'verdict' = 'replay' then
                 v_verdicts[v_plan.place] := v_plan.verdict;
             end if;

@@ -299,7 +299,10 @@ begin
             select (devart_private.open_change_request(t)).detail -> 'changed'
             from devart.tasks t where t.id = p_call.task_id
         ), devart_private.claimed_response(p_call));
-        if v_changed is not null then
+        -- A batch has no requests, and so suspends no task.
+        if v_changed is not null and p_options ->> 'request' is null then
+            return '{"verdict": "send_request"}';
+        elsif v_changed is not null then
             return devart_private.ask_about_model_call(p_call.task_id, v_changed);
         end if;
     end if;

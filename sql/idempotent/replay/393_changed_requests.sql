@@ -73,7 +73,8 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     ), texts as (
         select a.text from arguments a
         union all
-        select t #>> '{}' from jsonb_path_query(p_response, 'strict $.** ? (@.type() == "object")') o,
+        select t #>> '{}'
+        from jsonb_path_query(p_response, 'strict $.** ? (@.type() == "object")') o,
             unnest(array[o -> 'text', o -> 'content']) t
         where jsonb_typeof(t) = 'string'
     )
@@ -108,7 +109,8 @@ set search_path = pg_catalog, pg_temp set timezone = 'UTC' as $$
       and ((m[2]::int * 60 + m[3]::int - z.minutes - floor(extract(epoch from p_from) / 60)) % 720
            + 720) % 720 <= ceil(extract(epoch from p_to - p_from) / 60)
     union all
-    select w, 'epoch' from unnest(p_words) w, regexp_match(w, '^([0-9]{10})([0-9]{3}|[.][0-9]+)?$') m
+    select w, 'epoch'
+    from unnest(p_words) w, regexp_match(w, '^([0-9]{10})([0-9]{3}|[.][0-9]+)?$') m
     where m[1]::bigint between extract(epoch from p_from) and extract(epoch from p_to)
 $$;
 
@@ -138,7 +140,8 @@ begin
             v_gone, devart_private.earliest_clock(p_old), p_old.created_at + interval '1 minute') o
         where o.reading in (
             select n.reading from devart_private.time_readings(
-                v_added[:5000], devart_private.earliest_clock(p_new), now() + interval '1 minute') n));
+                v_added[:5000], devart_private.earliest_clock(p_new), now() + interval '1 minute'
+            ) n));
 end
 $$;
 
@@ -184,7 +187,8 @@ begin
           and strpos(v_added_words, w.words) = 0
         group by 1, 2 order by 3 desc, 1
     loop
-        continue when devart_private.is_time_of_request(v_quoted.words, v_added_words, p_old, p_new);
+        continue when devart_private.is_time_of_request(
+            v_quoted.words, v_added_words, p_old, p_new);
         -- Most prompts have a 1 or a 2 somewhere, so that is no evidence for a short argument.
         continue when not (v_quoted.is_argument and char_length(btrim(v_quoted.words)) <= 2)
             and exists (

@@ -100,7 +100,9 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- Whether the request of a response offered a tool. Null if the request is not stored.
-create or replace function devart_private.offered_tool(p_response_id uuid, p_server text, p_tool text)
+create or replace function devart_private.offered_tool(
+    p_response_id uuid, p_server text, p_tool text
+)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin

@@ -129,13 +129,13 @@ set search_path = pg_catalog, pg_temp as $$
         or devart_private.follow_other_messages(p_recorded.asked_by, p_call.asked_by)
 $$;
 
--- A user's decision about a run that holds for this call: approve (it runs too), reject (it gets the
--- run's result), or none. p_similarity: how many arguments the call shares with the run.
+-- A user's decision about a run that holds for this call: approve (it runs too), reject (it gets
+-- the run's result), or none. p_similarity: how many arguments the call shares with the run.
 --
--- A decision about a call to Bob says nothing about a call to Ada, so it counts only if the user saw
--- a case that was no clearer. An approval ends when an unreplayed run is replayed, since it is then
--- part of the conversation again. A rejection covers the call shown and, for an unreplayed run, a
--- rewording of it. If the user message varies anyway, a shared argument must identify that.
+-- A decision about a call to Bob says nothing about a call to Ada, so it counts only if the user
+-- saw a case that was no clearer. An approval ends when an unreplayed run is replayed, since it is
+-- then part of the conversation again. A rejection covers the call shown and, for an unreplayed
+-- run, a rewording of it. If the user message varies anyway, a shared argument must identify that.
 drop function if exists devart_private.decision_about_run(uuid, uuid, int);
 create or replace function devart_private.decision_about_run(
     p_call devart.tool_calls, p_context jsonb, p_run devart.tool_calls, p_reason text,

@@ -93,7 +93,9 @@ end
 $$;
 
 -- Why a call may be a repetition, and what tells it from the run p_run.
-create or replace function devart_private.repetition_in_words(p_detail jsonb, p_run devart.tool_calls)
+create or replace function devart_private.repetition_in_words(
+    p_detail jsonb, p_run devart.tool_calls
+)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select left(concat_ws(' ',

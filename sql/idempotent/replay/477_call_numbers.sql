@@ -165,7 +165,9 @@ begin
         return;
     end if;
     v_since := devart_private.other_work_since(p_call.task_id);
-    for v_recorded in select c.* from devart_private.unclaimed_calls(p_call, p_replayed_steps) c loop
+    for v_recorded in
+        select c.* from devart_private.unclaimed_calls(p_call, p_replayed_steps) c
+    loop
         v_differences := devart_private.differences_from(v_recorded, p_call, p_context, v_since);
         if v_differences is null then
             occurrence := v_recorded.occurrence;

@@ -20,7 +20,8 @@ set search_path = pg_catalog, pg_temp as $$
                 where c.task_id = p_call.task_id and c.attempt <= p_run.attempt
                 union all
                 select p_run.asked_by)) r
-        where r.tools = (select n.turn -> 'tools' from devart.model_calls n where n.id = p_call.asked_by)
+        where r.tools = (
+                select n.turn -> 'tools' from devart.model_calls n where n.id = p_call.asked_by)
            or devart_private.offered_tool(r.id, p_call.server, p_call.tool))
 $$;
 
@@ -71,7 +72,7 @@ set search_path = pg_catalog, pg_temp as $$
       and (c.asked_by = p_call.asked_by and c.digest <> p_call.digest) is not true
 $$;
 
--- Runs of this tool in a turn of this attempt that broke off, and which this call's turn starts over.
+-- Runs of this tool in a turn of this attempt that broke off, and which this call's turn repeats.
 create or replace function devart_private.restarted_runs(p_call devart.tool_calls, p_context jsonb)
 returns setof uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -121,7 +122,8 @@ begin
     for v_turn in
         select e.task_id, (select t.status from devart.tasks t where t.id = e.task_id)
         from devart_private.conversation_turns e
-        where e.key_id = v_own.key_id and not e.is_copy and not v_own.is_copy and e.turn < v_own.turn
+        where e.key_id = v_own.key_id and not e.is_copy and not v_own.is_copy
+          and e.turn < v_own.turn
         order by e.turn desc
     loop
         exit when v_turn.status = 'DONE';
@@ -154,7 +156,8 @@ set search_path = pg_catalog, pg_temp as $$
         select r, 'failed', 1 from devart_private.failed_runs(p_call) r
         where not devart_private.is_settled(p_call, r)
         union all
-        select r, 'restarted', 2 from devart_private.restarted_runs(p_call, p_options -> 'context') r
+        select r, 'restarted', 2
+        from devart_private.restarted_runs(p_call, p_options -> 'context') r
         union all
         select r, null, 3 from unnest(devart_private.repeated_runs(p_call, p_options)) r
         union all

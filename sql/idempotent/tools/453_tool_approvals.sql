@@ -65,7 +65,9 @@ end
 $$;
 
 -- Whether the call's tool has started a `once` run in its task since a time.
-create or replace function devart_private.has_run_since(p_call devart.tool_calls, p_since timestamptz)
+create or replace function devart_private.has_run_since(
+    p_call devart.tool_calls, p_since timestamptz
+)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin

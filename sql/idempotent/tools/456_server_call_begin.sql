@@ -14,8 +14,8 @@ begin
         where c.task_id = p_call.task_id and c.digest = p_call.digest
           and (p_resumed or c.attempt = p_call.attempt)
           and c.outcome in ('running', 'succeeded', 'failed', 'rejected')
-        order by case when p_resumed then c.occurrence else c.attempt_occurrence end desc nulls last,
-            c.created_at desc limit 1);
+        order by case when p_resumed then c.occurrence else c.attempt_occurrence end
+            desc nulls last, c.created_at desc limit 1);
 end
 $$;
 

@@ -41,7 +41,7 @@ impl Conversation {
     }
 
     /// Its system prompt differs every time.
-    fn request(&self) -> Value {
+    pub fn request(&self) -> Value {
         let system = format!("It is {}.", Uuid::now_v7());
         let tools = |tool: fn(&&str) -> Value| self.tools.iter().map(tool).collect::<Value>();
         let mut request = match self.route {
@@ -85,12 +85,22 @@ impl Conversation {
                 .value(&format!("select response {stored}"))
                 .await?;
         }
+        // Reasoning comes before the text or the tool call.
+        let thinks = body["content"][0]["type"] == "thinking";
+        let reasons = body["output"][0]["type"] == "reasoning";
+        if reasons {
+            self.messages.push(body["output"][0].clone());
+        }
         let (message, id, call) = match self.route {
-            "responses" => (body["output"][0].clone(), "/call_id", ""),
+            "responses" => (body["output"][usize::from(reasons)].clone(), "/call_id", ""),
             "messages" => (
                 json!({"role": "assistant", "content": body["content"]}),
-                "/content/0/id",
-                "/content/0",
+                if thinks {
+                    "/content/1/id"
+                } else {
+                    "/content/0/id"
+                },
+                if thinks { "/content/1" } else { "/content/0" },
             ),
             _ => (
                 body["choices"][0]["message"].clone(),

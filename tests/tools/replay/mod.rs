@@ -9,6 +9,7 @@ mod lists;
 mod matching;
 mod questions;
 mod random;
+mod reasoning;
 mod repetitions;
 
 use std::collections::HashMap;

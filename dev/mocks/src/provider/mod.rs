@@ -2,6 +2,7 @@
 //! and counts what it serves. A request can script its reply (`script.rs`).
 
 mod quota;
+mod reasoning;
 mod reply;
 mod reword;
 mod script;
@@ -112,7 +113,7 @@ impl MockProvider {
             .map_or(0.0, Quota::share_used)
     }
 
-    /// How many requests the strict mode and the quota have refused.
+    /// How many requests the strict mode, the reasoning mode and the quota have refused.
     pub fn refusals(&self) -> u64 {
         lock(&self.log).refusals
     }
@@ -153,6 +154,10 @@ async fn respond(State(log): State<Shared>, uri: Uri, headers: HeaderMap, body: 
     let refusal = is_strict
         .then(|| strict::refusal(&path, &headers, &request, input_tokens))
         .flatten()
+        .or_else(|| match script.thinks {
+            true => reasoning::refusal(&path, &headers, &request),
+            false => None,
+        })
         .or_else(|| over_quota(&log, &request, input_tokens));
     lock(&log).refusals += u64::from(refusal.is_some());
     lock(&log).latest = Some(Received { uri, headers, body });

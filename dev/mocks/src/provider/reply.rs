@@ -5,6 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use devart_common::random;
 use serde_json::{Value, json};
 
+use super::reasoning::Reasoning;
 use super::reword;
 use super::script::{Script, last_message};
 use super::tool_plan::{self, Turn};
@@ -41,6 +42,7 @@ pub struct Reply {
     is_capped: bool,
     input_tokens: u64,
     streams_usage: bool,
+    reasoning: Option<Reasoning>,
 }
 
 impl Reply {
@@ -56,7 +58,7 @@ impl Reply {
         let cap = cap.map_or(usize::MAX, |cap| cap as usize);
         let is_capped = words.len() > cap;
         words.truncate(cap);
-        Self {
+        let mut reply = Self {
             script,
             format,
             model: request["model"].clone(),
@@ -68,7 +70,21 @@ impl Reply {
             is_capped,
             input_tokens,
             streams_usage: request["stream_options"]["include_usage"] == true,
+            reasoning: None,
+        };
+        if reply.script.thinks {
+            reply.reasoning = match format {
+                Format::Chat => None,
+                Format::Responses => Some(Reasoning::item(request, &reply.id("rs"))),
+                Format::Messages => Some(Reasoning::block(request)),
+            };
         }
+        reply
+    }
+
+    /// The place of the text or the tool call among the reply's blocks or items.
+    fn index(&self) -> usize {
+        usize::from(self.reasoning.is_some())
     }
 
     pub fn output_tokens(&self) -> u64 {
@@ -101,6 +117,9 @@ impl Reply {
                 "content": [self.item(&text)], "stop_reason": self.reason(), "stop_sequence": null,
             }),
         };
+        if let Some(reasoning) = &self.reasoning {
+            reasoning.add_to(&mut response);
+        }
         response["model"] = self.model.clone();
         response["usage"] = self.usage(self.output_tokens());
         response
@@ -179,11 +198,16 @@ impl Reply {
 
     /// The streamed response.
     pub fn events(&self) -> Vec<Event> {
-        let (before, after) = match self.format {
+        let (mut before, after) = match self.format {
             Format::Chat => self.around_chat(),
             Format::Responses => self.around_response(),
             Format::Messages => self.around_message(),
         };
+        if let Some(reasoning) = &self.reasoning {
+            let rest = before.split_off(1);
+            before.extend(reasoning.events());
+            before.extend(rest);
+        }
         let words = self.words.iter().map(|word| (self.delta(word), true));
         let [before, after] = [before, after].map(|it| it.into_iter().map(|it| (it, false)));
         let events = before.chain(words).chain(after).enumerate();
@@ -202,7 +226,8 @@ impl Reply {
     }
 
     fn delta(&self, word: &str) -> Value {
-        let of_block = |delta| json!({"type": "content_block_delta", "index": 0, "delta": delta});
+        let at = self.index();
+        let of_block = |delta| json!({"type": "content_block_delta", "index": at, "delta": delta});
         match (self.format, self.tool.is_some()) {
             (Format::Chat, false) => self.chunk(json!({"content": word}), None),
             (Format::Chat, true) => {
@@ -210,12 +235,12 @@ impl Reply {
                 self.chunk(json!({"tool_calls": [call]}), None)
             }
             (Format::Responses, false) => json!({
-                "type": "response.output_text.delta", "item_id": "msg_mock", "output_index": 0,
+                "type": "response.output_text.delta", "item_id": "msg_mock", "output_index": at,
                 "content_index": 0, "delta": word, "logprobs": [],
             }),
             (Format::Responses, true) => json!({
                 "type": "response.function_call_arguments.delta", "item_id": self.id("fc"),
-                "output_index": 0, "delta": word,
+                "output_index": at, "delta": word,
             }),
             (Format::Messages, false) => of_block(json!({"type": "text_delta", "text": word})),
             (Format::Messages, true) => {
@@ -249,7 +274,7 @@ impl Reply {
     }
 
     fn around_response(&self) -> (Vec<Value>, Vec<Value>) {
-        let (whole, mut item) = (self.whole(), self.item(""));
+        let (whole, mut item, at) = (self.whole(), self.item(""), self.index());
         let mut begun = whole.clone();
         begun["output"] = json!([]);
         begun["status"] = "in_progress".into();
@@ -259,23 +284,24 @@ impl Reply {
             .and_then(|it| it.as_array_mut()?.pop());
         let mut before = vec![
             json!({"type": "response.created", "response": begun}),
-            json!({"type": "response.output_item.added", "output_index": 0, "item": item}),
+            json!({"type": "response.output_item.added", "output_index": at, "item": item}),
         ];
         before.extend(part.map(|part| {
             json!({
-                "type": "response.content_part.added", "item_id": "msg_mock", "output_index": 0,
+                "type": "response.content_part.added", "item_id": "msg_mock", "output_index": at,
                 "content_index": 0, "part": part,
             })
         }));
+        let done = &whole["output"][at];
         let after = vec![
-            json!({"type": "response.output_item.done", "output_index": 0, "item": whole["output"][0]}),
+            json!({"type": "response.output_item.done", "output_index": at, "item": done}),
             json!({"type": format!("response.{}", self.reason()), "response": whole}),
         ];
         (before, after)
     }
 
     fn around_message(&self) -> (Vec<Value>, Vec<Value>) {
-        let mut begun = self.whole();
+        let (mut begun, at) = (self.whole(), self.index());
         begun["content"] = json!([]);
         begun["stop_reason"] = Value::Null;
         begun["usage"] = self.usage(1);
@@ -284,10 +310,10 @@ impl Reply {
         let delta = json!({"stop_reason": self.reason(), "stop_sequence": null});
         let before = vec![
             json!({"type": "message_start", "message": begun}),
-            json!({"type": "content_block_start", "index": 0, "content_block": self.item("")}),
+            json!({"type": "content_block_start", "index": at, "content_block": self.item("")}),
         ];
         let after = vec![
-            json!({"type": "content_block_stop", "index": 0}),
+            json!({"type": "content_block_stop", "index": at}),
             json!({"type": "message_delta", "delta": delta, "usage": usage}),
             json!({"type": "message_stop"}),
         ];

@@ -28,6 +28,8 @@ pub struct Script {
     pub is_strict: bool,
     /// `mock:reword`, in any message: ids and the free text of tool calls differ in each reply.
     pub rewords: bool,
+    /// `mock:think`, in any message: replies begin with reasoning, except on Chat Completions.
+    pub thinks: bool,
     /// `mock:no-usage`
     pub omits_usage: bool,
     /// `mock:cached=N`, `mock:cache-write=N`: so many of the input tokens.
@@ -68,6 +70,7 @@ impl Script {
             is_cut: text.contains("mock:cut"),
             is_strict: text.contains("mock:strict"),
             rewords: whole.contains("mock:reword"),
+            thinks: whole.contains("mock:think"),
             omits_usage: text.contains("mock:no-usage"),
             cached: number("cached").unwrap_or(0),
             cache_write: number("cache-write").unwrap_or(0),

@@ -1,7 +1,8 @@
 //! The gateway's changes to a request, and how they are adjusted when a provider refuses them.
 
-use serde_json::json;
+use serde_json::{Value, json};
 
+use super::thinking;
 use crate::endpoint::Endpoint;
 use crate::providers::Provider;
 use crate::request::ModelRequest;
@@ -40,6 +41,9 @@ pub struct Edits<'a> {
     is_cap_renamed: bool,
     asks_for_usage: bool,
     is_usage_refused: bool,
+    is_task: bool,
+    /// The member `thinking` with the option to drop blocks.
+    thinking: Option<Value>,
 }
 
 impl<'a> Edits<'a> {
@@ -47,6 +51,7 @@ impl<'a> Edits<'a> {
         request: &'a ModelRequest,
         admission: &'a Admission,
         provider: &'a Provider,
+        is_task: bool,
     ) -> Self {
         let (upstream, is_chat) = (&admission.upstream, request.route == Endpoint::Chat);
         let mut cap = admission
@@ -73,7 +78,17 @@ impl<'a> Edits<'a> {
             is_cap_renamed: false,
             asks_for_usage: lacks_usage && provider.takes_stream_options(upstream),
             is_usage_refused: false,
+            is_task,
+            thinking: match admission.drops_thinking {
+                true => thinking::with_option(request),
+                false => None,
+            },
         }
+    }
+
+    /// Whether the body has the gateway's option to drop thinking blocks.
+    pub fn drops_thinking(&self) -> bool {
+        self.thinking.is_some()
     }
 
     /// The body for the provider.
@@ -90,11 +105,12 @@ impl<'a> Edits<'a> {
             options.insert("include_usage".to_owned(), true.into());
             changed.push(("stream_options", options.into()));
         }
+        changed.extend(self.thinking.clone().map(|it| ("thinking", it)));
         self.request.edited(&changed, dropped)
     }
 
     /// Adjusts to the provider's refusal of the body. Returns whether to send it again. Each of the
-    /// three adjustments is made at most once.
+    /// four adjustments is made at most once.
     pub fn adjust(&mut self, error: &str) -> bool {
         let error = error.to_lowercase();
         let says = |phrases: &[&str]| phrases.iter().any(|it| error.contains(it));
@@ -102,6 +118,10 @@ impl<'a> Edits<'a> {
         let adds_options = self.asks_for_usage && !request.has("stream_options");
         let adds_cap = cap.is_some() && request.cap.is_none() && !request.route.is_anthropic();
         let can_rename = cap.is_some() && request.route == Endpoint::Chat && !self.is_cap_renamed;
+        if self.is_task && self.thinking.is_none() && says(&[thinking::REFUSAL]) {
+            self.thinking = thinking::with_option(request);
+            return self.drops_thinking();
+        }
         if adds_options && says(&["stream_options", "include_usage"]) {
             (self.asks_for_usage, self.is_usage_refused) = (false, true);
         } else if can_rename && says(&self.cap_names) && says(&UNSUPPORTED) {

@@ -3,6 +3,7 @@
 mod account;
 mod edits;
 mod stream;
+mod thinking;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -153,8 +154,10 @@ enum Received {
 
 async fn receive(call: &Call, held: &mut Held, provider: &Provider) -> Received {
     let admission = held.admission.clone();
-    let mut edits = Edits::new(&call.request, &admission, provider);
+    let is_task = call.caller.task_id.is_some();
+    let mut edits = Edits::new(&call.request, &admission, provider, is_task);
     loop {
+        held.dropped_thinking = edits.drops_thinking();
         let received = send(call, held, provider, edits.body()).await;
         match &received {
             Received::Whole(whole)
@@ -171,7 +174,10 @@ async fn receive(call: &Call, held: &mut Held, provider: &Provider) -> Received 
 
 async fn send(call: &Call, held: &mut Held, provider: &Provider, body: Vec<u8>) -> Received {
     let request = &call.request;
-    let (query, headers) = (call.query.as_deref(), call.headers.clone());
+    let (query, mut headers) = (call.query.as_deref(), call.headers.clone());
+    if held.dropped_thinking {
+        thinking::add_beta(&mut headers);
+    }
     let headers = match provider.authorize(request.route, headers).await {
         Ok(headers) => headers,
         Err(problem) => return Received::Nothing(problem),

@@ -84,6 +84,9 @@ pub struct Admission {
     pub provider: String,
     pub upstream: String,
     pub output_cap: Option<u32>,
+    /// The task or the turn before it needed the option to drop thinking blocks.
+    #[serde(default)]
+    pub drops_thinking: bool,
 }
 
 /// The stored response of an earlier call.
