@@ -236,17 +236,21 @@ $$;
 
 -- The difference to ask about if this attempt gave the request's own response to a changed one.
 create or replace function devart_private.claimed_response(p_call devart.model_calls)
-returns jsonb language sql stable
+returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select jsonb_build_array(jsonb_build_object('kind', 'claimed', 'key', k.key, 'call_id', o.id))
-    from devart.model_calls o, concat('claimed:', o.id) k (key)
-    where o.task_id = p_call.task_id and o.request_digest = p_call.request_digest
-      and coalesce(o.replay_of, o.id) in (
-          select r.replay_of from devart.model_calls r
-          where r.task_id = p_call.task_id and r.attempt = p_call.attempt
-            and r.request_changes is not null)
-      and not devart_private.is_same_work(p_call.task_id, k.key)
-    limit 1
+begin
+    return (
+        select jsonb_build_array(
+            jsonb_build_object('kind', 'claimed', 'key', k.key, 'call_id', o.id))
+        from devart.model_calls o, concat('claimed:', o.id) k (key)
+        where o.task_id = p_call.task_id and o.request_digest = p_call.request_digest
+          and coalesce(o.replay_of, o.id) in (
+              select r.replay_of from devart.model_calls r
+              where r.task_id = p_call.task_id and r.attempt = p_call.attempt
+                and r.request_changes is not null)
+          and not devart_private.is_same_work(p_call.task_id, k.key)
+        limit 1);
+end
 $$;
 
 -- The difference to ask about if a changed request's response quotes values that are gone.
