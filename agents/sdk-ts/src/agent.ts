@@ -22,6 +22,8 @@ export interface AgentOptions {
   logger?: Logger;
   /** Replaces the global `fetch`, for example to use a proxy. */
   fetch?: typeof fetch;
+  /** The fields of tools' contexts that differ in each attempt, such as `request_id`. */
+  volatile?: readonly string[];
 }
 
 /** An agent's connection to devart. */
@@ -30,6 +32,7 @@ export class Agent {
   readonly #logger: Logger;
   readonly #key: string;
   readonly #fetch: typeof fetch;
+  readonly #volatile: ReadonlySet<string>;
   #worker: Pick<Worker<unknown>, "stop" | "requeue"> | undefined;
 
   constructor(options: AgentOptions = {}) {
@@ -39,6 +42,11 @@ export class Agent {
     const project = options.project ?? variable("DEVART_PROJECT");
     this.#api = new Transport(url, this.#key, options.retrySeconds ?? 30, this.#fetch, project);
     this.#logger = options.logger ?? console;
+    const { volatile = [] } = options;
+    if (!(volatile instanceof Array && volatile.every((it) => typeof it === "string"))) {
+      throw new TypeError("volatile must be an array of field names");
+    }
+    this.#volatile = new Set(volatile);
   }
 
   /**
@@ -90,7 +98,10 @@ export class Agent {
       const decision: unknown = typeof asks === "function" ? await asks(args[0]) : asks;
       const call = { ...settings, tool: name, approval: Boolean(decision) };
       const lease = given ?? currentContext()?.lease;
-      if (lease) return (await new ToolCall(lease, call, args).run(() => work(...args))) as Awaited<Result>;
+      if (lease) {
+        const recorded = new ToolCall(lease, call, args, this.#volatile);
+        return (await recorded.run(() => work(...args))) as Awaited<Result>;
+      }
       if (this.#worker) throw new Error(`tool ${name} has no current task: pass the option task`);
       if (call.approval) throw new Error(`tool ${name} needs approval, so it runs only in a task`);
       return await work(...args);

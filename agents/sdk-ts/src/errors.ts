@@ -49,6 +49,14 @@ export class ToolRejected extends Error {
   override name = "ToolRejected";
 }
 
+/**
+ * Throw this from a `once` tool that has done nothing, so that it may be called again. After most
+ * other errors the tool may have taken effect, and a user decides first.
+ */
+export class NoEffect extends Error {
+  override name = "NoEffect";
+}
+
 /** Throw this from a handler to leave the task to other agents. */
 export class TaskDeclined extends Error {
   override name = "TaskDeclined";
@@ -72,6 +80,11 @@ export function hasStatus(error: unknown, ...statuses: number[]): error is ApiEr
 /** Returns whether a request that needs a lease was rejected because the lease has ended. */
 export function isLeaseGone(error: unknown): error is ApiError {
   return hasStatus(error, 403, 404, 409);
+}
+
+/** Returns whether a request was rejected because its task waits for a user's decision. */
+export function isSuspension(error: unknown): boolean {
+  return error instanceof ApiError && error.message.includes("AWAITING_APPROVAL");
 }
 
 /** Returns an error and the errors that it wraps, outermost first. */

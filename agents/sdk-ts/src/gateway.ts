@@ -16,6 +16,8 @@ export interface GatewayRefusal {
   retryAfterSeconds: number | undefined;
 }
 
+const PERMANENT_STATUSES = [400, 401, 403, 404, 413, 422];
+
 export function gatewayOptions(access: Api["GatewayAccess"]): GatewayOptions {
   const override = variable("DEVART_GATEWAY_URL")?.replace(/(\/v1)?\/*$/, "/v1");
   return { baseURL: override ?? access.base_url, apiKey: access.api_key };
@@ -33,14 +35,20 @@ export function gatewayRefusal(error: unknown): GatewayRefusal | undefined {
   return refusals.find((refusal) => refusal.endedLease) ?? refusals[0];
 }
 
-/**
- * Returns whether a model client reports a wrong key, model or request. The errors of `openai` and
- * `@anthropic-ai/sdk` have both `status` and `error`; those of plain HTTP clients do not count.
- */
+/** Returns whether a model client reports a wrong key, model or request. It may be wrapped. */
 export function isPermanentModelError(error: unknown): boolean {
   if (gatewayRefusal(error)?.code === "provider_not_configured") return true;
-  if (!(error instanceof Error && "error" in error && "status" in error)) return false;
-  return [400, 401, 403, 404, 413, 422].includes(Number(error.status));
+  return causes(error).some((it) => PERMANENT_STATUSES.includes(Number(modelStatus(it))));
+}
+
+/**
+ * Returns the status in an error of the Vercel AI SDK, or of `openai` or `@anthropic-ai/sdk`, which
+ * LangChain passes on. Plain HTTP clients do not count: a missing page may exist later.
+ */
+function modelStatus(error: object): unknown {
+  if (!(error instanceof Error)) return undefined;
+  if (error.name === "AI_APICallError" && "statusCode" in error) return error.statusCode;
+  return "error" in error && "headers" in error && "status" in error ? error.status : undefined;
 }
 
 /** Reads a response header from an error, where clients keep them as `Headers` or as an object. */

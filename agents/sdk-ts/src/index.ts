@@ -7,6 +7,7 @@ export {
 } from "./application.js";
 export {
   ApiError,
+  NoEffect,
   StepRefused,
   TaskDeclined,
   TaskFailed,

@@ -1,4 +1,4 @@
-import { ApiError, StepRefused, TaskWaits } from "./errors.js";
+import { ApiError, isSuspension, StepRefused, TaskWaits } from "./errors.js";
 import { Parallel } from "./parallel.js";
 import type { Logger } from "./runtime.js";
 import type { Api } from "./schema.js";
@@ -10,17 +10,20 @@ import type { RequestOptions, Transport } from "./transport.js";
 
 /** One attempt at a task: the state that the worker, the heartbeat and the handler share. */
 export class Lease {
+  readonly started = Date.now();
   readonly logs: LogBuffer;
   readonly stream: TaskStream;
   /** The reason of a stop or pause that applies to the task. */
   stopReason: string | undefined;
   readonly parallel = new Parallel(this);
-  /** How often each tool was called with the same arguments. */
-  readonly occurrences = new Map<string, number>();
+  /** How often each identical tool call or child has occurred. */
+  readonly #occurrences = new Map<string, number>();
   /** The names of the steps, waits and approvals so far. */
   readonly stepNames = new Set<string>();
   readonly replayedSteps: string[] = [];
   readonly contexts: ToolContexts;
+  /** False once the API has turned out to be older than 0.7.0. */
+  comparesContexts = true;
   /** An error from a tool that ends the attempt, even if a framework catches it. */
   interruption: Error | undefined;
   /** This attempt's key, once it was requested. */
@@ -37,9 +40,16 @@ export class Lease {
     readonly stopping: AbortSignal,
     streams: StreamSender,
   ) {
-    this.contexts = new ToolContexts(task.attempt);
+    this.contexts = new ToolContexts(task.attempt, this.started);
     this.logs = new LogBuffer(this, logger);
     this.stream = new TaskStream(this, streams);
+  }
+
+  /** Returns the number of a tool call or a child among those with the same key. */
+  nextOccurrence(key: string): number {
+    const occurrence = (this.#occurrences.get(key) ?? 0) + 1;
+    this.#occurrences.set(key, occurrence);
+    return occurrence;
   }
 
   /** Sends the buffered log lines and chunks, which need the lease. */
@@ -83,10 +93,8 @@ export class Lease {
   async isSuspended(): Promise<boolean> {
     if (!this.gatewayKey) return false;
     // An agent cannot read a task that has left it, but the refusal has its status.
-    return this.send("extend-lease", { seconds: 60 }, { retrySeconds: 0 }).then(
-      () => false,
-      (error: unknown) => error instanceof ApiError && error.message.includes("AWAITING_APPROVAL"),
-    );
+    const extension = this.send("extend-lease", { seconds: 60 }, { retrySeconds: 0 });
+    return extension.then(() => false, isSuspension);
   }
 
   /** Runs a request that may make the task wait. */

@@ -4,6 +4,7 @@ import {
   ApiError,
   hasStatus,
   isLeaseGone,
+  isSuspension,
   TaskDeclined,
   TaskFailed,
   TaskStopped,
@@ -82,7 +83,7 @@ async function deliver(
       return;
     } catch (error) {
       if (isLeaseGone(error)) {
-        if (await lease.isSuspended()) return;
+        if (isSuspension(error) || (await lease.isSuspended())) return;
         logger.warn(`dropped the outcome of task ${task_id}: ${error.message}`);
         return;
       }

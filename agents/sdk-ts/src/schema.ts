@@ -370,6 +370,14 @@ export interface components {
             approver?: string | null;
             /** @description The JSON text of an object, with sorted keys and no spaces; at most 8 MiB. */
             arguments: string;
+            /**
+             * @description A digest of each field of the tool's context, by name. If one differs from the recorded
+             *     call's, a user decides whether this is the same work. A value can be several digests,
+             *     separated by spaces, of which one must be equal.
+             */
+            context?: {
+                [key: string]: string;
+            } | null;
             effect?: components["schemas"]["StepEffect"];
             /** Format: uuid */
             lease_token: string;

@@ -1,30 +1,15 @@
 // Finds what changed in an object graph, and makes the same changes to another.
-import {
-  type Class,
-  hasPrivateState,
-  isObject,
-  pack,
-  type Packed,
-  type Path,
-  prototypesOf,
-  toBase64,
-  unpack,
-} from "./values.js";
+import { type Members, membersOf, objectAt, show } from "./members.js";
+import { type Class, isObject, pack, type Packed, type Path, unpack } from "./values.js";
 
 /** The path of a member and its new value. Without a value, the member was deleted. */
 export type Change = [path: Path, value?: unknown];
 
-/** Stands for state that can be compared but not assigned. */
-const PRIVATE = Symbol("private state");
-
-/** The SDK's own objects, which an application may keep in a context. */
-export const unwatched = new WeakSet<object>();
-
 export class Snapshot {
   readonly #paths = new Map<object, Path>();
-  readonly #members = new Map<object, Map<unknown, unknown>>();
+  readonly #members = new Map<object, Members>();
 
-  constructor(root: object) {
+  constructor(readonly root: object) {
     this.#paths.set(root, []);
     for (const [object, path] of this.#paths) {
       const members = membersOf(object);
@@ -34,6 +19,9 @@ export class Snapshot {
       }
     }
   }
+
+  /** Returns an object's members as they were when the snapshot was taken. */
+  readonly membersOf = (object: object): Members => this.#members.get(object) ?? membersOf(object);
 
   /** Returns the changes since the snapshot was taken. */
   changes(): Change[] {
@@ -60,23 +48,34 @@ export class Snapshot {
   }
 }
 
-/** Applies packed changes, and returns them. */
-export function applyChanges(root: object, packed: Packed, classes: readonly Class[]): Change[] {
-  const find = (path: Path): object =>
-    path.reduce((object: object, key) => {
-      const item: unknown = object instanceof Map ? object.get(key) : ownValue(object, String(key));
-      if (isObject(item)) return item;
-      throw new TypeError(`${show(path)} does not exist in this attempt`);
-    }, root);
-  const changes = unpack(packed, classes, find) as Change[];
+/** Applies those of the packed changes that are `due`, by position. The default is all. */
+export function applyChanges(
+  root: object,
+  packed: Packed,
+  classes: readonly Class[],
+  due?: boolean[],
+): void {
+  if (due?.includes(true) === false) return;
+  const find = (path: Path) => objectAt(root, path);
+  const changes = (unpack(packed, classes, find) as Change[]).filter((_, at) => due?.[at] ?? true);
   // All paths refer to the state before the first change.
   const targets = changes.map((change) => [find(change[0].slice(0, -1)), change] as const);
   for (const [target, change] of targets) assign(target, change);
-  return changes;
 }
 
-export function show(path: Path): string {
-  return ["context", ...path.map(String)].join(".");
+export function changedPaths({ json }: Packed): Path[] {
+  return (json as Change[]).map(([path]) => path);
+}
+
+/** Returns the paths of the context's objects that packed changes put in another place. */
+export function existingPaths(packed: Packed, classes: readonly Class[]): Path[] {
+  const paths: Path[] = [];
+  if (!Object.values(packed.types).includes("existing")) return paths;
+  unpack(packed, classes, (path) => {
+    paths.push(path);
+    return {};
+  });
+  return paths;
 }
 
 function assign(target: object, [path, ...values]: Change): void {
@@ -93,38 +92,4 @@ function assign(target: object, [path, ...values]: Change): void {
     : { writable: true, enumerable: true, configurable: true };
   if (values.length === 0) Reflect.deleteProperty(target, name);
   else Object.defineProperty(target, name, { ...flags, value });
-}
-
-function membersOf(object: object): Map<unknown, unknown> {
-  // Connections, pools and streams change by themselves.
-  const isEmitter = "removeListener" in object || object instanceof EventTarget;
-  if (isEmitter || unwatched.has(object)) return new Map();
-  if (object instanceof Map || object instanceof Set) return new Map(object.entries());
-  if (object instanceof Date) return new Map([[PRIVATE, object.getTime()]]);
-  if (object instanceof Uint8Array || object instanceof ArrayBuffer) {
-    return new Map([[PRIVATE, toBase64(new Uint8Array(object))]]);
-  }
-  const members = new Map<unknown, unknown>(
-    Object.keys(object).map((key) => [key, ownValue(object, key)]),
-  );
-  if (Array.isArray(object)) return members.set("length", object.length);
-  return hasPrivateState(object) ? members.set(PRIVATE, readGetters(object)) : members;
-}
-
-function ownValue(object: object, key: string): unknown {
-  return Object.getOwnPropertyDescriptor(object, key)?.value;
-}
-
-function readGetters(object: object): string {
-  const properties = prototypesOf(object).flatMap((it) =>
-    Object.values(Object.getOwnPropertyDescriptors(it)),
-  );
-  const texts = properties.map((property: PropertyDescriptor) => {
-    try {
-      return JSON.stringify(property.get?.call(object));
-    } catch {
-      return "";
-    }
-  });
-  return texts.join();
 }

@@ -1,10 +1,11 @@
+import { derivedKey } from "./child-keys.js";
 import { StepRefused } from "./errors.js";
 import { listFiles, readFile, type TaskFile, upload } from "./files.js";
 import { type GatewayOptions, gatewayOptions } from "./gateway.js";
 import { sha256 } from "./json.js";
 import type { Lease } from "./lease.js";
+import { unwatched } from "./members.js";
 import type { Api } from "./schema.js";
-import { unwatched } from "./snapshot.js";
 import { type StepOptions, Steps } from "./steps.js";
 import type { TaskLog } from "./task-log.js";
 
@@ -220,10 +221,18 @@ export class Task<Payload = unknown> {
    * Creates a child task, or returns the child that an earlier attempt created with this key.
    * The key has up to 150 printable ASCII characters.
    */
-  async createChild(key: string, child: ChildOptions): Promise<TaskRecord> {
+  createChild(key: string, child: ChildOptions): Promise<TaskRecord>;
+  /**
+   * Creates a child task, or returns the child that an earlier attempt created with the same
+   * content, in the same step or tool call. Identical children are numbered.
+   */
+  createChild(child: ChildOptions): Promise<TaskRecord>;
+  async createChild(...args: [string, ChildOptions] | [ChildOptions]): Promise<TaskRecord> {
     this.#lease.throwIfEnded();
+    const child = args.length === 1 ? args[0] : args[1];
     const body: Api["NewTask"] = { ...child, parent_task_id: this.id };
-    const idempotencyKey = `child-${this.id}-${key}`;
+    const idempotencyKey =
+      args.length === 1 ? await derivedKey(this.#lease, child) : `child-${this.id}-${args[0]}`;
     return this.#lease.api.request("POST", "/api/tasks", body, { idempotencyKey });
   }
 

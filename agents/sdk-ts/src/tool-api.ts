@@ -1,4 +1,4 @@
-// The routes for tool calls, on the current API and on that of 0.5.0.
+// The routes for tool calls, on the current API and on those of 0.6.0 and 0.5.0.
 import { ApiError, hasStatus, StepRefused } from "./errors.js";
 import type { Lease } from "./lease.js";
 import { backoff, sleep } from "./runtime.js";
@@ -7,12 +7,18 @@ import { limited, type ToolRecord } from "./tool-record.js";
 
 export type ToolRequest = Omit<Api["NewToolCall"], "lease_token">;
 export type Permit = Omit<Api["ToolCallPermit"], "extra"> & ToolRecord;
+export type Newest = Pick<ToolRequest, "context"> & { had_no_effect?: true };
 
 // 0.5.0 has no field `extra`, so there the whole record goes into the result, under this key.
 const ENVELOPE = "devart:record";
 
-export async function beginCall(lease: Lease, request: ToolRequest): Promise<Permit> {
-  const begin = (body: ToolRequest) => send<Api["ToolCallPermit"]>(lease, "tool-calls", body);
+export async function beginCall(
+  lease: Lease,
+  request: ToolRequest,
+  context: ToolRequest["context"],
+): Promise<Permit> {
+  const begin = (body: ToolRequest) =>
+    sendNewest<Api["ToolCallPermit"]>(lease, "tool-calls", body, { context });
   const permit = await begin(request).catch(async (error: unknown) => {
     if (!isUnknownField(error)) throw error;
     const used = { wait: request.wait, replay: request.replay === false, approver: request.approver };
@@ -30,8 +36,13 @@ export async function beginCall(lease: Lease, request: ToolRequest): Promise<Per
   return { ...permit, extra: JSON.parse(permit.extra ?? "{}") as ToolRecord["extra"] };
 }
 
-export async function finishCall(lease: Lease, id: string, record: ToolRecord): Promise<void> {
-  const finish = (body: object) => send(lease, `tool-calls/${id}/finish`, body);
+export async function finishCall(
+  lease: Lease,
+  id: string,
+  record: ToolRecord,
+  newest: Newest,
+): Promise<void> {
+  const finish = (body: object) => sendNewest(lease, `tool-calls/${id}/finish`, body, newest);
   const enveloped = () =>
     finish({ error: record.error, result: JSON.stringify({ [ENVELOPE]: record }) });
   const extra = limited("types and context changes", JSON.stringify(record.extra));
@@ -62,6 +73,19 @@ function needsUpgrade(lease: Lease, feature: string): Error {
   return lease.interrupt(
     new StepRefused(`${feature} needs devart 0.6.0 or later: upgrade the server`),
   );
+}
+
+/** Sends a request, with the fields of 0.7.0 unless the API is older. */
+async function sendNewest<T>(lease: Lease, path: string, body: object, newest: Newest): Promise<T> {
+  if (lease.comparesContexts && (newest.context ?? newest.had_no_effect)) {
+    try {
+      return await send<T>(lease, path, { ...body, ...newest });
+    } catch (error) {
+      if (!isUnknownField(error)) throw error;
+      lease.comparesContexts = false;
+    }
+  }
+  return send<T>(lease, path, body);
 }
 
 /** Outlasts an outage of the API. Given an error, the model might call the tool again. */

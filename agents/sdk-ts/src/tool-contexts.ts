@@ -2,13 +2,18 @@
 //
 // A change cannot be attributed to one of several running calls. So whenever a call starts or ends,
 // the changes so far become a patch that every running call stores. A replay applies each patch once.
-import { applyChanges, type Change, show, Snapshot } from "./snapshot.js";
-import { type Class, isObject, type Packed } from "./values.js";
+import { show } from "./members.js";
+import { Present } from "./present.js";
+import { applyChanges, changedPaths, existingPaths, Snapshot } from "./snapshot.js";
+import { describeStart, dueChanges, type Start } from "./starting-values.js";
+import { type Class, isObject, type Packed, type Path } from "./values.js";
 
 export interface Patch {
   attempt: number;
   number: number;
   changes?: Packed;
+  /** The state that the changes were made to. Older SDKs did not record it. */
+  start?: Start;
   /** Why the changes could not be stored. */
   problem?: string;
 }
@@ -37,11 +42,14 @@ export class ToolContexts {
   readonly #replays: { first: Patch; apply: () => void }[] = [];
   #patches = 0;
 
-  constructor(private readonly attempt: number) {}
+  constructor(
+    private readonly attempt: number,
+    private readonly started: number,
+  ) {}
 
   of(root: object): ToolContext {
     const newPatch = () => ({ attempt: this.attempt, number: ++this.#patches });
-    const context = this.#contexts.get(root) ?? new ToolContext(root, newPatch);
+    const context = this.#contexts.get(root) ?? new ToolContext(root, newPatch, this.started);
     this.#contexts.set(root, context);
     return context;
   }
@@ -74,6 +82,7 @@ class ToolContext {
   constructor(
     private readonly root: object,
     private readonly newPatch: () => Patch,
+    private readonly started: number,
   ) {}
 
   /** Starts recording for a call. The returned function stops it and returns the call's patches. */
@@ -94,35 +103,40 @@ class ToolContext {
         const id = `${patch.attempt} ${patch.number}`;
         if (this.#applied.has(id)) continue;
         this.#applied.add(id);
-        const changes = applyChanges(this.root, patch.changes, classes);
-        for (const [path] of changes) {
+        const paths = changedPaths(patch.changes);
+        for (const path of paths) {
           const last = this.#writes.get(show(path));
           if (!last || patches.includes(last.patch) || last.calls.some((it) => within.includes(it)))
             continue;
           if (compare(last.patch, patch) > 0)
             throw new TypeError(`a later call has changed ${show(path)}`);
         }
-        this.#add(patch, changes, []);
+        const present = new Present(this.started);
+        const due = patch.start && dueChanges(this.root, paths, patch.start, present);
+        applyChanges(this.root, patch.changes, classes, due);
+        this.#add(patch, paths, []);
       }
     });
   }
 
   /** Ends the current patch, runs `action`, and starts the next patch. */
   #between(action: () => unknown): void {
-    const changes = this.#snapshot?.changes() ?? [];
-    if (changes.length > 0) {
+    const snapshot = this.#snapshot;
+    const changes = snapshot?.changes() ?? [];
+    if (snapshot && changes.length > 0) {
       const [patch, calls] = [this.newPatch(), [...this.#running]];
       try {
-        patch.changes = this.#snapshot?.pack(
-          changes,
-          calls.flatMap((it) => it.classes),
-        );
+        const classes = calls.flatMap((it) => it.classes);
+        const packed = snapshot.pack(changes, classes);
+        const sources = existingPaths(packed, classes);
+        patch.start = describeStart(snapshot, changes, sources, new Present(this.started));
+        patch.changes = packed;
       } catch (error) {
         patch.problem = `it changed the context, and ${(error as Error).message}`;
       }
       this.#add(
         patch,
-        changes,
+        changes.map(([path]) => path),
         calls.map((it) => it.id),
       );
     }
@@ -133,9 +147,9 @@ class ToolContext {
     }
   }
 
-  #add(patch: Patch, changes: Change[], calls: string[]): void {
+  #add(patch: Patch, paths: Path[], calls: string[]): void {
     for (const call of this.#running) call.patches.push(patch);
-    for (const [path] of changes) this.#writes.set(show(path), { patch, calls });
+    for (const path of paths) this.#writes.set(show(path), { patch, calls });
   }
 }
 

@@ -1,4 +1,5 @@
 // A tool call's arguments and outcome, in the form that the API stores.
+import { NoEffect } from "./errors.js";
 import { encode, storable } from "./json.js";
 import type { Patch } from "./tool-contexts.js";
 import { type Class, pack, type Packed, unpack } from "./values.js";
@@ -18,7 +19,7 @@ export interface ToolRecord {
 
 const MAX_BYTES = 8 * 1024 * 1024;
 const MAX_ERROR_CHARACTERS = 10_000;
-const ERROR_CLASSES = [TypeError, RangeError, SyntaxError, ReferenceError, URIError];
+const ERROR_CLASSES = [TypeError, RangeError, SyntaxError, ReferenceError, URIError, NoEffect];
 
 export function recordResult(value: unknown, classes: readonly Class[]): ToolRecord {
   try {
@@ -65,7 +66,8 @@ export function argumentsText(input: unknown): string {
   return limited("arguments", canonical(named));
 }
 
-function canonical(value: unknown): string {
+/** Returns plain data as JSON with sorted keys. */
+export function canonical(value: unknown): string {
   if (typeof value !== "object" || value === null) return JSON.stringify(value);
   if (Array.isArray(value)) return `[${value.map(canonical).join(",")}]`;
   const members = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));

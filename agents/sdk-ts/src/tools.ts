@@ -1,12 +1,22 @@
 // One call of a function tool in a task: asks the API whether it runs, and records its outcome.
-import { hasStatus, StepRefused, ToolRejected } from "./errors.js";
+import { digestsOf, type Fields, fieldsIn } from "./context-fields.js";
+import { hasStatus, isLeaseGone, StepRefused, TaskStopped, ToolRejected } from "./errors.js";
 import type { Lease } from "./lease.js";
+import { hadNoEffect } from "./no-effect.js";
 import { outcomeOfError } from "./outcome.js";
 import { Busy, type Work } from "./parallel.js";
+import { Present } from "./present.js";
 import { backoff, sleep } from "./runtime.js";
 import type { StepOptions } from "./steps.js";
 import type { Task } from "./task.js";
-import { beginCall, finishCall, type Permit, type ToolRequest, yieldCall } from "./tool-api.js";
+import {
+  beginCall,
+  finishCall,
+  type Newest,
+  type Permit,
+  type ToolRequest,
+  yieldCall,
+} from "./tool-api.js";
 import { contextIn } from "./tool-contexts.js";
 import {
   argumentsText,
@@ -70,6 +80,9 @@ export class ToolCall {
   readonly #request: ToolRequest;
   readonly #classes: readonly Class[];
   readonly #context: object | undefined;
+  readonly #readFields: () => Fields;
+  /** The fields of the context when the call was made. */
+  readonly #fields: Fields;
   readonly #work: Work = {
     key: "",
     steps: [],
@@ -81,15 +94,17 @@ export class ToolCall {
     lease: Lease,
     { classes, ...call }: Settings & { tool: string; approval: boolean },
     [input, context]: unknown[],
+    volatile: ReadonlySet<string>,
   ) {
     const text = argumentsText(input);
-    const key = `${call.tool} ${text}`;
-    const occurrence = (lease.occurrences.get(key) ?? 0) + 1;
-    lease.occurrences.set(key, occurrence);
+    const occurrence = lease.nextOccurrence(`${call.tool} ${text}`);
     this.#lease = lease;
     this.#work.isOnce = call.effect === "once";
     this.#classes = classes;
     this.#context = call.replay ? contextIn(context) : undefined;
+    this.#readFields = () =>
+      fieldsIn(call.replay ? context : undefined, volatile, classes, new Present(lease.started));
+    this.#fields = this.#readFields();
     this.#request = {
       ...call,
       approver: call.approval ? call.approver : undefined,
@@ -115,9 +130,20 @@ export class ToolCall {
     for (let poll = 0; permit.verdict === "pending"; poll++) {
       this.#work.waitsInPlace = true;
       await sleep(Math.min(backoff(poll), 2), lease.signal);
-      // Without `wait`, the API suspends the task on the same approval.
-      if (lease.stopping.aborted || lease.stopReason !== undefined) delete this.#request.wait;
-      permit = await this.#ask();
+      const isQuestion = !permit.call_id;
+      if (lease.stopping.aborted || lease.stopReason !== undefined) {
+        // Inside a step the task cannot be suspended. The next attempt finds the same question.
+        if (isQuestion && lease.parallel.enclosing().some((it) => !it.yield)) {
+          throw lease.interrupt(new TaskStopped("the agent is stopping"));
+        }
+        // Without `wait`, the API suspends the task on the same approval.
+        delete this.#request.wait;
+      }
+      permit = await this.#ask().catch((error: unknown) => {
+        // The answer "other work" requeues the task.
+        if (isQuestion && isLeaseGone(error)) lease.leave("its next attempt");
+        throw error;
+      });
     }
     this.#work.waitsInPlace = false;
     this.#work.key = permit.call_id ?? "";
@@ -140,9 +166,9 @@ export class ToolCall {
   async #ask(): Promise<Permit> {
     const lease = this.#lease;
     const request = async (): Promise<Permit> => {
-      await lease.flush();
+      const [digests] = await Promise.all([digestsOf([...this.#fields]), lease.flush()]);
       lease.throwIfEnded();
-      const permit = await beginCall(lease, this.#request);
+      const permit = await beginCall(lease, this.#request, digests);
       this.#scheduleChanges(permit);
       return permit;
     };
@@ -213,23 +239,30 @@ export class ToolCall {
     const record = error ? recordError(error) : recordResult(value, this.#classes);
     record.extra.patches = patches;
     record.extra.steps = unlessEmpty(this.#work.steps ?? []);
+    const changed = [...(patches ? this.#readFields() : [])].filter(
+      ([name, [exact]]) => exact !== this.#fields.get(name)?.[0],
+    );
+    const newest: Newest = { context: await digestsOf(changed) };
     if (error) {
+      if (this.#work.isOnce && hadNoEffect(error)) newest.had_no_effect = true;
       // The tool's own error says more than a failure to record it.
-      await this.#finish(record).catch(() => undefined);
+      await this.#finish(record, newest).catch(() => undefined);
       throw record.error === error.message ? error : restoreError(record);
     }
-    await this.#finish(record);
+    await this.#finish(record, newest);
     const isReplayed = this.#request.replay && record.extra.problem === undefined;
     return isReplayed ? restoreResult(record, this.#classes) : value;
   }
 
-  async #finish(record: ToolRecord): Promise<void> {
+  async #finish(record: ToolRecord, newest: Newest): Promise<void> {
+    const finish = () => finishCall(this.#lease, this.#work.key, record, newest);
     await this.#lease.stream.flush();
     try {
-      await finishCall(this.#lease, this.#work.key, record);
+      await finish();
     } catch (error) {
       if (!(error instanceof RangeError || hasStatus(error, 400, 413, 422))) throw error;
-      await finishCall(this.#lease, this.#work.key, Object.assign(record, recordProblem(error)));
+      Object.assign(record, recordProblem(error));
+      await finish();
     }
     const problem = record.extra.problem ?? record.extra.patches?.find((it) => it.problem)?.problem;
     if (problem && this.#request.replay)

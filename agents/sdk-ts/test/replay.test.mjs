@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { randomBytes, randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { createServer } from "node:net";
 import { describe, it } from "node:test";
 import { setTimeout } from "node:timers/promises";
+import { NoEffect } from "devart";
 import OpenAI from "openai";
 import { admin, assertTask, decide, eventually, pending, register } from "./support.mjs";
 
@@ -57,7 +60,7 @@ async function twice(work, options) {
   await assertTask(id, { last_error: null });
   await agent.emitEvent("test.resume", { key: id });
   await run(handler);
-  return { id, seen, warnings };
+  return { id, seen, warnings, again: () => run(handler) };
 }
 
 describe("approvals and waits", SUITE, () => {
@@ -288,7 +291,7 @@ describe("replayed values", SUITE, () => {
       const state = { total: 0 };
       const add = agent.tool("add", ({ n }) => (state.total += n));
       for (const n of task.attempt === 1 ? [1] : [2, 1]) await add({ n }, state).catch(String);
-    });
+    }, { volatile: ["total"] });
     assert.match(
       (await assertTask(id, { status: "FAILED" })).last_error,
       /tool add .* context.total/,
@@ -372,4 +375,340 @@ describe("replayed values", SUITE, () => {
       assert.throws(() => agent.tool("a", String, options), new RegExp(Object.keys(options)[0]));
     }
   });
+});
+
+/** Returns the fields that a task's pending question names. */
+async function askedFields(id) {
+  await assertTask(id, { status: "AWAITING_APPROVAL" });
+  return (await pending(id)).detail.changed.map((it) => it.field);
+}
+
+/** A fetch to an API that does not know these fields. */
+function lacking(fields) {
+  const known = new RegExp(`"(${fields.join("|")})":`, "g");
+  return (url, init) => fetch(url, { ...init, body: init.body?.replace(known, '"new_$1":') });
+}
+
+describe("a context that differs", SUITE, () => {
+  /** Calls a `once` tool in two attempts, with the second argument that `argumentOf` returns. */
+  async function payTwice(argumentOf, options) {
+    const paid = [];
+    const work = async (agent, task) => {
+      const pay = agent.tool("pay", () => paid.push(task.attempt), { effect: "once" });
+      return pay({}, await argumentOf(task, agent));
+    };
+    return { paid, ...(await twice(work, options)) };
+  }
+
+  it("raises no question for the time, clients and a framework's own state", async () => {
+    const { id, paid } = await payTwice(async (task, agent) => ({
+      context: {
+        times: [new Date(), Date.now(), Date.now() / 1000, `It is ${new Date().toISOString()}.`],
+        openai: new OpenAI(await task.gateway()),
+        server: createServer().setMaxListeners(task.attempt),
+        library: { task, agent, log: () => undefined },
+        [`only${task.attempt}`]: true,
+      },
+      configurable: { thread_id: task.id, checkpoint_ns: randomUUID(), __pregel_id: randomUUID() },
+      state: { messages: [{ id: randomUUID() }] },
+    }));
+    await assertTask(id, { status: "DONE" });
+    assert.deepEqual(paid, [1]);
+  });
+
+  const fresh = () => ({ request_id: randomUUID(), customer: { id: 7 } });
+
+  it("asks once about a fresh request id, and then replays", async () => {
+    const { id, paid, again, warnings } = await payTwice(fresh);
+    assert.deepEqual(await askedFields(id), ["request_id"]);
+    await decide(id, "reject");
+    await again();
+    await assertTask(id, { status: "DONE", retry_count: 0 });
+    assert.deepEqual([paid, warnings], [[1], []]);
+  });
+
+  it("does not ask about a volatile field", async () => {
+    const { id, paid } = await payTwice(fresh, { volatile: ["request_id"] });
+    await assertTask(id, { status: "DONE" });
+    assert.deepEqual(paid, [1]);
+    await assert.rejects(register({ volatile: "request_id" }), /volatile must be an array/);
+  });
+
+  it("names nested fields, and those of LangChain's config and LangGraph's state", async () => {
+    const { id } = await payTwice(({ attempt }) => ({
+      context: {
+        customer: Object.assign(new Customer(), { id: attempt }),
+        due: new Date(attempt),
+        owed: { "ada@example.com": attempt },
+      },
+      configurable: { user: attempt },
+      state: { invoice: attempt },
+    }));
+    const fields = ["config.user", "customer.id", "due", "owed", "state.invoice"];
+    assert.deepEqual((await askedFields(id)).sort(), fields);
+  });
+
+  it("sends no context for a tool with replay: false", async () => {
+    const work = (agent) => agent.tool("read", String, { replay: false })({}, fresh());
+    const { id } = await twice(work);
+    await assertTask(id, { status: "DONE" });
+  });
+
+  it("pays each invoice once when the list shrinks after a crash", async () => {
+    const { agent, create, run } = await register();
+    const [id, paid] = [await create(), []];
+    const pay = agent.tool("pay", (_, { invoice }) => paid.push(invoice), { effect: "once" });
+    const handler = async (task) => {
+      for (const invoice of ["A", "B", "C"].filter((it) => !paid.includes(it))) {
+        await pay({}, { invoice });
+        if (task.attempt === 1) throw new Error("a crash");
+      }
+    };
+    await run(handler, { maxTasks: 2 });
+    assert.deepEqual([await askedFields(id), paid], [["invoice"], ["A"]]);
+    // The first answer is "other work", and the second lets the tool run again.
+    for (let answers = 0; answers < 2; answers++) {
+      await decide(id, "approve");
+      await run(handler);
+    }
+    await assertTask(id, { status: "DONE" });
+    assert.deepEqual(paid, ["A", "B", "C"]);
+  });
+
+  for (const answer of ["reject", "approve", "stop"]) {
+    it(`waits in place inside a step, until the event ${answer}`, async () => {
+      const { agent, create, run, warnings } = await register();
+      const [id, read] = [await create(), []];
+      const load = agent.tool("load", (_, { customer }) => read.push(customer) && customer);
+      const handler = (task) =>
+        task.step("outer", async () => {
+          const result = await load({}, { customer: Math.min(task.attempt, 2) });
+          return task.attempt === 1 ? assert.fail("a crash") : result;
+        });
+      await run(handler);
+      warnings.length = 0;
+      const running = run(handler);
+      await pending(id);
+      await assertTask(id, { status: "IN_PROGRESS" });
+      if (answer === "stop") agent.stop();
+      else await decide(id, answer);
+      await running;
+      if (answer !== "reject") {
+        await assertTask(id, { status: "TODO", retry_count: 1 });
+        await Promise.all([run(handler), answer === "stop" && decide(id, "reject")]);
+      }
+      await assertTask(id, { status: "DONE", result: answer === "approve" ? 2 : 1 });
+      assert.deepEqual([read, warnings], [answer === "approve" ? [1, 2] : [1], []]);
+    });
+  }
+
+  it("keeps the features of 0.6.0 with an API that compares no contexts", async () => {
+    const work = async (agent, task) => {
+      const state = fresh();
+      await agent.tool("set", () => (state.number = Math.random()))({}, state);
+      const refuse = () => Promise.reject(new NoEffect("closed"));
+      const error = await agent.tool("send", refuse, { effect: "once" })().catch(String);
+      const attempt = await agent.tool("read", () => task.attempt, { replay: false })();
+      return [state.number, error, attempt];
+    };
+    const { id, seen } = await twice(work, { fetch: lacking(["context", "had_no_effect"]) });
+    await assertTask(id, { status: "DONE" });
+    assert.deepEqual(seen[1], [seen[0][0], "NoEffect: closed", 2]);
+  });
+});
+
+describe("the starting values of replayed changes", SUITE, () => {
+  /** Changes one context in the first attempt, and replays that on another. */
+  function replayOn(change, contextOf, options) {
+    return twice(async (agent, task) => {
+      const context = contextOf(task.attempt === 1);
+      await agent.tool("change", () => void change(context))({}, context).catch(String);
+      return context;
+    }, options);
+  }
+
+  const debit = (it) => (it.balance -= 10);
+  const lower = (isFirst) => ({ balance: isFirst ? 100 : 20 });
+  const order = (id) => ({ id, status: "open" });
+  const orders = (...ids) => (isFirst) => ({ orders: (isFirst ? [1, 2] : ids).map(order) });
+  const mark = (it) => (it.orders[0].status = "paid");
+  const wrong = {
+    "another balance": [debit, lower, "balance"],
+    "another order of a list": [mark, orders(2, 1), "orders.0"],
+    "another item in its place": [mark, orders(3, 2), "orders.0"],
+    "another item to select": [(it) => (it.current = it.orders[0]), orders(2, 1), "orders.0"],
+    "a longer list": [(it) => it.orders.push(order(9)), orders(1, 2, 3), "orders.2"],
+  };
+  for (const [what, [change, contextOf, field]] of Object.entries(wrong)) {
+    it(`fails on ${what}`, async () => {
+      const { id } = await replayOn(change, contextOf, { volatile: ["balance", "orders"] });
+      const { last_error: error } = await assertTask(id, { status: "FAILED" });
+      assert.match(error, new RegExp(`tool change .* context.${field},`));
+    });
+  }
+
+  it("asks first, and fails after the answer that it is the same work", async () => {
+    const { id, again } = await replayOn(debit, lower);
+    assert.deepEqual(await askedFields(id), ["balance"]);
+    await decide(id, "reject");
+    await again();
+    assert.match((await assertTask(id, { status: "FAILED" })).last_error, /context.balance/);
+  });
+
+  it("accepts a context that was saved and loaded again, and the time", async () => {
+    let saved = JSON.stringify({ balance: 100, orders: [1, 2, 3].map(order), log: [] });
+    const change = (it) => {
+      debit(it);
+      it.log.push(it.orders.shift());
+      it.seen = new Date();
+      saved = JSON.stringify(it);
+    };
+    const { id, seen } = await replayOn(change, () => ({ ...JSON.parse(saved), seen: new Date() }));
+    await assertTask(id, { status: "DONE" });
+    assert.deepEqual({ ...seen[1], seen: 0 }, { ...seen[0], seen: 0 });
+    assert.equal(seen[1].balance, 90);
+  });
+
+  it("replays a record that has no starting values", async () => {
+    const older = (url, init) =>
+      fetch(url, { ...init, body: init.body?.replace('\\"start\\":', '\\"unknown\\":') });
+    const { seen } = await replayOn(debit, lower, { fetch: older, volatile: ["balance"] });
+    assert.deepEqual(seen[1], { balance: 90 });
+  });
+});
+
+describe("a once tool that fails and is called again", SUITE, () => {
+  class ToolInputParsingException extends Error {}
+
+  async function refusedConnection() {
+    const server = createServer().listen(0, "127.0.0.1");
+    await once(server, "listening");
+    const { port } = server.address();
+    await once(server.close(), "close");
+    return fetch(`http://127.0.0.1:${port}`).catch((error) => error);
+  }
+
+  const errors = {
+    NoEffect: [() => new NoEffect("no such address"), true],
+    "LangChain's invalid input": [() => new ToolInputParsingException("no"), true],
+    "a refused connection": [refusedConnection, true],
+    "a timeout": [() => new DOMException("timeout", "TimeoutError"), false],
+    "an error that wraps a failed fetch": [
+      async () => new Error("sent, but not logged", { cause: await refusedConnection() }),
+      false,
+    ],
+  };
+  for (const [what, [errorOf, hadNoEffect]] of Object.entries(errors)) {
+    it(`${hadNoEffect ? "runs" : "asks"} after ${what}`, async () => {
+      const { agent, create, run } = await register();
+      const [id, error] = [await create(), await errorOf()];
+      let runs = 0;
+      const work = () => ++runs > 1 || Promise.reject(error);
+      const send = agent.tool("send", work, { effect: "once" });
+      await run(() => send().catch(() => send()));
+      await assertTask(id, { status: hadNoEffect ? "DONE" : "AWAITING_APPROVAL" });
+      assert.equal(runs, hadNoEffect ? 2 : 1);
+    });
+  }
+
+  it("replays NoEffect as that class", async () => {
+    const refuse = () => Promise.reject(new NoEffect("closed"));
+    const { seen } = await twice((agent) =>
+      agent.tool("send", refuse, { effect: "once" })().catch((it) => it instanceof NoEffect),
+    );
+    assert.deepEqual(seen, [true, true]);
+  });
+});
+
+describe("children without a key", SUITE, () => {
+  const child = (title) => ({
+    title,
+    description: `It is ${new Date().toISOString()}.`,
+    payload: { at: Date.now() },
+    required_capabilities: ["nobody"],
+  });
+
+  it("finds each by its content and number, whatever the time and the order", async () => {
+    const { seen } = await twice(async (_, task) => {
+      const ids = { A: [], B: [] };
+      for (const title of task.attempt === 1 ? "AAB" : "BAA") {
+        ids[title].push((await task.createChild(child(title))).id);
+      }
+      return [...ids.A, ...ids.B];
+    });
+    assert.deepEqual([seen[1], new Set(seen[0]).size], [seen[0], 3]);
+  });
+
+  it("tells the children of steps and tool calls apart", async () => {
+    const { seen } = await twice(async (agent, task) => {
+      const create = async () => (await task.createChild(child("A"))).id;
+      const tool = agent.tool("create", create, { replay: false });
+      const ids = [await task.step("one", create), await tool(), await tool()];
+      return task.attempt === 1 ? ids : [...ids, await task.step("two", create), await create()];
+    });
+    assert.deepEqual([seen[1].slice(0, 3), new Set(seen[1]).size], [seen[0], 5]);
+  });
+});
+
+describe("the questions of the gateway and of a completion", SUITE, () => {
+  /** The mock model calls `pay` with the invoice, whatever the instructions. */
+  async function askToPay(agent, instructions) {
+    const { choices } = await new OpenAI(await agent.gateway()).chat.completions.create({
+      model: "mock",
+      messages: [
+        { role: "system", content: instructions },
+        { role: "user", content: 'call pay {"invoice": "INV-1"}' },
+      ],
+      tools: [{ type: "function", function: { name: "pay", parameters: {} } }],
+    });
+    return JSON.parse(choices[0].message.tool_calls[0].function.arguments);
+  }
+
+  it("ends quietly when the handlers of a batch return without their approved calls", async () => {
+    let batches = 0;
+    const counting = (url, init) => {
+      batches += url.toString().endsWith("/tasks/complete");
+      return fetch(url, init);
+    };
+    const { agent, create, run, warnings } = await register({ fetch: counting });
+    const pay = agent.tool("pay", assert.fail, { approval: true });
+    for (const count of [1, 2]) {
+      const ids = await Promise.all(Array.from({ length: count }, () => create()));
+      const together = { maxTasks: count, concurrency: count };
+      await run(async () => pay(await askToPay(agent, "Be brief.")), together);
+      for (const id of ids) await decide(id, "approve");
+      let asked = 0;
+      const all = eventually(() => asked === count);
+      await run(() => askToPay(agent, "Be kind.").then(() => ++asked && all), together);
+      for (const id of ids) {
+        await assertTask(id, { status: "AWAITING_APPROVAL", retry_count: 0 });
+        assert.equal((await pending(id)).detail.changed[0].kind, "unmade");
+      }
+    }
+    assert.deepEqual([batches, warnings], [1, []]);
+  });
+
+  for (const hides of [false, true]) {
+    it(`waits when the gateway refuses an attempt${hides ? ", caught" : ""}`, async () => {
+      const { agent, create, run, warnings } = await register();
+      const id = await create();
+      const pay = agent.tool("pay", assert.fail, { approval: true });
+      const first = (task) => askToPay(agent, task.attempt === 1 ? "Be brief." : "Be kind.");
+      let refusal;
+      const handler = async (task) => {
+        const input = await first(task);
+        if (task.attempt === 1) return pay(input);
+        // The recorded response went to the changed request, and now its own request comes.
+        return askToPay(agent, "Be brief.").catch((error) => {
+          refusal = error.headers.get("x-devart-error");
+          if (!hides) throw error;
+        });
+      };
+      await run(handler);
+      await decide(id, "approve");
+      await run(handler);
+      await assertTask(id, { status: "AWAITING_APPROVAL", retry_count: 0 });
+      assert.deepEqual([refusal, warnings], ["attempt_differs", []]);
+    });
+  }
 });

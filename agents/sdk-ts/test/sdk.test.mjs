@@ -6,6 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
+import { createOpenAI } from "@ai-sdk/openai";
+import { generateText, RetryError } from "ai";
 import { Agent, TaskFailed } from "devart";
 import OpenAI from "openai";
 import ts from "typescript";
@@ -163,6 +165,43 @@ test("an error is retried unless no retry can help, and harms only its task", as
   const id = await create({ max_retries: 1 });
   await run((task) => (task.attempt === 1 ? JSON.parse("{") : "fixed"), { maxTasks: 2 });
   await assertTask(id, { status: "DONE", result: "fixed", retry_count: 1 });
+});
+
+test("a provider's 400 fails the task at once, and another server's 404 does not", async () => {
+  const { run, create } = await register();
+  const input = (status) => `mock:status=${status}`;
+  const openai = async (task, status = 400) =>
+    new OpenAI({ ...(await task.gateway()), maxRetries: 0 }).chat.completions.create({
+      model: "mock",
+      messages: [{ role: "user", content: input(status) }],
+    });
+  const vercel = async (task, status = 400) => {
+    const model = createOpenAI(await task.gateway()).chat("mock");
+    return generateText({ model, prompt: input(status), maxRetries: 0 });
+  };
+  const fail = (fields) => Promise.reject(Object.assign(new Error("refused"), fields));
+  const retried = (error) =>
+    Promise.reject(new RetryError({ message: "no", reason: "errorNotRetryable", errors: [error] }));
+  const cases = [
+    [openai, true],
+    [vercel, true],
+    [(task) => vercel(task).catch(retried), true],
+    // As LangChain's middleware wraps an error.
+    [(task) => openai(task).catch((cause) => fail({ cause })), true],
+    // The fields of an error of @anthropic-ai/sdk.
+    [() => fail({ status: 413, headers: new Headers(), error: { type: "error" } }), true],
+    [(task) => openai(task, 500), false],
+    [(task) => vercel(task, 500), false],
+    [() => fail({ status: 404, cause: new Response("", { status: 404 }) }), false],
+    [() => fail({ name: "AI_DownloadError", statusCode: 404 }), false],
+  ];
+  for (const [handler, isPermanent] of cases) {
+    const id = await create();
+    await run((task) => handler(task));
+    const task = await admin("GET", `/tasks/${id}`);
+    assert.equal(task.status === "FAILED", isPermanent, `${handler} ${task.last_error}`);
+    if (!isPermanent) await admin("POST", `/tasks/${id}/cancel`, {});
+  }
 });
 
 test("heartbeats extend the lease, and cancelling the task aborts its signal", async () => {

@@ -7,7 +7,7 @@ import { admin, assertTask, decide, register } from "./support.mjs";
 
 describe("tools", { concurrency: true, timeout: 120_000 }, () => {
   it("replays results and errors, and runs an approved call once", async () => {
-    const { agent, create, run, warnings } = await register();
+    const { agent, create, run, warnings } = await register({ volatile: ["id"] });
     const [seen, sent] = [[], []];
     const draw = agent.tool("draw", () => ({ z: Math.random(), a: randomUUID() }));
     const broken = agent.tool("broken", () => Promise.reject(new RangeError(randomUUID())));
