@@ -237,6 +237,40 @@ test("a possible repeat runs too if the approver says so", async () => {
   last.complete({});
 });
 
+test("an attempt with another context asks whether it is the same work", async () => {
+  const task = sql("select id from devart.create_task('Pay the unpaid invoices')");
+  const pay = (invoice) => ({ tool: "pay_this_invoice", arguments: "{}", effect: "once", context: { invoice } });
+  const first = claim();
+  await first.tool(pay("a"), "Paid R-204");
+  await first.release();
+  assert.equal(await claim().tool(pay("b")), "waiting");
+
+  await page.goto("/inbox");
+  await page.getByRole("list", { name: "What differs" }).getByText("invoice", { exact: true }).waitFor();
+  await page.getByRole("list", { name: "Done so far" }).getByText("Paid R-204").waitFor();
+  await inspect(page, "inbox-changed-attempt");
+  await page.getByRole("button", { name: "Request a standing approval for invoice" }).click();
+  assert.equal(await page.getByRole("dialog").getByLabel("Action pattern").inputValue(), "context field invoice");
+  await page.keyboard.press("Escape");
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  for (const key of ["a", "Shift+A", "r", "u"]) await page.keyboard.press(key);
+  await decide("It is other work");
+  await isQueued(task);
+
+  assert.equal(await claim().tool(pay("b")), "waiting");
+  await page.goto("/inbox");
+  await page.locator("section", { hasText: "What differs" }).getByText("invoice", { exact: true }).waitFor();
+  await decide("Run this one too");
+  await isQueued(task);
+  const last = claim();
+  assert.equal(await last.tool(pay("b"), "Paid R-205"), "run");
+  last.complete({});
+
+  await page.goto(`/tasks/${task}`);
+  await timeline.getByText(/The field invoice .* it is other work/).waitFor();
+  await inspect(page, "task-other-work");
+});
+
 test("a changed request is marked, and its task is run again and forked", async () => {
   const task = sql("select id from devart.create_task('Answer the ticket')");
   const system = (content) => [{ role: "system", content }];
@@ -253,6 +287,8 @@ test("a changed request is marked, and its task is run again and forked", async 
   await page.goto(`/tasks/${task}`);
   const changed = "Replayed, although the request changed: the system prompt";
   await timeline.getByText(changed).waitFor();
+  await timeline.getByRole("deletion").getByText("Be brief.").waitFor();
+  await timeline.getByRole("insertion").getByText("Be polite.").waitFor();
   await timeline.getByRole("button", { name: "Replay of call 1" }).click();
   await page.getByRole("complementary").getByText(changed).waitFor();
   await inspect(page, "call-request-changed");

@@ -12603,6 +12603,8 @@ export interface components {
              * @description Null if no provider was called, and for calls before version 0.5.0.
              */
             deployment_id: string | null;
+            /** @description The provider was told to drop thinking blocks that are bound to a changed conversation. */
+            dropped_thinking: boolean | null;
             /** Format: int32 */
             duration_ms: number | null;
             erased_at: components["schemas"]["Timestamp"] | null;
@@ -13256,6 +13258,14 @@ export interface components {
             approver?: string | null;
             /** @description The JSON text of an object, with sorted keys and no spaces; at most 8 MiB. */
             arguments: string;
+            /**
+             * @description A digest of each field of the tool's context, by name. If one differs from the recorded
+             *     call's, a user decides whether this is the same work. A value can be several digests,
+             *     separated by spaces, of which one must be equal.
+             */
+            context?: {
+                [key: string]: string;
+            } | null;
             effect?: components["schemas"]["StepEffect"];
             /** Format: uuid */
             lease_token: string;
@@ -14131,6 +14141,8 @@ export interface components {
                  * @description Null if no provider was called, and for calls before version 0.5.0.
                  */
                 deployment_id: string | null;
+                /** @description The provider was told to drop thinking blocks that are bound to a changed conversation. */
+                dropped_thinking: boolean | null;
                 /** Format: int32 */
                 duration_ms: number | null;
                 erased_at: components["schemas"]["Timestamp"] | null;
@@ -15340,6 +15352,26 @@ export interface components {
         Replay: {
             /** @description The old one when left out; at most 256 KiB. */
             payload?: unknown;
+        };
+        /** @description A replay of a changed request, or a question about an attempt that differed from the record. */
+        ReplayChange: {
+            /** @description Passages that only the new request has. */
+            added: string[] | null;
+            /**
+             * Format: uuid
+             * @description The question.
+             */
+            approval_id: string | null;
+            /** Format: int32 */
+            attempt: number;
+            /**
+             * Format: uuid
+             * @description The first replayed model call with this change.
+             */
+            call_id: string | null;
+            explanation: string;
+            /** @description Passages that only the recorded request had. Null unless the caller may read prompts. */
+            removed: string[] | null;
         };
         /** @description Where an attempt's model calls stopped being replayed. */
         ReplayMiss: {
@@ -16694,10 +16726,16 @@ export interface components {
         };
         /** @description The result or error of a function tool. */
         ToolCallEnd: {
+            /** @description The digests of the context's fields that the call changed. */
+            context?: {
+                [key: string]: string;
+            } | null;
             /** @description Cut at 10,000 characters. */
             error?: string | null;
             /** @description JSON text for the SDK's own use, at most 8 MiB. A replay returns it unchanged. */
             extra?: string | null;
+            /** @description With `error`: the tool did nothing, so calling it again needs no user. */
+            had_no_effect?: boolean | null;
             /** Format: uuid */
             lease_token: string;
             /** @description JSON text, at most 8 MiB. A replay returns it unchanged. */
@@ -17061,6 +17099,8 @@ export interface components {
             concurrency: components["schemas"]["Concurrency"] | null;
             /** @description What the task is waiting on; at most ten of each kind. */
             movers: components["schemas"]["Mover"][];
+            /** @description What differed between attempts, oldest first. */
+            replay_changes: components["schemas"]["ReplayChange"][];
             /** @description The last five attempts that paid again for model calls of an earlier attempt. */
             replay_misses: components["schemas"]["ReplayMiss"][];
             /** @description Since when (RFC 3339). */

@@ -56,6 +56,9 @@ export const texts = {
     askHint: "It takes effect once it is approved in the inbox.",
     toolHint: "Once approved in the inbox, it covers later calls with any arguments. This call still needs a decision.",
     toolReason: (tool: string) => `Allow calls of ${tool} without asking`,
+    fieldHint:
+      "Once approved in the inbox, a change to this field counts as the same work, and the tasks that wait because of it continue. Each task uses it once.",
+    fieldReason: (field: string) => `A change to the context field ${field} is the same work`,
     asked: "Approval requested",
     kind: "Action type",
     kinds: { command: "Command", publish: "Publication", sandbox: "Sandbox" },

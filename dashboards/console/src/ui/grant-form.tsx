@@ -40,16 +40,23 @@ const usual: Wanted = {
 interface GrantFormProps {
   /** Fills in the form for all calls of this tool by this agent. */
   tool?: { name: string; agentId: string | null };
+  /** Fills it in with the answer "the same work" for this field of a tool's context. */
+  field?: { name: string; agentId: string | null };
   onClose: () => void;
 }
 
+function initialOf({ tool, field }: Omit<GrantFormProps, "onClose">): Wanted {
+  if (tool) return { ...usual, pattern: `${tool.name} **`, agent_id: tool.agentId, reason: words.toolReason(tool.name) };
+  if (!field) return usual;
+  const { name, agentId } = field;
+  return { ...usual, pattern: `context field ${name}`, agent_id: agentId, max_uses: 1000, reason: words.fieldReason(name) };
+}
+
 /** Asks people to approve actions of a kind once, so often and until then. */
-export function GrantForm({ tool, onClose }: GrantFormProps) {
+export function GrantForm({ tool, field, onClose }: GrantFormProps) {
   const agents = useNames("agent");
   const form = useForm({
-    initial: tool
-      ? { ...usual, pattern: `${tool.name} **`, agent_id: tool.agentId, reason: words.toolReason(tool.name) }
-      : usual,
+    initial: initialOf({ tool, field }),
     check: ({ pattern, max_uses }) => ({
       pattern: pattern.trim() === "" ? words.patternMissing : undefined,
       max_uses: max_uses === null ? words.usesMissing : undefined,
@@ -74,17 +81,17 @@ export function GrantForm({ tool, onClose }: GrantFormProps) {
       onOpenChange={onClose}
       form={form}
       title={words.askTitle}
-      description={tool ? words.toolHint : words.askHint}
+      description={tool ? words.toolHint : field ? words.fieldHint : words.askHint}
       action={words.ask}
     >
-      {!tool && (
+      {!tool && !field && (
         <Field form={form} name="subject" label={words.kind}>
           {(bind) => <Select {...bind} options={kinds} />}
         </Field>
       )}
-      <Field form={form} name="pattern" label={words.pattern} hint={words.patternHint}>
+      <Field form={form} name="pattern" label={words.pattern} hint={field ? undefined : words.patternHint}>
         {(bind) => (
-          <Input {...bind} autoFocus maxLength={2000} placeholder={words.patternExample} className="font-mono" />
+          <Input {...bind} autoFocus readOnly={!!field} maxLength={2000} placeholder={words.patternExample} className="font-mono" />
         )}
       </Field>
       <Field form={form} name="agent_id" label={words.agent} optional>
@@ -101,7 +108,7 @@ export function GrantForm({ tool, onClose }: GrantFormProps) {
           {(bind) => <NumberInput {...bind} min={1} after={words.times} />}
         </Field>
         {/* A tool call states no cost, so a grant with a cost limit would never cover it. */}
-        {!tool && (
+        {!tool && !field && (
           <Field form={form} name="max_usd" label={words.forAtMost} optional>
             {(bind) => <MoneyInput {...bind} />}
           </Field>

@@ -47,6 +47,27 @@ export function repeatedCalls({ approval }: Pick<InboxItem, "approval">): string
   return ((approval?.detail ?? {}) as { repeats?: string[] }).repeats ?? [];
 }
 
+/** One way in which an attempt differs from its task's record. Texts of prompts may be withheld. */
+export interface Difference {
+  kind: "request" | "claimed" | "field" | "message" | "unmade";
+  key: string;
+  /** The recorded call: a model call for `request` and `claimed`, and otherwise a tool call. */
+  call_id: string;
+  tool?: string;
+  field?: string;
+  changes?: string;
+  values?: string[];
+  removed?: string[];
+  added?: string[];
+  earlier_message?: string;
+  message?: string;
+}
+
+/** The differences that make a task ask whether it does the same work. Empty for any other request. */
+export function differencesOf({ approval }: Pick<InboxItem, "approval">): Difference[] {
+  return ((approval?.detail ?? {}) as { changed?: Difference[] }).changed ?? [];
+}
+
 /** For a task that has reached the limit on its paid calls: that limit. */
 export function callLimitOf({ approval }: Pick<InboxItem, "approval">): number | undefined {
   return approval?.subject === "budget" ? ((approval.detail ?? {}) as { call_limit?: number }).call_limit : undefined;
@@ -55,6 +76,7 @@ export function callLimitOf({ approval }: Pick<InboxItem, "approval">): number |
 export function matterWord(item: Pick<InboxItem, "kind" | "approval" | "question">): string {
   if (item.question?.kind === "approval") return texts.confirmation;
   if (callLimitOf(item)) return texts.callLimit;
+  if (differencesOf(item).length > 0) return texts.changedAttempt;
   if (repeatedCalls(item).length > 0) return texts.repeatedCall;
   return toolOf(item) ? texts.toolCall : texts.matters[matterOf(item)];
 }
@@ -69,7 +91,8 @@ export function itemTitle(item: InboxItem): string {
   if (item.kind === "stop") return texts.stops[item.title?.split(" ")[0] ?? ""] ?? texts.paused;
   if (item.question) return firstLine(item.question.text) ?? matterWord(item);
   const tool = toolOf(item);
-  // Its summary speaks of approving and rejecting, which have other names here.
+  // Their summaries speak of approving and rejecting, which have other names here.
+  if (differencesOf(item).length > 0) return texts.sameWork(filled(item.title));
   if (tool && repeatedCalls(item).length > 0) return texts.mayRepeat(tool.name);
   const written = typeof approval?.action === "string" ? firstLine(approval.action) : null;
   return (

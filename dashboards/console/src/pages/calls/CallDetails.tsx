@@ -99,6 +99,7 @@ function Notes({ call }: { call: Call }) {
           )}
         </Callout>
       )}
+      {call.dropped_thinking && <Callout tone="info" title={texts.droppedThinkingTitle} />}
       {call.estimated && <Callout tone="person" title={texts.estimatedTitle} />}
       {call.partly_priced && <Callout tone="person" title={texts.partlyPricedTitle} />}
       {call.cut_by_cap && <Callout tone="person" title={texts.cutTitle(call.output_cap)} />}

@@ -3,7 +3,8 @@ import { Actor, EntityLink, EntityName, PageLink, Section } from "@/app";
 import { texts } from "@/texts/inbox";
 import { ErrorText, KeyValues, Skeleton } from "@/ui";
 import { ExactText } from "@/ui/exact-text";
-import { callLimitOf, type InboxItem, itemTitle, matterOf, toolOf } from "@/ui/waiting";
+import { callLimitOf, differencesOf, type InboxItem, itemTitle, matterOf, toolOf } from "@/ui/waiting";
+import { ChangeAsked } from "./ChangeAsked";
 import { isAboutTask, stopOf } from "./matters";
 import { MoneyAsked } from "./MoneyAsked";
 import { QuestionAsked } from "./QuestionAsked";
@@ -40,6 +41,7 @@ export function Content({ item, task, isLoading }: ContentProps) {
 const exactly: Record<string, string> = { grant: texts.exactlyGrant, item: texts.exactlyItem };
 
 function Asked({ approval }: { approval: Schemas["Approval"] }) {
+  if (differencesOf({ approval }).length > 0) return <ChangeAsked approval={approval} />;
   const tool = toolOf({ approval });
   if (tool) return <ToolAsked approval={approval} {...tool} />;
   const callLimit = callLimitOf({ approval });

@@ -1,5 +1,6 @@
 import { useState } from "react";
-import { Section } from "@/app";
+import { EntityLink, Section } from "@/app";
+import { spelledOut } from "@/lib/hidden";
 import { texts } from "@/texts/inbox";
 import { texts as toolTexts } from "@/texts/tools";
 import { Async, Button, ErrorText, Time } from "@/ui";
@@ -10,8 +11,15 @@ import { useToolCall } from "./use-tool-call";
 /** A call can be many megabytes, so they are loaded a few at a time. */
 const BATCH = 3;
 
-/** Earlier runs of a tool, given oldest first and shown newest first. */
-export function EarlierCalls({ title, ids }: { title: string; ids: readonly string[] }) {
+interface EarlierCallsProps {
+  title: string;
+  ids: readonly string[];
+  /** The task that asks. A run of another one has a link to it. */
+  taskId: string;
+}
+
+/** Earlier runs of tools, given oldest first and shown newest first. */
+export function EarlierCalls({ title, ids, taskId }: EarlierCallsProps) {
   const [count, setCount] = useState(BATCH);
   if (ids.length === 0) return null;
   return (
@@ -19,7 +27,7 @@ export function EarlierCalls({ title, ids }: { title: string; ids: readonly stri
       <ul aria-label={title} className="flex flex-col gap-2">
         {ids.slice(-count).reverse().map((id) => (
           <li key={id} className="flex flex-col gap-3 rounded border p-3 text-sm">
-            <EarlierCall id={id} />
+            <EarlierCall id={id} taskId={taskId} />
           </li>
         ))}
       </ul>
@@ -32,15 +40,25 @@ export function EarlierCalls({ title, ids }: { title: string; ids: readonly stri
   );
 }
 
-function EarlierCall({ id }: { id: string }) {
+function EarlierCall({ id, taskId }: { id: string; taskId: string }) {
   const query = useToolCall(id);
   if (query.error?.status === 404) return <p className="text-muted">{texts.callNotReadable}</p>;
   return (
     <Async query={query}>
       {(call) => (
         <>
-          <p>
-            {toolTexts.outcomes[call.outcome]} {call.attempt === 0 && texts.inOriginal}{" "}
+          <p className="flex flex-wrap items-baseline gap-x-2">
+            <code className="font-mono text-xs font-medium wrap-anywhere">
+              {spelledOut(call.server ? `${call.server}/${call.tool}` : call.tool)}
+            </code>
+            <span>
+              {toolTexts.outcomes[call.outcome]} {call.attempt === 0 && texts.inOriginal}
+            </span>
+            {call.task_id !== null && call.task_id !== taskId && (
+              <EntityLink kind="task" id={call.task_id} className="text-accent-ink">
+                {texts.inOtherTask}
+              </EntityLink>
+            )}
             <Time at={call.created_at} className="text-muted" />
           </p>
           <ToolArguments json={call.arguments} />

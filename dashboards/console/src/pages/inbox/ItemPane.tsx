@@ -4,13 +4,14 @@ import { apiQuery, type Schemas, useCan, useQuery } from "@/api";
 import { Account, useCommands, useOpen } from "@/app";
 import { texts } from "@/texts/inbox";
 import { Badge, Button, Callout, cx, Mark, Money, Time, useNow } from "@/ui";
-import { callLimitOf, type InboxItem, itemTitle, matterMark, matterWord, toolOf } from "@/ui/waiting";
+import { callLimitOf, differencesOf, type InboxItem, itemTitle, matterMark, matterWord, repeatedCalls, toolOf } from "@/ui/waiting";
 import { type Choice, choicesOf, needsTask } from "./choices";
 import { Content } from "./Content";
 import { Decide } from "./Decide";
 import { isAboutTask, taskIdOf } from "./matters";
 import { NoApprovers } from "./NoApprovers";
 import { endsSoon } from "./order";
+import { repetitionOf } from "./repetition";
 import type { Answer } from "./send";
 import { useToolCall } from "./use-tool-call";
 
@@ -25,7 +26,8 @@ export function ItemPane({ item, isBusy, answer }: ItemPaneProps) {
   const scroller = useRef<HTMLDivElement>(null);
   const [open, setOpen] = useState<Choice | null>(null);
   const can = useCan();
-  const choices = choicesOf(item, can("supervisor"));
+  const earlier = useToolCall(repetitionOf(item).closest);
+  const choices = choicesOf(item, can("supervisor"), earlier.data?.outcome);
   const { task, isLoading, blocked: byTask } = useTaskOf(item);
   const tool = toolOf(item);
   const call = useToolCall(tool?.callId);
@@ -140,13 +142,14 @@ function Facts({ item, approval, task }: FactsProps) {
   const callLimit = callLimitOf(item);
   // Supervisors cannot list viewers, so a budget request carries the name.
   const member = approval.subject === "allowance" && (approval.detail as { member?: string } | null)?.member;
+  const failsUndecided = differencesOf(item).length + repeatedCalls(item).length > 0;
   const facts: [name: string, value: ReactNode, note?: string | null][] = [
     callLimit
       ? [texts.moreCalls, callLimit]
       : [["budget", "allowance"].includes(approval.subject) ? texts.amount : texts.cost, <Money usd={item.cost_usd ?? estimate} />],
     [texts.by, member ? <span title={member}>{member}</span> : <Account id={approval.requested_by} />],
     [texts.votes, texts.votesOf(item.votes, approval.quorum), asked],
-    [texts.ends, <Ends approval={approval} />, texts.endsHint],
+    [texts.ends, <Ends approval={approval} />, failsUndecided ? texts.endsInFailure : texts.endsHint],
   ];
   return (
     <dl className="grid grid-cols-2 gap-px overflow-hidden rounded border bg-line lg:grid-cols-4">

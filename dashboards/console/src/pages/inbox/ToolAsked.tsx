@@ -5,9 +5,11 @@ import { spelledOut } from "@/lib/hidden";
 import { texts } from "@/texts/inbox";
 import { Async, Button, Callout, cx, ErrorText, KeyValues } from "@/ui";
 import { GrantForm } from "@/ui/grant-form";
+import { Passages } from "@/ui/passages";
 import { ToolArguments } from "@/ui/tool-arguments";
 import { repeatedCalls } from "@/ui/waiting";
 import { EarlierCalls } from "./EarlierCalls";
+import { closestLast, explainRepetition, repetitionOf } from "./repetition";
 import { useToolCall } from "./use-tool-call";
 
 interface ToolAskedProps {
@@ -21,23 +23,46 @@ export function ToolAsked(props: ToolAskedProps) {
   const repeats = repeatedCalls(props);
   const isRepeat = repeats.length > 0;
   const { earlier_calls: earlier } = props.approval.detail as { earlier_calls?: string[] };
+  const taskId = props.approval.subject_id;
   return (
     <>
-      {isRepeat && (
-        <Callout tone="person" title={texts.repeatTitle}>
-          {texts.repeatBody(repeats.length)}
-        </Callout>
-      )}
+      {isRepeat && <WhyAsked approval={props.approval} />}
       <div className={cx("grid grid-cols-1 gap-6", isRepeat && "xl:grid-cols-2")}>
         <Call {...props} isRepeat={isRepeat} />
-        <EarlierCalls title={texts.repeated} ids={repeats} />
+        <EarlierCalls title={texts.repeated} ids={closestLast(props)} taskId={taskId} />
       </div>
       <EarlierCalls
         title={isRepeat ? texts.otherCalls : texts.earlierCalls}
         ids={earlier?.filter((id) => !repeats.includes(id)) ?? []}
+        taskId={taskId}
       />
       {!isRepeat && earlier?.length === 0 && props.approval.subject === "command" && (
         <p className="text-sm text-muted">{texts.noEarlierCalls}</p>
+      )}
+    </>
+  );
+}
+
+/** Why a call may be a repeat, and what besides its arguments tells it from the earlier one. */
+function WhyAsked(item: { approval: Schemas["Approval"] }) {
+  const { closest, fields, has_other_message, earlier_message, message } = repetitionOf(item);
+  const earlier = useToolCall(closest);
+  const hasMessages = !!(earlier_message ?? message);
+  const messages = hasMessages ? <Passages removed={[earlier_message]} added={[message]} /> : texts.otherMessage;
+  return (
+    <>
+      <Callout tone="person" title={texts.repeatTitle}>
+        {explainRepetition(item, earlier.data?.outcome)}
+      </Callout>
+      {(hasMessages || !!has_other_message || !!fields) && (
+        <Section title={texts.differs}>
+          <KeyValues
+            items={[
+              fields && [texts.differingFields, <code className="font-mono text-xs">{spelledOut(fields.join(", "))}</code>],
+              (hasMessages || has_other_message) && [texts.userMessage, messages],
+            ]}
+          />
+        </Section>
       )}
     </>
   );

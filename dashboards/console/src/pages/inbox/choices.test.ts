@@ -59,3 +59,18 @@ test("only supervisors answer questions, and the key that approves never decides
   expect(keysOf(question("question"), false)).toEqual(["z"]);
   expect(keysOf(question("approval"))).toEqual(["shift+a", "shift+r", "z"]);
 });
+
+test("an earlier call that did not succeed has no result to use, if the guard gives a reason", () => {
+  const first = (reason: string | undefined, earlier?: "succeeded" | "failed") =>
+    choicesOf(asked("command", ["approve", "reject"], { repeats: ["1"], reason }), true, earlier)[0]?.wish;
+  expect(first("failed", "failed")).toBe("tookEffect");
+  expect(first("earlier_turn")).toBe("tookEffect");
+  expect(first("restarted", "succeeded")).toBe("reuse");
+  expect(first(undefined, "failed")).toBe("reuse");
+});
+
+test("a changed attempt has two answers, and no key of another request gives one", () => {
+  const item = asked("command", ["approve", "reject", "delegate"], { changed: [{ kind: "field" }] });
+  expect(choicesOf(item, true).map(({ wish }) => wish)).toEqual(["sameWork", "otherWork", "delegate", "snooze"]);
+  expect(keysOf(item)).toEqual(["shift+i", "shift+n", "d", "z"]);
+});

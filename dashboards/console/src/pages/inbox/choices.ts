@@ -1,7 +1,9 @@
+import type { Schemas } from "@/api";
 import { texts } from "@/texts/inbox";
 import type { InboxItem } from "@/ui/waiting";
-import { callLimitOf, matterOf, repeatedCalls, toolOf } from "@/ui/waiting";
+import { callLimitOf, differencesOf, matterOf, repeatedCalls, toolOf } from "@/ui/waiting";
 import { stopOf } from "./matters";
+import { isEffectInDoubt } from "./repetition";
 
 /** What can be wished for an item. The keys are the same for all that waits. */
 export type Wish =
@@ -12,7 +14,10 @@ export type Wish =
   | "other"
   | "happened"
   | "reuse"
+  | "tookEffect"
   | "repeat"
+  | "sameWork"
+  | "otherWork"
   | "answer"
   | "confirm"
   | "decline"
@@ -37,8 +42,12 @@ const keys: Record<Wish, string> = {
   other: "s",
   happened: "h",
   reuse: "u",
+  tookEffect: "h",
   // Not "a": approving one item after another must not repeat a side effect.
   repeat: "shift+a",
+  // Neither is safe, so no other request uses these letters, with or without Shift.
+  sameWork: "shift+i",
+  otherWork: "shift+n",
   answer: "a",
   // With Shift, so that working through the inbox does not decide for a customer by accident.
   confirm: "shift+a",
@@ -58,23 +67,31 @@ export function needsTask({ wish, asks }: Choice): boolean {
   return wish === "yes" || wish === "repeat" || asks === "payload";
 }
 
-/** What this person can do about it, the most wanted first. */
-export function choicesOf(item: InboxItem, isSupervisor: boolean): Choice[] {
+/** What this person can do about it, the most wanted first. `earlier`: of the run that a call may repeat. */
+export function choicesOf(item: InboxItem, isSupervisor: boolean, earlier?: Schemas["ToolCallOutcome"]): Choice[] {
   const later = item.snoozed_until
     ? choice("unsnooze", texts.unsnooze)
     : choice("snooze", texts.snooze, "time");
-  const decisions = item.approval ? votes(item) : isSupervisor ? remedies(item) : [];
+  const decisions = item.approval ? votes(item, earlier) : isSupervisor ? remedies(item) : [];
   return [...decisions, later];
 }
 
-function votes(item: InboxItem): Choice[] {
+function votes(item: InboxItem, earlier: Schemas["ToolCallOutcome"] | undefined): Choice[] {
   const { approval, decisions } = item;
   const subject = approval?.subject;
   const may = (decision: (typeof decisions)[number]) => decisions.includes(decision);
   const delegate = may("delegate") && choice("delegate", texts.delegate, "person");
-  if (repeatedCalls(item).length > 0) {
+  if (differencesOf(item).length > 0) {
     return [
-      may("reject") && choice("reuse", texts.reuse),
+      may("reject") && choice("sameWork", texts.sameWork),
+      may("approve") && choice("otherWork", texts.otherWork),
+      delegate,
+    ].filter((it) => it !== false);
+  }
+  if (repeatedCalls(item).length > 0) {
+    const skip = isEffectInDoubt(item, earlier) ? "tookEffect" : "reuse";
+    return [
+      may("reject") && choice(skip, texts[skip]),
       may("approve") && choice("repeat", texts.repeat),
       delegate,
     ].filter((it) => it !== false);

@@ -16,3 +16,8 @@ test("a repeat is not reported as allowed before it has its quorum", () => {
   expect(outcomeOf({ item, wish: "repeat" }, { status: "PENDING", quorum: 2 })).toBe("1 of 2 approvals");
   expect(outcomeOf({ item, wish: "repeat" }, { status: "APPROVED", quorum: 1 })).toBe("Allowed to run too");
 });
+
+test("other work is not reported as decided before it has its quorum", () => {
+  expect(outcomeOf({ item, wish: "otherWork" }, { status: "PENDING", quorum: 2 })).toBe("1 of 2 approvals");
+  expect(outcomeOf({ item, wish: "otherWork" }, { status: "APPROVED", quorum: 1 })).toBe("Other work");
+});

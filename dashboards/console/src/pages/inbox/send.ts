@@ -24,6 +24,7 @@ const votes = {
   yes: "approve",
   amount: "approve",
   repeat: "approve",
+  otherWork: "approve",
   no: "reject",
   back: "revise",
   other: "substitute",
@@ -43,7 +44,9 @@ export function send(answer: Answer, key: string): Promise<unknown> {
     return api.post("/api/tasks/{id}/questions/{question_id}/answer", { path, body, key });
   }
   if (wish === "happened") return confirmStep(item, key);
-  if (wish === "reuse") return vote(item.id, "reject", { ...answer, comment: texts.reuse }, key);
+  if (wish === "reuse" || wish === "tookEffect" || wish === "sameWork") {
+    return vote(item.id, "reject", { ...answer, comment: texts[wish] }, key);
+  }
   if (wish === "seen") return api.post("/api/tasks/{id}/acknowledge", { path: { id: item.id }, key });
   return item.approval ? vote(item.id, votes[wish], answer, key) : remedy(answer, key);
 }

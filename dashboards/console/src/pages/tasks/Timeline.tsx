@@ -1,21 +1,24 @@
 import { useState } from "react";
 import { apiQuery, type Schemas, useQuery } from "@/api";
 import { useOpen } from "@/app";
+import { spelledOut } from "@/lib/hidden";
 import { texts } from "@/texts/tasks";
 import { Async, Button, Callout, ErrorState, ErrorText, KeyValues, Money, type Span, Waterfall } from "@/ui";
 import { modelName } from "@/ui/model-call";
+import { Passages } from "@/ui/passages";
 import { folded } from "./folds";
 import { ModelCallNote } from "./ModelCallNote";
+import { notesBySpan, type ReplayNote } from "./replay-notes";
 import { spansOf, toolName } from "./spans";
 import { ToolCallDetail, ToolCallSummary } from "./ToolCall";
-import { useCalls, useReplayMisses } from "./use-calls";
+import { useCalls, useReplayNotes } from "./use-calls";
 import { useQuestions } from "./use-questions";
 
 /** Attempts, steps, model and tool calls, waits and children on one time axis, with what each cost. */
 export function Timeline({ taskId, hasOriginal }: { taskId: string; hasOriginal: boolean }) {
   const timeline = useQuery(apiQuery("/api/tasks/{id}/timeline", { path: { id: taskId } }));
   const { calls = [], tools = [], failed, ...paging } = useCalls(taskId, timeline.data?.phases.at(-1));
-  const misses = useReplayMisses(taskId, calls, hasOriginal);
+  const { misses, changes } = useReplayNotes(taskId, timeline.data?.phases ?? [], calls, hasOriginal);
   const [unfolded, setUnfolded] = useState<ReadonlySet<string>>(new Set());
   const toggle = (id: string) => {
     const next = new Set(unfolded);
@@ -31,7 +34,7 @@ export function Timeline({ taskId, hasOriginal }: { taskId: string; hasOriginal:
         const extras = new Map<string, Partial<Span>>();
         for (const step of found.steps) extras.set(`step:${step.key}`, { detail: <StepDetail step={step} /> });
         for (const { key, ...shown } of questions) extras.set(`step:${key}`, shown);
-        // Calls with an approval or a missed replay are never folded.
+        // Calls with an approval, a missed replay or a new change are never folded.
         const foldable = new Map<string, string>();
         for (const call of tools) {
           if (call.replayed || !call.approval_id) foldable.set(`tool:${call.id}`, call.replayed ? texts.replayWith(null) : toolName(call));
@@ -39,15 +42,12 @@ export function Timeline({ taskId, hasOriginal }: { taskId: string; hasOriginal:
         }
         for (const call of calls) {
           const miss = misses.find(({ call_id }) => call_id === call.id)?.explanation;
-          if (!miss) foldable.set(`call:${call.id}`, call.replayed ? texts.replayWith(call.request_changes) : modelName(call));
-          extras.set(`call:${call.id}`, { note: <ModelCallNote call={call} miss={miss} /> });
+          const change = changes.find(({ call_id }) => call_id === call.id);
+          if (!miss && !change) foldable.set(`call:${call.id}`, call.replayed ? texts.replayWith(call.request_changes) : modelName(call));
+          extras.set(`call:${call.id}`, { note: <ModelCallNote call={call} miss={miss} change={change} /> });
         }
-        for (const { attempt, call_id, explanation } of misses) {
-          if (extras.has(`call:${call_id}`)) continue;
-          // If the call is too old to be listed, its attempt has the note.
-          const phase = found.phases.find((it) => it.status === "IN_PROGRESS" && it.attempt === attempt);
-          extras.set(`phase:${phase?.id ?? ""}`, { note: <Callout tone="person" title={explanation} /> });
-        }
+        const notes = notesBySpan([...misses, ...changes], found.phases, calls);
+        for (const [id, ofSpan] of notes) extras.set(id, { note: <ReplayNotes notes={ofSpan} /> });
         return (
           <div className="flex flex-col gap-2">
             {paging.hasEarlier && (
@@ -71,6 +71,18 @@ export function Timeline({ taskId, hasOriginal }: { taskId: string; hasOriginal:
         );
       }}
     </Async>
+  );
+}
+
+function ReplayNotes({ notes }: { notes: readonly ReplayNote[] }) {
+  return (
+    <div className="flex flex-col gap-2">
+      {notes.map(({ call_id, approval_id, explanation, removed, added }) => (
+        <Callout key={approval_id ?? call_id} tone="person" title={spelledOut(explanation)}>
+          {(removed ?? added) && <Passages removed={removed} added={added} />}
+        </Callout>
+      ))}
+    </div>
   );
 }
 

@@ -4,14 +4,12 @@ import { texts } from "@/texts/tasks";
 import { texts as toolTexts } from "@/texts/tools";
 import { type Span, type State, taskMark, taskWord } from "@/ui";
 import { callMark, callTitle, type ModelCall } from "@/ui/model-call";
+import { TOOL_STEP } from "@/ui/once-effects";
 import { isFinished } from "./task";
 
 type Timeline = Schemas["Timeline"];
 type Step = Timeline["steps"][number];
 type ToolCall = Schemas["ToolCall"];
-
-/** The key of a tool call's step. An agent's own step may begin with "tool:" too. */
-export const TOOL_STEP = /^tool:(.+):[0-9a-f]{32}:\d+$/s;
 
 const toolStates: Record<ToolCall["outcome"], State> = {
   running: "working",

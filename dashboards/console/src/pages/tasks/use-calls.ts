@@ -1,5 +1,6 @@
 import { useState } from "react";
 import { api, apiQuery, type Schemas, useQuery } from "@/api";
+import { useLive } from "@/live";
 
 const POLL_MS = 2_000;
 /** Of each kind, until the user asks for earlier ones. */
@@ -66,14 +67,23 @@ function usePages<T extends { id: string; outcome: string }>(
   });
 }
 
-/** Why calls were paid for again. Only a paid call of a later attempt, or of a fork, can be a miss. */
-export function useReplayMisses(taskId: string, calls: readonly Schemas["ModelCall"][], hasOriginal: boolean) {
-  const paid = calls.find((it) => (hasOriginal || (it.attempt ?? 0) > 1) && it.outcome === "succeeded" && !it.replayed);
+/** Why calls were paid for again, and what changed between attempts. Only a later attempt or a fork has either. */
+export function useReplayNotes(
+  taskId: string,
+  phases: readonly Phase[],
+  calls: readonly Schemas["ModelCall"][],
+  hasOriginal: boolean,
+) {
+  const enabled = phases.length > 0 && (hasOriginal || phases.some(({ attempt }) => attempt > 1));
+  const newest = calls.find((it) => it.outcome === "succeeded" && (!it.replayed || it.request_changes !== null));
   const why = useQuery({
     ...apiQuery("/api/tasks/{id}/why", { path: { id: taskId } }),
-    queryKey: ["replay-misses", taskId, paid?.id],
-    enabled: paid !== undefined,
+    queryKey: ["replay-notes", taskId, phases.at(-1)?.id, newest?.id],
+    enabled,
     placeholderData: (before) => before,
   });
-  return why.data?.replay_misses ?? [];
+  // A question for which an attempt waits in place starts no phase.
+  const reload = () => void why.refetch();
+  useLive(enabled ? "approvals" : null, ({ row }) => row.subject_id === taskId && reload(), reload);
+  return { misses: why.data?.replay_misses ?? [], changes: why.data?.replay_changes ?? [] };
 }
