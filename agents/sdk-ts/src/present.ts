@@ -5,11 +5,13 @@ const EARLIER_MS = 120_000;
 const LATER_MS = 60_000;
 const MINUTE_MS = 60_000;
 const SECONDS = String.raw`(?::\d\d(?:\.\d+)?)?`;
-const IN_TEXT = new RegExp(
+/** An ISO date, with or without a time, or a time of day. */
+export const TIME = new RegExp(
   String.raw`(?<![\d-])(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)${SECONDS}(Z|[+-]\d\d:\d\d)?)?(?!\d)` +
-    String.raw`|(?<![\d:-])(\d\d:\d\d)${SECONDS}(?![\d:])|\b(?:\d{13}|\d{10})(?:\.\d+)?\b`,
+    String.raw`|(?<![\d:-])(\d\d:\d\d)${SECONDS}(?![\d:])`,
   "g",
 );
+const IN_TEXT = new RegExp(String.raw`${TIME.source}|\b(?:\d{13}|\d{10})(?:\.\d+)?\b`, "g");
 
 /** The time from the start of an attempt until now. */
 export class Present {

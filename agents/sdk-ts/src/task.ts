@@ -1,4 +1,4 @@
-import { derivedKey } from "./child-keys.js";
+import { checkTimes, derivedKey } from "./child-keys.js";
 import { StepRefused } from "./errors.js";
 import { listFiles, readFile, type TaskFile, upload } from "./files.js";
 import { type GatewayOptions, gatewayOptions } from "./gateway.js";
@@ -233,7 +233,10 @@ export class Task<Payload = unknown> {
     const body: Api["NewTask"] = { ...child, parent_task_id: this.id };
     const idempotencyKey =
       args.length === 1 ? await derivedKey(this.#lease, child) : `child-${this.id}-${args[0]}`;
-    return this.#lease.api.request("POST", "/api/tasks", body, { idempotencyKey });
+    const { api } = this.#lease;
+    const created = await api.request<TaskRecord>("POST", "/api/tasks", body, { idempotencyKey });
+    if (args.length === 1) checkTimes(this.#lease, child, created);
+    return created;
   }
 
   /** Waits until all children have ended or the timeout passes. Returns them in creation order. */

@@ -639,6 +639,15 @@ describe("children without a key", SUITE, () => {
     assert.deepEqual([seen[1], new Set(seen[0]).size], [seen[0], 3]);
   });
 
+  it("fails rather than return the child of another day", async () => {
+    const { id, seen } = await twice(async (_, task) => {
+      const day = `2020-01-0${task.attempt}`;
+      return (await task.createChild(child(`Report for ${day}`))).id;
+    });
+    assert.equal(seen.length, 1);
+    await assertTask(id, { status: "FAILED" });
+  });
+
   it("tells the children of steps and tool calls apart", async () => {
     const { seen } = await twice(async (agent, task) => {
       const create = async () => (await task.createChild(child("A"))).id;

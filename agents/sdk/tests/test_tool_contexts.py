@@ -139,6 +139,13 @@ def test_a_change_that_cannot_be_replayed_fails_the_task(
         replayed(change, [State(calls=5), State()].pop)
 
 
+@pytest.mark.parametrize("later", [[2, 1], [2], [3, 2]])
+def test_a_change_does_not_reach_another_item_of_a_list(later: list[int]) -> None:
+    states = [State([{"id": it, "status": "open"} for it in ids]) for ids in (later, [1, 2])]
+    with pytest.raises(StepRefused, match=r"state\.value\.0, which is now another item"):
+        replayed(lambda it: it.value[0].update(status="paid"), states.pop)
+
+
 def test_a_class_that_has_gained_a_required_field_fails_the_task(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import os
-from collections.abc import Iterable, Callable
+from collections.abc import Callable, Iterable
 from typing import Any, TypedDict, TypeVar
 
 from devart._core import arguments
@@ -39,7 +39,7 @@ class AgentSDK(Client):
         TypeError, ValueError: a URL, the key or a proxy variable is invalid.
     """
 
-    def __init__(  # noqa: PLR0913 - keyword options
+    def __init__(
         self,
         api_url: str,
         api_key: str,
@@ -51,7 +51,12 @@ class AgentSDK(Client):
         volatile: Iterable[str] = (),
     ) -> None:
         super().__init__(
-            api_url, api_key, retry_seconds=retry_seconds, json_hook=json_hook, project=project, volatile=volatile
+            api_url,
+            api_key,
+            retry_seconds=retry_seconds,
+            json_hook=json_hook,
+            project=project,
+            volatile=volatile,
         )
         self._rabbitmq_url = None if rabbitmq_url is None else arguments.broker_url(rabbitmq_url)
 

@@ -69,7 +69,7 @@ class AsyncAgentSDK(Tools):
         sdk: the underlying blocking client.
     """
 
-    def __init__(  # noqa: PLR0913 - keyword options
+    def __init__(
         self,
         api_url: str,
         api_key: str,

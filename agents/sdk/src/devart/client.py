@@ -17,7 +17,7 @@ from typing import Any, NoReturn, TypeVar, cast
 from urllib.parse import quote
 
 from devart._core import arguments
-from devart._core.child_keys import derived_key
+from devart._core.child_keys import check_times, derived_key
 from devart._core.errors import Conflict, DevartError, ServerError
 from devart._core.events import refuse_in_event_loop
 from devart._core.json_form import Hook, json_form, marked
@@ -487,7 +487,10 @@ class Client(
         if traceparent := traceparent_for_child(parent):
             headers["traceparent"] = traceparent
         read = TaskRecord.from_json
-        return cast(TaskRecord, self._call("POST", "/api/tasks", body, headers=headers, read=read))
+        child: TaskRecord = self._call("POST", "/api/tasks", body, headers=headers, read=read)
+        if key is None and parent is not None:
+            check_times(parent, content, child)
+        return child
 
     def task(self, task_id: str) -> TaskRecord:
         """Read a task that this agent claimed or created, for example to get a child's result.

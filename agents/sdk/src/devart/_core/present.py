@@ -10,7 +10,7 @@ from datetime import date, datetime, timedelta, timezone
 # The clock may have been read a little before the attempt began, or be a little ahead.
 _EARLIER_SECONDS = 120
 _LATER_SECONDS = 60
-_IN_TEXT = re.compile(
+TIME = re.compile(
     r"(?<![\d:-])(?:(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?::\d\d(?:\.\d+)?)?(Z|[+-]\d\d:\d\d)?)?"
     r"|(\d\d:\d\d)(?::\d\d(?:\.\d+)?)?)(?![\d:])"
 )
@@ -41,7 +41,7 @@ class Present:
 
     def masked(self, text: str) -> str:
         """Return a text with a placeholder for each date or time that is the current one."""
-        return _IN_TEXT.sub(lambda it: "<now>" if self._has_match(*it.groups()) else it[0], text)
+        return TIME.sub(lambda it: "<now>" if self._has_match(*it.groups()) else it[0], text)
 
     def _has_match(
         self, day: str | None, clock: str | None, zone: str | None, clock_alone: str | None
@@ -59,7 +59,7 @@ class Present:
         return False
 
     def _has_minute(self, minute: datetime) -> bool:
-        """A time without a zone may be local or UTC."""
+        # A time without a zone may be local or UTC.
         readings = [minute] if minute.tzinfo else [minute, minute.replace(tzinfo=timezone.utc)]
         return any(
             self._from <= (it + timedelta(minutes=1)).timestamp() and it.timestamp() <= self._to

@@ -99,7 +99,9 @@ class Snapshot:
             for end in range(1, len(path) + 1) if changed else ():
                 siblings, item = by_path[path[: end - 1]], by_path[path[:end]]
                 if isinstance(siblings, list) and isinstance(item, dict):
-                    kept = {key: it for key, it in item.items() if item is not old or key not in changed}
+                    kept = {
+                        key: it for key, it in item.items() if item is not old or key not in changed
+                    }
                     place = ".".join(map(str, (self._name, *path[:end])))
                     form = Encoder(self._home).encode(path[:end])
                     found[place] = [place, form, len(siblings), list_items.describe(kept)]

@@ -22,8 +22,8 @@ from devart._tools.typed_json import is_scalar
 _ORDER_SECONDS = 5.0
 _PAUSE_SECONDS = 0.01
 
-# Has an `id`, its `changes`, the `items` of lists that they are in, the keys of the `calls` that may
-# have made them, and the id and calls of the entry that it comes `after`.
+# Has an `id`, its `changes`, the `items` of lists that they are in, the keys of the `calls` that
+# may have made them, and the id and calls of the entry that it comes `after`.
 Entry = dict[str, Any]
 
 

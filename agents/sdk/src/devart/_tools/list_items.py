@@ -21,13 +21,19 @@ def describe(members: Mapping[Any, Any]) -> dict[str, str]:
 def has_moved(items: Sequence[Any], index: int, length: int, recorded: Mapping[str, str]) -> bool:
     """Return whether another item fits the description better, or the recorded one seems gone."""
 
-    def score(item: object) -> int:
+    def matches(item: object) -> dict[str, bool]:
         members = item if isinstance(item, Mapping) else attributes(item)
-        return sum(recorded.get(str(key)) == _digest(it) for key, it in members.items())
+        found = {str(key): it for key, it in members.items()}
+        return {key: digest == _digest(found.get(key, ...)) for key, digest in recorded.items()}
+
+    def score(item: object) -> int:
+        return sum(matches(item).values())
 
     if index >= len(items):
         return True
     own = score(items[index])
+    if not matches(items[index]).get("id", True):
+        return True
     return own < len(recorded) and (len(items) != length or max(map(score, items)) > own)
 
 
