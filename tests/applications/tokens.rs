@@ -73,7 +73,7 @@ async fn a_token_reaches_six_routes_of_one_task_and_nothing_else() -> Result<()>
         reached(anonymous, &browser, &other.id).await?,
         BTreeSet::new()
     );
-    crate::mcp::request(&browser, "tools/list", json!({}))
+    crate::support::mcp::request(&browser, "tools/list", json!({}))
         .await?
         .expect(401);
 

@@ -1,7 +1,7 @@
 """What `cargo deny` says of our crates without the network: licences, doubles, bans and sources.
 
-`devart setup --tests` brings the program where there is micromamba. Elsewhere this ends with 77, as
-whatever could not be tried, and `tests/check/run` says at its end that nobody looked.
+`devart setup --checks` brings the program where there is micromamba. Elsewhere this ends with 77,
+as whatever could not be tried, and `tests/check/run` says at its end that nobody looked.
 """
 
 from __future__ import annotations

@@ -3,10 +3,10 @@
 use anyhow::{Context, Result};
 use serde_json::json;
 
-use super::{failure, result, task_token};
 use crate::support::Database;
 use crate::support::api::Api;
 use crate::support::budget::{amount, reserve_with, service, usd};
+use crate::support::mcp::{failure, result, task_token};
 use crate::support::queue::{claim, create, status};
 
 #[tokio::test]

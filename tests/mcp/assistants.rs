@@ -3,9 +3,9 @@
 use anyhow::{Context, Result};
 use serde_json::json;
 
-use super::{failure, result};
 use crate::support::Database;
 use crate::support::api::Api;
+use crate::support::mcp::{failure, result};
 use crate::support::queue::{claim, create};
 
 #[tokio::test]

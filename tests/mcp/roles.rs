@@ -3,8 +3,8 @@
 use anyhow::{Context, Result};
 use serde_json::json;
 
-use super::{call, request, task_token};
 use crate::support::api::Api;
+use crate::support::mcp::{call, request, task_token};
 use crate::support::queue::{claim, complete, create};
 use crate::support::{Caller, Database};
 

@@ -3,9 +3,9 @@
 use anyhow::{Context, Result};
 use serde_json::json;
 
-use super::{failure, result};
 use crate::support::Database;
 use crate::support::api::Api;
+use crate::support::mcp::{failure, result};
 
 #[tokio::test]
 async fn a_user_creates_and_inspects_a_task_and_runs_a_workflow() -> Result<()> {

@@ -4,10 +4,10 @@ use anyhow::Result;
 use reqwest::Method;
 use serde_json::json;
 
-use crate::mcp;
 use crate::support::Database;
 use crate::support::api::Api;
 use crate::support::http::{Http, send};
+use crate::support::mcp;
 use crate::support::projects::{Project, email_of};
 use crate::support::wait::eventually;
 

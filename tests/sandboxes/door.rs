@@ -10,10 +10,10 @@ use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
-use crate::mcp;
 use crate::support::api::Api;
 use crate::support::budget::service;
 use crate::support::http::{Http, send};
+use crate::support::mcp;
 use crate::support::queue::{Claim, claim, complete, create};
 use crate::support::sandboxes::Runner;
 use crate::support::wait::{ends_within, eventually};

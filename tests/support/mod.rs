@@ -10,6 +10,7 @@
 //! | [`outbox`] | outbox workers in this process and as a process |
 //! | [`api`] [`bridge`] [`gateway`] [`github_bridge`] [`local_runner`] [`realtime`] [`telegram`] | our services as processes; [`program`] finds and stops them |
 //! | [`http`] [`tls`] | a client, and TLS in front of a server |
+//! | [`mcp`] | a client of the MCP endpoint |
 //! | [`hosts`] | names that lead where a test wants, for one program |
 //! | [`issuer`] | somebody else who signs tokens and publishes the keys |
 //! | [`browser`] | scripts that look at pages in Chromium |
@@ -60,6 +61,7 @@ mod leftovers;
 pub mod local_runner;
 pub mod looks;
 pub mod maintenance;
+pub mod mcp;
 pub mod network;
 pub mod notify;
 pub mod openai;

@@ -13,10 +13,10 @@ use uuid::Uuid;
 
 use self::probe::{Outcome, Probe};
 use crate::api::permissions::{fill, things};
-use crate::mcp;
 use crate::support::Database;
 use crate::support::api::Api;
 use crate::support::http::Http;
+use crate::support::mcp;
 use crate::support::projects::Project;
 use crate::support::queue::claim;
 

@@ -5,8 +5,8 @@ use serde_json::{Map, Value, json};
 
 use crate::api::permissions::fill;
 use crate::api::permissions::table::MAY;
-use crate::mcp;
 use crate::support::http::Http;
+use crate::support::mcp;
 
 /// The method of a probe whose path is the name of an MCP tool.
 const TOOL: &str = "TOOL";

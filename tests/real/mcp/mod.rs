@@ -9,9 +9,9 @@ use devart_common::layout::cache_dir;
 use serde_json::json;
 use tokio::process::Command;
 
-use crate::mcp::task_token;
 use crate::support::Database;
 use crate::support::api::Api;
+use crate::support::mcp::task_token;
 use crate::support::queue::{claim, create};
 
 async fn run(check: &str) -> Result<()> {
