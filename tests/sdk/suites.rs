@@ -87,7 +87,7 @@ suites! {
     the_sdk_records_and_replays_tool_calls:
         "sdk" ["tests/test_tools.py", "tests/test_parallel_steps.py"]
     the_sdk_keeps_what_a_wrapped_tool_does:
-        "sdk" ["tests/test_tool_waits.py", "tests/test_tool_contexts.py"]
+        "sdk" ["tests/test_tool_waits.py", "tests/test_tool_contexts.py", "tests/test_child_keys.py"]
     the_sdk_runs_a_handler_against_a_record:
         "sdk" ["tests/test_recorded.py"]
     the_sdk_serves_applications:

@@ -38,6 +38,13 @@ async fn play(attempt: &mut Attempt<'_>, dice: &mut Dice) -> Result<HashMap<Stri
             }
             let Some(tool) = &response.tool else {
                 queue::complete(&attempt.world.db.owner, &attempt.claim).await?;
+                if attempt.status().await? != "DONE" {
+                    // An approved call was left out, since the model has reworded it.
+                    let request = attempt.pending().await?;
+                    assert_eq!(request["detail"]["changed"][0]["kind"], "unmade");
+                    attempt.vote("reject").await?;
+                    assert_eq!(attempt.status().await?, "DONE");
+                }
                 return Ok(allowed);
             };
             while attempt.status().await? != "IN_PROGRESS"
