@@ -108,7 +108,8 @@ set search_path = pg_catalog, pg_temp as $$
         'Approve to run this one too, or reject',
         case when p_detail ? 'reason' and p_run.outcome <> 'succeeded'
             then 'if the earlier one took effect.' else 'to use the earlier result.' end,
-        'Earlier arguments: ' || left(nullif(p_run.arguments, '{}'), 100) || '.',
+        case when devart_private.shows_prompts(p_run.task_id)
+            then 'Earlier arguments: ' || left(nullif(p_run.arguments, '{}'), 100) || '.' end,
         'The context differs in ' || left((
             select string_agg(f, ', ') from jsonb_array_elements_text(p_detail -> 'fields') f
         ), 80) || '.',
@@ -254,6 +255,11 @@ begin
     if p_decision ->> 'verdict' = 'ask' then
         v_unused := devart_private.unused_approvals(p_call, p_wait is not null);
         v_until := devart_private.in_place_until(v_task, case
+            -- A task cannot be suspended inside a step, and its program cannot foresee the guard.
+            when v_unused < 2 and p_wait is not null and p_decision ? 'repeats' and exists (
+                select from devart_private.plain_steps(p_call.task_id) s
+                where s.key = any (p_call.nested_in) and s.status = 'RUNNING'
+            ) then greatest(p_wait, 3600)
             when v_unused = 0 then p_wait
             when v_unused = 1 and p_wait is not null then greatest(p_wait, 3600) end);
     end if;
