@@ -15,6 +15,7 @@ from pathlib import Path
 import httpx
 import pytest
 from driver import FRAMEWORK, RUNTIME, Agent, api, wait_until
+from shop import Shop
 from world import World
 
 _GATEWAY_URL = os.environ["DEVART_TEST_GATEWAY_URL"]
@@ -82,3 +83,19 @@ def agent(shared_agent: Agent) -> Iterator[Agent]:
     shared_agent.log.write_text("")
     yield shared_agent
     sys.stdout.write(shared_agent.log.read_text()[-6000:])
+
+
+@pytest.fixture(scope="session")
+def shop_agent(world: World, folder: Path) -> Iterator[Agent]:
+    """Start the agent that has the shop's handlers."""
+    with closing(Agent(world, [RUNTIME, folder / f"shop_{FRAMEWORK}.py"], folder)) as agent:
+        yield agent
+
+
+@pytest.fixture
+def shop(shop_agent: Agent) -> Iterator[Shop]:
+    """Return a new shop, and show its questions and the agent's output if the test fails."""
+    shop_agent.log.write_text("")
+    shop = Shop(shop_agent)
+    yield shop
+    sys.stdout.write("\n".join([*shop.decisions, shop_agent.log.read_text()[-3000:]]))

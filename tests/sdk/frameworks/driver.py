@@ -34,10 +34,15 @@ def wait_until(condition: Callable[[], object]) -> None:
         time.sleep(0.1)
 
 
+def pending_approvals(task_id: str) -> list[Any]:
+    """Return the requests for which a task waits."""
+    pending = api("GET", "/approvals?status=PENDING&limit=200")["items"]
+    return [approval for approval in pending if approval["subject_id"] == task_id]
+
+
 def decide(task_id: str, decision: str = "approve") -> list[Any]:
     """Decide a task's pending approvals, and return them. A possible repeat is rejected."""
-    pending = api("GET", "/approvals?status=PENDING&limit=200")["items"]
-    found = [approval for approval in pending if approval["subject_id"] == task_id]
+    found = pending_approvals(task_id)
     for approval in found:
         chosen = "reject" if "repeats" in (approval["detail"] or {}) else decision
         body = {"decision": chosen, "comment": "Ada decided."}
@@ -51,12 +56,12 @@ class Agent:
     def __init__(self, world: World, command: Sequence[str | Path], folder: Path) -> None:
         self._world = world
         self._command = command
-        self._capability = f"test-{uuid.uuid4().hex}"
-        self.log = folder / f"{self._capability}.log"
+        self.capability = f"test-{uuid.uuid4().hex}"
+        self.log = folder / f"{self.capability}.log"
         self._start()
 
     def _start(self) -> None:
-        body = {"name": str(uuid.uuid4()), "capabilities": [self._capability]}
+        body = {"name": str(uuid.uuid4()), "capabilities": [self.capability]}
         self._row = api("POST", "/agents/register", body)
         env = {**os.environ, "DEVART_API_KEY": self._row["api_key"], "WORLD_URL": self._world.url}
         env |= {"RELEASE": self._row["id"], "MEMORY": str(self.log.parent)}
@@ -76,7 +81,7 @@ class Agent:
 
     def create(self, **fields: Any) -> str:
         """Create a task for this agent."""
-        body = {"required_capabilities": [self._capability], **fields}
+        body = {"required_capabilities": [self.capability], **fields}
         return str(api("POST", "/tasks", body)["id"])
 
     def submit(self, case: Case, *, tight: bool = False, **options: Any) -> str:

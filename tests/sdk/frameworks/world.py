@@ -19,6 +19,10 @@ from typing import Any
 Call = tuple[str, dict[str, Any]]
 
 
+class OutageError(Exception):
+    """Makes the provider respond with a 500."""
+
+
 @dataclass
 class Case:
     """One task's script, and what was done for it.
@@ -131,7 +135,11 @@ class _Handler(BaseHTTPRequestHandler):
             error = {"message": refusal, "type": "invalid_request_error", "param": "messages"}
             self._send(json.dumps({"error": error}), status=400)
         else:
-            self._complete(case.reply(request), len(body) // 3, bool(request.get("stream")))
+            try:
+                self._complete(case.reply(request), len(body) // 3, bool(request.get("stream")))
+            except OutageError:
+                error = {"message": "The server had an error.", "type": "server_error"}
+                self._send(json.dumps({"error": error}), status=500)
 
     def _complete(self, message: dict[str, Any], tokens: int, streamed: bool) -> None:
         head = {"id": f"chatcmpl-{uuid.uuid4().hex}", "created": 1, "model": "counted"}

@@ -1,0 +1,80 @@
+"""An effect occurs once, although a retry, a rename, a child task or a fork asks for it again."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from driver import api, wait_until
+from shop import ADA, Shop
+
+REFUSED = pytest.mark.xfail(strict=True, reason="a key with other content gets a 409")
+DOUBLED = pytest.mark.xfail(strict=True, reason="no guard compares a reworded child")
+
+
+@pytest.mark.parametrize("through", [None, "tool"])
+def test_a_tool_that_sends_and_then_raises_sends_once(shop: Shop, through: str | None) -> None:
+    shop.failures = ["timeout"]
+    shop.run("converse", tools=["send_email", "close_ticket"], through=through)
+    assert shop.runs == {ADA: 1, "close_ticket": 1}
+    assert shop.asked() == ["failed"]
+    assert "send_email failed" in shop.questions[0]["summary"]
+
+
+@pytest.mark.parametrize("system", [None, "time"])
+def test_a_conversation_that_starts_over_sends_once(shop: Shop, system: str | None) -> None:
+    shop.outages = {2}
+    shop.run("converse", tools=["send_email", "close_ticket"], system=system)
+    assert shop.runs == {ADA: 1, "close_ticket": 1}
+    # With the time, both recorded conversations fit the next attempt, so the model is asked again.
+    assert shop.asked() == ["restarted", *(["repeats"] if system else [])]
+    assert "started over" in shop.questions[0]["summary"]
+
+
+def test_a_renamed_tool_sends_once(shop: Shop) -> None:
+    shop.run("converse", tools=["send_email"], new_tools=["email_customer"], crash=True)
+    assert shop.runs == {ADA: 1}
+    assert shop.asked() == ["renamed"]
+    assert "send_email under a new name" in shop.questions[0]["summary"]
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {},
+        {"system": "time"},
+        {"system": "time", "key": "email"},
+        {"dated_child": True},
+        pytest.param({"dated_child": True, "key": "email"}, marks=REFUSED),
+        pytest.param({"dated": True}, marks=DOUBLED),
+        pytest.param({"dated": True, "key": "email"}, marks=REFUSED),
+    ],
+    ids=lambda options: "+".join(options) or "no key",
+)
+def test_one_child_sends_the_email(shop: Shop, options: dict[str, Any]) -> None:
+    shop.run("delegate", **options)
+    assert shop.runs == {ADA: 1}
+
+
+def test_a_fork_before_a_once_step_shares_it(shop: Shop) -> None:
+    original = shop.start("send_after_event")
+    wait_until(lambda: api("GET", f"/tasks/{original}")["status"] == "WAITING")
+    fork = api("POST", f"/tasks/{original}/fork", {"from_call": 1})["id"]
+    for task_id in (fork, original):
+        api("POST", "/events", {"name": "go", "key": task_id})
+        assert shop.finish(task_id)["status"] == "DONE"
+    assert (shop.runs, shop.asked()) == ({ADA: 1}, [])
+
+
+@pytest.mark.parametrize("event", ["timeout", "outage"])
+def test_an_approved_call_is_not_repeated_on_a_second_approval(shop: Shop, event: str) -> None:
+    shop.failures, shop.outages = (["timeout"], set()) if event == "timeout" else ([], {2})
+    shop.run("converse", tools=["approved_email", "close_ticket"])
+    assert shop.runs == {ADA: 1, "close_ticket": 1}
+    assert shop.asked() == ["failed" if event == "timeout" else "restarted"]
+
+
+def test_a_tool_that_sends_and_raises_inside_a_step_sends_once(shop: Shop) -> None:
+    shop.failures = ["timeout"]
+    shop.run("in_step", inner="converse", tools=["send_email"])
+    assert (shop.runs, shop.asked()) == ({ADA: 1}, ["failed"])
