@@ -79,10 +79,11 @@ create or replace function devart_private.request_approval(
 returns uuid language sql
 set search_path = pg_catalog, pg_temp as $$
     insert into devart.approvals (
-        subject, subject_id, digest, quorum, requested_by, expires_at, detail
+        subject, subject_id, digest, quorum, requested_by, expires_at, detail, summary
     ) values (
         p_subject, p_subject_id, p_digest, devart_private.setting_number('approval_quorum')::int,
-        p_requested_by, p_expires_at, p_detail
+        p_requested_by, p_expires_at, p_detail,
+        case when p_subject = 'task' then devart_private.repeated_child_in_words(p_subject_id) end
     )
     on conflict do nothing
     returning id

@@ -102,6 +102,7 @@ begin
         || case
             when p_approval.action is not null then devart_private.action_in_words(p_approval)
             when p_approval.subject = 'task' then devart_private.task_in_words(v_task)
+                || jsonb_strip_nulls(jsonb_build_object('summary', p_approval.summary))
             when p_approval.subject = 'step' then devart_private.task_in_words(v_task)
                 || jsonb_build_object('reason', format(
                     '%s: %s', p_approval.detail ->> 'step', p_approval.detail ->> 'question'))

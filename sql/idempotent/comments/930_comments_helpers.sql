@@ -29,6 +29,9 @@ comment on function devart.works_outside is
 comment on function devart.child_of_earlier_attempt is
     'Returns the child that an earlier attempt created under an idempotency key. Used by '
     'create_task.';
+comment on function devart.may_repeat_child is
+    'Returns whether a new child without a key may repeat one of an earlier attempt. Used by '
+    'create_task.';
 comment on function devart.task_request_digest is
     'Returns the SHA-256 by which create_task recognizes a repeated request.';
 comment on function devart.query_embeddings is

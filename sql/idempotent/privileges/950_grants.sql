@@ -99,6 +99,7 @@ grant execute on function
         text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric,
         uuid[], boolean, int),
     devart.round_up_usd(numeric), devart.child_of_earlier_attempt(uuid, text),
+    devart.may_repeat_child(uuid, text),
     devart.find_tasks(
         text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int,
         devart.task_trust, timestamptz, timestamptz, text, text, text),

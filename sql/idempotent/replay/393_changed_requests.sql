@@ -163,7 +163,8 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 $$;
 
 -- An object with the passages that were removed and added, and the values that the recorded
--- response quotes although only the old request had them.
+-- response quotes although only the old request had them. A `once` call without arguments quotes
+-- nothing, so there every removed word that looks like an id counts.
 create or replace function devart_private.compare_requests(
     p_old devart.model_calls, p_response text, p_new devart.model_calls, p_request text
 )
@@ -181,8 +182,16 @@ declare
 begin
     for v_quoted in
         select q.value, w.words, bool_or(q.is_argument) as is_argument
-        from devart_private.quoted_values(devart_private.as_jsonb(p_response)) q,
-            devart_private.as_words(q.value) w (words)
+        from (
+            select r.* from devart_private.quoted_values(devart_private.as_jsonb(p_response)) r
+            union all
+            select r.* from devart_private.quoted_values(
+                jsonb_build_object('text', array_to_string(v_removed, ' '))) r
+            where r.value ~ '@|[0-9]{3}' and exists (
+                select from devart.tool_calls c
+                where c.task_id = p_new.task_id and c.asked_by = p_old.id and c.effect = 'once'
+                  and c.arguments = '{}')
+        ) q, devart_private.as_words(q.value) w (words)
         where btrim(w.words) <> '' and strpos(v_removed_words, w.words) > 0
           and strpos(v_added_words, w.words) = 0
         group by 1, 2 order by 3 desc, 1

@@ -35,7 +35,7 @@ returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select case p_change ->> 'kind'
         when 'request' then format(
-            'A request changed (%s), and its recorded response mentions %s.',
+            'A request changed (%s), and its recorded response may depend on %s.',
             p_change ->> 'changes', coalesce((
                 select string_agg(left(v, 60), ', ') || ', which the new request lacks'
                 from jsonb_array_elements_text(p_change -> 'values') v
@@ -67,7 +67,9 @@ set search_path = pg_catalog, pg_temp as $$
             || case when count(*) > 3 then format('; and %s earlier', count(*) - 3) else '' end
         from (
             select e.*, row_number() over (order by e.at desc) as place from (
-                select left(devart_private.tool_name(c) || ' ' || c.arguments, 110) as text,
+                select left(concat_ws(' ', devart_private.tool_name(c), case
+                        when devart_private.shows_prompts(p_task_id) then c.arguments end
+                    ), 110) as text,
                     c.created_at as at
                 from devart.tool_calls c
                 where c.task_id = p_task_id and c.effect = 'once' and c.replay_of is null
@@ -288,7 +290,7 @@ declare
             order by g.expires_at limit 1 for no key update)
         from jsonb_array_elements(p_changed) c);
 begin
-    if array_position(v_ids, null) is not null then
+    if array_position(v_ids, null) is not null or p_task.trust = 'external' then
         return false;
     end if;
     update devart.approval_grants g set uses = g.uses + 1 where g.id = any (v_ids);
@@ -333,7 +335,8 @@ begin
         where g.id = p_grant_id and g.subject = 'command' and g.pattern ^@ 'context field '
           and a.detail -> 'changed'
               @> jsonb_build_array(jsonb_build_object('field', substr(g.pattern, 15)))
-          and t.status = 'AWAITING_APPROVAL'
+          and coalesce(g.agent_id = a.requested_by, g.agent_id is null)
+          and t.status = 'AWAITING_APPROVAL' and t.trust <> 'external'
         order by t.id for no key update of t skip locked) w;
 end
 $$;

@@ -59,6 +59,7 @@ declare
     -- The whole row as one column: taking it apart into its thirty costs a fifteenth of the insert.
     v_created record;
     v_is_known boolean := false;
+    v_may_repeat boolean;
 begin
     if create_task.idempotency_key is not null then
         v_digest := devart.task_request_digest(
@@ -87,7 +88,7 @@ begin
     end if;
     if create_task.parent_task_id is not null then
         -- An SDK derives such a key from the child's content, without the parts that vary. The
-        -- attempt at its end keeps the API from answering with a stored response.
+        -- number at its end keeps the API from answering with a stored response.
         if v_key operator(pg_catalog.~) 'devart:child:.*@[0-9]+$' then
             v_key := pg_catalog.regexp_replace(v_key, '@[0-9]+$', '');
             v_digest := pg_catalog.sha256(pg_catalog.convert_to(v_key, 'UTF8'));
@@ -95,6 +96,9 @@ begin
         select c.* into v_task
         from devart.child_of_earlier_attempt(create_task.parent_task_id, v_key) c;
         v_is_known := found;
+        if not v_is_known and v_key operator(pg_catalog.~) 'devart:child:' then
+            v_may_repeat := devart.may_repeat_child(create_task.parent_task_id, create_task.title);
+        end if;
     end if;
     if not v_is_known then
         insert into devart.tasks as t (
@@ -112,7 +116,7 @@ begin
             create_task.concurrency_key, create_task.concurrency_limit,
             create_task.customer, create_task.conversation,
             case
-                when create_task.needs_approval then 'AWAITING_APPROVAL'
+                when create_task.needs_approval or v_may_repeat then 'AWAITING_APPROVAL'
                 when pg_catalog.cardinality(create_task.depends_on) operator(pg_catalog.>) 0
                     then 'BLOCKED'
             end::devart.task_status

@@ -1031,6 +1031,10 @@ pub const MAY: &[(&str, &str)] = &[
         "select devart.child_of_earlier_attempt('{own}', 'k')",
         "-++++++++++",
     ),
+    (
+        "select devart.may_repeat_child('{own}', 'k')",
+        "-++++++++++",
+    ),
     // tools
     ("read: select from devart.tool_servers", "-+++----++-"),
     ("read: select from devart.server_tools", "-+++----++-"),

@@ -13,7 +13,6 @@ use uuid::Uuid;
 
 pub use crate::support::budget::add_up;
 use crate::support::queue::Claim;
-use crate::support::wait::eventually;
 use crate::support::{Agent, Database};
 
 /// Charges a task that an agent works on.

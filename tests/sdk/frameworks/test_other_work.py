@@ -116,9 +116,9 @@ def test_a_change_is_not_replayed_onto_other_data(
         assert result.items() <= task["result"].items()
 
 
-@pytest.mark.xfail(strict=True, reason="no response quotes the invoice, so nobody is asked")
 def test_a_closure_without_arguments_and_the_invoice_in_the_system_prompt(shop: Shop) -> None:
     shop.run("pay_each", crash=True, place="system", tool="closure")
+    assert shop.asked()[0] == "request"
     assert shop.runs == ALL_PAID
 
 

@@ -5,11 +5,8 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from driver import api, wait_until
+from driver import api, pending_approvals, wait_until
 from shop import ADA, Shop
-
-REFUSED = pytest.mark.xfail(strict=True, reason="a key with other content gets a 409")
-DOUBLED = pytest.mark.xfail(strict=True, reason="no guard compares a reworded child")
 
 
 @pytest.mark.parametrize("through", [None, "tool"])
@@ -45,15 +42,29 @@ def test_a_renamed_tool_sends_once(shop: Shop) -> None:
         {"system": "time"},
         {"system": "time", "key": "email"},
         {"dated_child": True},
-        pytest.param({"dated_child": True, "key": "email"}, marks=REFUSED),
-        pytest.param({"dated": True}, marks=DOUBLED),
-        pytest.param({"dated": True, "key": "email"}, marks=REFUSED),
     ],
     ids=lambda options: "+".join(options) or "no key",
 )
 def test_one_child_sends_the_email(shop: Shop, options: dict[str, Any]) -> None:
     shop.run("delegate", **options)
     assert shop.runs == {ADA: 1}
+
+
+def test_a_reworded_child_without_a_key_waits_for_approval(shop: Shop) -> None:
+    parent = shop.run("delegate", dated=True)
+    children = api("GET", f"/tasks/{parent['id']}/children")["items"]
+    first, second = sorted(it["id"] for it in children)
+    [request] = pending_approvals(second)
+    assert f"may repeat the task {first}" in request["summary"]
+    api("POST", f"/approvals/{request['id']}/decision", {"decision": "reject"}, "APPROVER")
+    assert (api("GET", f"/tasks/{second}")["status"], shop.runs) == ("CANCELLED", {ADA: 1})
+
+
+@pytest.mark.parametrize("varies", ["dated", "dated_child"])
+def test_a_key_with_other_content_fails_the_parent(shop: Shop, varies: str) -> None:
+    parent = shop.finish(shop.start("delegate", key="email", **{varies: True}))
+    assert (parent["status"], shop.runs) == ("FAILED", {ADA: 1})
+    assert "Conflict" in parent["last_error"]
 
 
 def test_a_fork_before_a_once_step_shares_it(shop: Shop) -> None:

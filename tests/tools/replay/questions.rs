@@ -94,7 +94,7 @@ async fn the_request_and_why_say_what_changed_and_either_answer_holds() -> Resul
             "select convert_from(action, 'UTF8') from devart.approvals where subject_id = TASK";
         let action = attempt.value(action).await?.to_string();
         for part in [
-            "mentions INV-1",
+            "may depend on INV-1",
             "Now: Pay INV-2.",
             "Done so far: send_email",
         ] {

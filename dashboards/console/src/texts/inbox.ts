@@ -205,7 +205,7 @@ export const texts = {
   olderCalls: (count: number) => `Show older runs (${formatCount(count)})`,
   callNotReadable: "Your role may not read this run's arguments and result, or they were deleted.",
   differences: {
-    request: (changes = "its text") => `A request to the model changed (${changes}), and its recorded response mentions a value that the new request lacks.`,
+    request: (changes = "its text") => `A request to the model changed (${changes}), and its recorded response may depend on a value that the new request lacks.`,
     claimed: "A recorded response was replayed for a changed request, and now the request that it was recorded for has come too.",
     field: (tool: string) => `The context of ${tool} differs from that of its recorded call. Values of fields are not stored.`,
     message: (tool: string) => `The recorded call of ${tool} followed another user message.`,
