@@ -200,7 +200,8 @@ begin
         returning b.id
     ), requests as (
         delete from devart.approvals a using devart.budgets b
-        where b.scope = 'user' and a.subject_id = b.id and b.scope_id
+        where p_erasure.kind = 'user' and b.project_id = p_erasure.project_id
+          and b.scope = 'user' and a.subject_id = b.id and b.scope_id
             = devart_private.member_scope_id(p_erasure.project_id, p_erasure.subject_id)
         returning a.id
     )

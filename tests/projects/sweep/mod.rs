@@ -41,9 +41,14 @@ async fn fill(db: &Database, project: &str) -> Result<Things> {
     }
     drop(open);
     let things = Things::create(db, &db.agent(&[]).await?, 3).await?;
-    let budget =
-        "insert into devart.budgets (scope, customer, budget_usd) values ('customer', 'text', 5)";
-    sqlx::query(budget).execute(&db.owner).await?;
+    let budgets = "insert into devart.budgets (scope, customer, budget_usd)
+        values ('customer', 'text', 5);
+        with budget as (
+            insert into devart.budgets (scope, scope_id, budget_usd)
+            values ('user', '00000000-0000-7000-8000-000000000001', 5) returning id, project_id)
+        insert into devart.approvals (project_id, subject, subject_id, digest, action, quorum)
+        select project_id, 'allowance', id, sha256('more'), 'more', 1 from budget";
+    sqlx::raw_sql(budgets).execute(&db.owner).await?;
     let leave = format!("alter database {name} reset devart.project");
     run_sql(&mut db.session().await?, leave).await?;
     Ok(things)
@@ -69,6 +74,8 @@ async fn expressions(db: &Database, things: &Things) -> Result<Value> {
     };
     let subjects: Vec<String> = sqlx::query_scalar(
         "select min(scope_id::text) from devart.budgets where scope_id is not null group by scope
+         union select b.scope_id::text from devart.budgets b join devart.approvals a
+            on a.subject_id = b.id
          union select min(id::text) from devart.tasks union select 'text'",
     )
     .fetch_all(&db.owner)

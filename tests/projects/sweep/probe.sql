@@ -34,9 +34,6 @@ insert into sweep.shared select regexp_split_to_table(
     'health install_item marketplace marketplace_items search_marketplace set_item_status settings
     system_settings', '\s+');
 
--- Tables whose rows belong to no project.
-create table sweep.shared_tables (name text);
-
 grant usage on schema sweep to public;
 grant select on all tables in schema sweep to public;
 
@@ -243,7 +240,8 @@ begin
             perform sweep.maintain();
             select string_agg(split_part(c, ' ', 1), ' ') into changed
             from unnest(sweep.counts()) c
-            where c <> all (v_baseline) and split_part(c, ' ', 1) not in (table sweep.shared_tables);
+            -- Retention keeps its own position there, which belongs to no project.
+            where c <> all (v_baseline) and not c ^@ 'devart_private.retention_rounds ';
             raise sqlstate 'UNDO0';
         exception when sqlstate 'UNDO0' then
             if changed is not null then
