@@ -56,15 +56,17 @@ def test_a_reworded_child_without_a_key_waits_for_approval(shop: Shop) -> None:
     first, second = sorted(it["id"] for it in children)
     [request] = pending_approvals(second)
     assert f"may repeat the task {first}" in request["summary"]
-    api("POST", f"/approvals/{request['id']}/decision", {"decision": "reject"}, "APPROVER")
+    rejection = {"decision": "reject", "comment": "It was sent."}
+    api("POST", f"/approvals/{request['id']}/decision", rejection, "APPROVER")
     assert (api("GET", f"/tasks/{second}")["status"], shop.runs) == ("CANCELLED", {ADA: 1})
 
 
 @pytest.mark.parametrize("varies", ["dated", "dated_child"])
-def test_a_key_with_other_content_fails_the_parent(shop: Shop, varies: str) -> None:
-    parent = shop.finish(shop.start("delegate", key="email", **{varies: True}))
-    assert (parent["status"], shop.runs) == ("FAILED", {ADA: 1})
-    assert "Conflict" in parent["last_error"]
+def test_a_key_with_other_content_fails_the_attempt(shop: Shop, varies: str) -> None:
+    parent = shop.start("delegate", key="email", **{varies: True})
+    wait_until(lambda: "Conflict" in (api("GET", f"/tasks/{parent}")["last_error"] or ""))
+    api("POST", f"/tasks/{parent}/cancel", {})
+    assert shop.runs == {ADA: 1}
 
 
 def test_a_fork_before_a_once_step_shares_it(shop: Shop) -> None:
