@@ -7229,6 +7229,54 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0785_cheaper_heartbeats.sql', 'af3d94c5c9bd8aec6ecc191109fd5678ea357eb21d25e0a94da7d8291a012d0f');
 commit;
 
+-- ---- sql/incremental/0790_replay_questions.sql ----
+
+begin;
+-- Replay that asks a user when an attempt may be doing other work.
+
+set local role devart_owner;
+
+alter table devart.tool_calls
+    add column attempt_occurrence int
+        constraint tool_calls_attempt_occurrence_check check (attempt_occurrence >= 1),
+    add column had_no_effect boolean;
+
+-- A context can hold secrets, so only digests are stored, by the name of their field.
+create table devart_private.tool_contexts (
+    call_id uuid primary key
+        constraint tool_contexts_call_id_fkey references devart.tool_calls (id) on delete cascade,
+    -- When the call began.
+    fields jsonb not null,
+    -- The fields that it changed, when it ended.
+    changed_fields jsonb
+);
+
+-- For a replay of a changed request, the passages that were removed and added. Such a row has no
+-- request or response of its own.
+alter table devart_private.model_bodies add column difference jsonb;
+
+-- What the attempt returned, while a user decides whether the task may end with it.
+alter table devart_private.replay_attempts add column result jsonb;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0790_replay_questions.sql', 'f2eb635a55e8d250d2fef1aeb995cf07870f10a804912777a8da2e791d5bc022');
+commit;
+
+-- ---- sql/incremental/0791_dropped_thinking.sql ----
+
+begin;
+-- Calls for which the gateway let Anthropic drop thinking blocks.
+
+set local role devart_owner;
+
+alter table devart.model_calls add column dropped_thinking boolean;
+
+-- The column stays null for all other calls, so the update that ends them is still HOT.
+create index model_calls_dropped_thinking_idx on devart.model_calls (task_id)
+    where dropped_thinking;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0791_dropped_thinking.sql', '6b65c640dacc96e3de9279af27cdd7f7885ee5fa67989e859a304508a4b4628f');
+commit;
+
 -- ---- sql/idempotent/090_current_project.sql ----
 
 begin;
@@ -13671,6 +13719,7 @@ declare
     -- The whole row as one column: taking it apart into its thirty costs a fifteenth of the insert.
     v_created record;
     v_is_known boolean := false;
+    v_may_repeat boolean;
 begin
     if create_task.idempotency_key is not null then
         v_digest := devart.task_request_digest(
@@ -13696,10 +13745,19 @@ begin
                 else create_task.idempotency_key::devart.task_idempotency_key
             end,
             create_task.idempotency_key);
-        if create_task.parent_task_id is not null then
-            select c.* into v_task
-            from devart.child_of_earlier_attempt(create_task.parent_task_id, v_key) c;
-            v_is_known := found;
+    end if;
+    if create_task.parent_task_id is not null then
+        -- An SDK derives such a key from the child's content, without the parts that vary. The
+        -- number at its end keeps the API from answering with a stored response.
+        if v_key operator(pg_catalog.~) 'devart:child:.*@[0-9]+$' then
+            v_key := pg_catalog.regexp_replace(v_key, '@[0-9]+$', '');
+            v_digest := pg_catalog.sha256(pg_catalog.convert_to(v_key, 'UTF8'));
+        end if;
+        select c.* into v_task
+        from devart.child_of_earlier_attempt(create_task.parent_task_id, v_key) c;
+        v_is_known := found;
+        if not v_is_known and v_key operator(pg_catalog.~) 'devart:child:' then
+            v_may_repeat := devart.may_repeat_child(create_task.parent_task_id, create_task.title);
         end if;
     end if;
     if not v_is_known then
@@ -13718,7 +13776,7 @@ begin
             create_task.concurrency_key, create_task.concurrency_limit,
             create_task.customer, create_task.conversation,
             case
-                when create_task.needs_approval then 'AWAITING_APPROVAL'
+                when create_task.needs_approval or v_may_repeat then 'AWAITING_APPROVAL'
                 when pg_catalog.cardinality(create_task.depends_on) operator(pg_catalog.>) 0
                     then 'BLOCKED'
             end::devart.task_status
@@ -13774,13 +13832,42 @@ begin
 end
 $$;
 
+-- Frees the derived key of a child that failed or was cancelled before its parent was retried,
+-- unless the child has begun something irreversible.
+create or replace function devart_private.release_child_key(p_parent_task_id uuid, p_key text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.tasks t set idempotency_key = null
+    where t.id = any (array(select k.id from devart.tasks k where k.idempotency_key = p_key))
+      and t.parent_task_id = p_parent_task_id and t.status in ('FAILED', 'CANCELLED')
+      and exists (
+          select from devart.task_events e
+          where e.task_id = p_parent_task_id and e.at >= t.finished_at and (
+              e.from_status in ('FAILED', 'CANCELLED')
+              or e.from_status = 'IN_PROGRESS' and e.to_status = 'SCHEDULED' and (
+                  select p.retry_count > 0 from devart.tasks p where p.id = p_parent_task_id)))
+      and not exists (
+          select from devart.task_steps s
+          where s.task_id = t.id and s.effect = 'once' and s.tries > 0);
+end
+$$;
+
 -- The child that an agent made under this key; only for the agent that works on the parent now. Two
--- do not make it at once, since each has the parent in hand. Errors: 55000 it was erased.
+-- do not make it at once, since each has the parent in hand. A child is an effect, so this commits
+-- the parent's model calls. Errors: 55000 it was erased.
 create or replace function devart.child_of_earlier_attempt(p_parent_task_id uuid, p_key text)
-returns setof devart.tasks language plpgsql stable security definer
+returns setof devart.tasks language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     if devart.is_my_task_in_progress(p_parent_task_id) then
+        if exists (select from devart.model_calls c where c.task_id = p_parent_task_id) then
+            perform from devart.tasks t where t.id = p_parent_task_id for no key update;
+            perform devart_private.commit_calls(p_parent_task_id);
+        end if;
+        if strpos(p_key, 'devart:child:') > 0 then
+            perform devart_private.release_child_key(p_parent_task_id, p_key);
+        end if;
         return query
         -- By the key, which few tasks share; a parent can have thousands of children.
         select t.* from (select * from devart.tasks k where k.idempotency_key = p_key offset 0) t
@@ -17153,6 +17240,8 @@ set search_path = pg_catalog, pg_temp as $$
                 'Waiting for budget: %s. It continues when budget is available or an increase '
                 'is approved.',
                 left(a.detail ->> 'reason', 1000))
+            when a.detail ? 'changed' then
+                'Waiting for a user to say whether this attempt does the same work as its record.'
             when a.subject = 'step' and a.detail ? 'tool' then 'Waiting for approval. ' || a.summary
             when a.detail ? 'approver' then format(
                 'Waiting for the customer to confirm a call of %s.', a.detail ->> 'tool')
@@ -17274,15 +17363,18 @@ begin
     end if;
     if v_task.status in ('TODO', 'IN_PROGRESS') then
         v_why := v_why || coalesce((
-            select jsonb_build_object('approval_id', a.id, 'why', format(
-                '%s A call of %s is waiting for approval.', v_why ->> 'why', a.detail ->> 'tool'))
+            select jsonb_build_object('approval_id', a.id, 'why', concat(
+                v_why ->> 'why', ' ', coalesce(
+                    'A call of ' || (a.detail ->> 'tool') || ' is waiting for approval.',
+                    'It waits for a user to say whether it does the same work as its record.')))
             from devart.approvals a
             where a.subject_id = v_task.id and a.status = 'PENDING' and a.detail ? 'waits_until'
         ), '{}');
     end if;
     if v_task.attempt > 1 or v_task.replay_of is not null then
-        v_why := v_why
-            || jsonb_build_object('replay_misses', devart_private.replay_misses(v_task.id));
+        v_why := v_why || jsonb_build_object(
+            'replay_misses', devart_private.replay_misses(v_task.id),
+            'replay_changes', devart_private.replay_changes(v_task.id));
     end if;
     return jsonb_build_object(
             'task_id', v_task.id, 'status', v_task.status, 'trust', v_task.trust, 'stops', v_stops)
@@ -25799,8 +25891,23 @@ create or replace function devart_private.admission(
 )
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_drops_thinking boolean := false;
 begin
+    -- Only where the option has been accepted, since another model may refuse it.
+    if p_call.task_id is not null and p_call.route = 'messages' then
+        v_drops_thinking := exists (
+            select from devart.model_calls c
+            where c.task_id = any (array[p_call.task_id, (
+                    select previous.task_id from devart_private.conversation_turns t
+                    join devart_private.conversation_turns previous
+                        on previous.key_id = t.key_id and previous.turn = t.turn - 1
+                    where t.task_id = p_call.task_id and not previous.is_copy)])
+              and c.dropped_thinking and c.status_code = 200
+              and c.deployment_id = p_deployment.id and c.model_asked = p_call.model_asked);
+    end if;
     return jsonb_build_object(
+        'drops_thinking', v_drops_thinking,
         'verdict', 'admitted', 'call_id', p_call.id, 'output_cap', p_call.output_cap,
         'service_id', p_model.id, 'model', p_call.model_used, 'deployment_id', p_deployment.id,
         'has_alternative', p_has_alternative, 'pin', p_pin, 'provider', p_deployment.provider,
@@ -25815,15 +25922,18 @@ $$;
 -- gateway's providers and their kinds. p_failed: deployments or models that have failed this call.
 -- p_options: tiers (the service tiers that it asks for), tags, is_retry, conversation, turn,
 -- offered, ticket (for release_unsent_calls), objects and other_models (that the request names),
--- and test_of (the model whose test this is; it needs no key and has no fallback).
+-- test_of (the model whose test this is; it needs no key and has no fallback), and request (its
+-- text after the verdict send_request, and otherwise null).
 --
 -- Answers an object whose `verdict` is one of:
 --   admitted           money is held: call_id, service_id, model, provider, upstream, output_cap
 --                      (null: leave the request as it is), deployment_id, has_alternative (another
---                      deployment could take over), pin (for finish_model_call)
+--                      deployment could take over), pin (for finish_model_call), drops_thinking
+--                      (the task or the turn before it needed the option to drop thinking blocks)
 --   replay             call_id, model, response, stream
 --   wait_for_holds     ask again soon; only if p_may_wait, or after a lost race for a rate limit
---   wait_for_response  an identical call is still running: ask again soon
+--   wait_for_response  an identical call is still running, or a user is deciding: ask again soon
+--   send_request       ask again with the request, which differs from the recorded one
 --   refused            code, and for budgets what reserve_charge and dispatch_task answer
 drop function if exists devart_private.begin_model_call(
     uuid, text, bytea, text, text, boolean, uuid, text, bigint, int, int, int, jsonb, uuid[],
@@ -25882,7 +25992,7 @@ begin
     v_call.turn := nullif(p_options -> 'turn', 'null');
     if p_task_id is not null and p_failed = '{}'
         and (v_is_retry or devart_private.may_replay(v_call)) then
-        v_answer := devart_private.replay_model_call(v_call, v_is_retry, p_options -> 'offered');
+        v_answer := devart_private.replay_model_call(v_call, p_options);
         if v_answer is not null then
             return v_answer;
         end if;
@@ -26175,18 +26285,19 @@ begin
         update devart.model_calls c
         set (outcome, usage, reasoning_tokens, cost_usd, estimated, partly_priced, cut_by_cap,
              status_code, error, first_byte_ms, duration_ms, turn, prompt_prefix,
-             input_estimate) = (
+             input_estimate, dropped_thinking) = (
             select r.outcome, p_usages[n.n] - 'billed_usd', r.reasoning_tokens,
                 coalesce((p_settled[n.n] -> 'charged_usd')::numeric, 0), r.estimated,
                 coalesce(p_settled[n.n] ? 'unpriced', false), r.cut_by_cap, r.status_code,
                 case when r.error is not null
                     then devart_private.recorded_error(c, p_results[n.n]) end,
                 r.first_byte_ms, r.duration_ms, coalesce(c.turn || r.reply, c.turn),
-                r.prompt_prefix, r.input_estimate
+                r.prompt_prefix, r.input_estimate, nullif(r.dropped_thinking, false)
             from array_position(p_ids, c.id) as n (n), jsonb_to_record(p_results[n.n]) as r (
                 outcome devart.model_call_outcome, reasoning_tokens bigint, estimated boolean,
                 cut_by_cap boolean, status_code int, error text, first_byte_ms int,
-                duration_ms int, reply jsonb, prompt_prefix uuid, input_estimate bigint))
+                duration_ms int, reply jsonb, prompt_prefix uuid, input_estimate bigint,
+                dropped_thinking boolean))
         where c.id = any (p_ids)
         returning c.*
     loop
@@ -26702,7 +26813,8 @@ begin
         v_call.turn := v_request.turn;
         v_plan.place := v_request.ordinality;
         if v_call.task_id is not null and devart_private.may_replay(v_call) then
-            v_plan.verdict := devart_private.replay_model_call(v_call, false, v_request.offered);
+            v_plan.verdict := devart_private.replay_model_call(
+                v_call, jsonb_build_object('offered', v_request.offered, 'request', null));
             if v_plan.verdict ->> 'verdict' = 'replay' then
                 v_verdicts[v_plan.place] := v_plan.verdict;
             end if;
@@ -27094,24 +27206,97 @@ begin
 end
 $$;
 
--- Pay once. p_offered: the names of the request's tools. Returns the verdict replay or
--- wait_for_response, or null if the model must be asked.
+-- The verdict for a model call that waits for a user's answer about these differences.
+create or replace function devart_private.ask_about_model_call(p_task_id uuid, p_changed jsonb)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_verdict constant jsonb :=
+        devart_private.ask_about_changes_for_gateway(p_task_id, p_changed, true);
+begin
+    return case when v_verdict ->> 'verdict' <> 'waiting' then '{"verdict": "wait_for_response"}'
+        else v_verdict || '{"verdict": "refused", "code": "attempt_differs",
+            "task_status": "AWAITING_APPROVAL"}' end;
+end
+$$;
+
+-- The difference to ask about if this attempt gave the request's own response to a changed one.
+create or replace function devart_private.claimed_response(p_call devart.model_calls)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select jsonb_build_array(
+            jsonb_build_object('kind', 'claimed', 'key', k.key, 'call_id', o.id))
+        from devart.model_calls o, concat('claimed:', o.id) k (key)
+        where o.task_id = p_call.task_id and o.request_digest = p_call.request_digest
+          and coalesce(o.replay_of, o.id) in (
+              select r.replay_of from devart.model_calls r
+              where r.task_id = p_call.task_id and r.attempt = p_call.attempt
+                and r.request_changes is not null)
+          and not devart_private.is_same_work(p_call.task_id, k.key)
+        limit 1);
+end
+$$;
+
+-- The difference to ask about if a changed request's response quotes values that are gone.
+-- p_difference: from compare_requests.
+create or replace function devart_private.lost_values(
+    p_old devart.model_calls, p_new devart.model_calls, p_difference jsonb
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key text;
+begin
+    if p_difference -> 'values' <> '[]' then
+        select 'turn:' || coalesce(s.replay_of, s.id) into v_key
+        from devart_private.turn_start(p_old) s;
+    end if;
+    return case when v_key is not null and not devart_private.is_same_work(p_new.task_id, v_key)
+        then jsonb_build_array(jsonb_build_object(
+            'kind', 'request', 'key', v_key, 'call_id', p_old.id,
+            'changes', devart_private.request_changes(p_old, p_new)
+        ) || case when devart_private.shows_prompts(p_new.task_id) then p_difference else '{}' end)
+    end;
+end
+$$;
+
+-- Pay once. p_options: as for begin_model_call. Returns the verdict replay, wait_for_response,
+-- send_request or refused, or null if the model must be asked.
 drop function if exists
     devart_private.replay_model_call(devart.model_calls),
-    devart_private.replay_model_call(devart.model_calls, boolean);
+    devart_private.replay_model_call(devart.model_calls, boolean),
+    devart_private.replay_model_call(devart.model_calls, boolean, jsonb);
 create or replace function devart_private.replay_model_call(
-    p_call devart.model_calls, p_is_retry boolean, p_offered jsonb
+    p_call devart.model_calls, p_options jsonb
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_id uuid := coalesce(
-        devart_private.identical_call(p_call, p_is_retry),
-        devart_private.corresponding_call(p_call, p_offered));
+    v_offered constant jsonb := p_options -> 'offered';
+    -- Gateways before 0.7.0 neither send requests nor know the refusal.
+    v_can_ask constant boolean := p_options ? 'request';
+    v_id uuid := devart_private.identical_call(p_call, p_options @> '{"is_retry": true}');
     v_original devart.model_calls;
     v_body devart_private.model_bodies;
     v_response text;
+    v_difference jsonb;
+    v_changed jsonb;
 begin
+    if v_id is null and v_can_ask then
+        v_changed := coalesce((
+            select (devart_private.open_change_request(t)).detail -> 'changed'
+            from devart.tasks t where t.id = p_call.task_id
+        ), devart_private.claimed_response(p_call));
+        -- A batch has no requests, and so suspends no task.
+        if v_changed is not null and p_options ->> 'request' is null then
+            return '{"verdict": "send_request"}';
+        elsif v_changed is not null then
+            return devart_private.ask_about_model_call(p_call.task_id, v_changed);
+        end if;
+    end if;
+    v_id := coalesce(v_id, devart_private.corresponding_call(p_call, v_offered));
     select c.* into v_original from devart.model_calls c where c.id = v_id;
     if not found then
         return null;
@@ -27121,8 +27306,18 @@ begin
     -- Also if it has ended since it was chosen: the next request chooses again.
     if v_original.outcome <> 'succeeded' or v_response is null
        or v_original.request_digest <> p_call.request_digest
-          and not p_offered @> (v_original.turn -> 'calls') then
+          and not v_offered @> (v_original.turn -> 'calls') then
         return '{"verdict": "wait_for_response"}';
+    elsif v_original.request_digest <> p_call.request_digest and v_can_ask then
+        if p_options ->> 'request' is null then
+            return '{"verdict": "send_request"}';
+        end if;
+        v_difference := devart_private.compare_requests(
+            v_original, v_response, p_call, p_options ->> 'request');
+        v_changed := devart_private.lost_values(v_original, p_call, v_difference);
+        if v_changed is not null then
+            return devart_private.ask_about_model_call(p_call.task_id, v_changed);
+        end if;
     end if;
     insert into devart.model_calls as c (
         task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
@@ -27139,10 +27334,487 @@ begin
             then devart_private.request_changes(v_original, p_call) end
     )
     returning c.id into v_id;
+    insert into devart_private.model_bodies (
+        call_id, day, known_messages, member_parts, message_parts, difference)
+    select v_id, now() at time zone 'UTC', 0, '{}', '{}', v_difference - 'values'
+    where v_difference is not null and devart_private.setting('record_model_bodies') = 'true';
     return jsonb_build_object(
         'verdict', 'replay', 'call_id', v_id, 'model', v_original.model_used,
         'response', v_response,
         'stream', case when p_call.streamed then devart_private.read_stream(v_body) end);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/393_changed_requests.sql ----
+
+begin;
+-- Compares a changed request with the recorded one: what differs, and whether the recorded response
+-- depends on it.
+
+-- Null for the JSON that jsonb refuses and providers accept.
+create or replace function devart_private.as_jsonb(p_json text)
+returns jsonb language plpgsql immutable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+begin
+    return p_json::jsonb;
+exception when data_exception or program_limit_exceeded then
+    begin
+        return regexp_replace(
+            p_json, '(\\\\)|\\u(?:0000|[dD][89a-fA-F][[:xdigit:]]{2})', '\1', 'g')::jsonb;
+    exception when data_exception or program_limit_exceeded then
+        return null;
+    end;
+end
+$$;
+
+create or replace function devart_private.stored_request(p_call devart.model_calls)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.as_jsonb(devart_private.read_request(
+        coalesce(p_call.replay_of, p_call.id),
+        case when p_call.route in ('responses', 'compact') then 'input' else 'messages' end))
+$$;
+
+-- The lines of text that a request shows the model. Files and signatures are left out.
+create or replace function devart_private.request_lines(p_request jsonb)
+returns text[] language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select array(
+        select l from unnest('{system,instructions,prompt,messages,input,tools}'::text[]) m,
+            jsonb_path_query(p_request -> m, 'strict $.** ? (@.type() == "string")') s,
+            string_to_table(s #>> '{}', e'\n') l
+        where l <> '' and (octet_length(l) < 500 or l !~ '^(data:[^,]*,)?[A-Za-z0-9+/=_-]+$'))
+$$;
+
+-- The elements of the first array that the second lacks, in order.
+create or replace function devart_private.texts_without(p_texts text[], p_others text[])
+returns text[] language sql immutable
+set search_path = pg_catalog, pg_temp set enable_nestloop = off set jit = off as $$
+    select array(
+        select t.text from unnest(p_texts) with ordinality t (text, n)
+        where not exists (select from unnest(p_others) o where o = t.text)
+        group by t.text order by min(t.n))
+$$;
+
+-- A text in lowercase, with one space around each word, so that a value is found only as a whole.
+-- A number, date or time is one word, and so is each character of a script without spaces.
+create or replace function devart_private.as_words(p_text text)
+returns text language sql immutable strict
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select regexp_replace(
+        regexp_replace(
+            ' ' || regexp_replace(lower(p_text), '([\u3040-\uFEFF])', ' \1 ', 'g') || ' ',
+            '(?:[^0-9a-z@.:/\u00C0-\u1FFF\u3040-\uFEFF-]|(?<![0-9])[.:/-]|[.:/-](?![0-9]))+',
+            ' ', 'g'),
+        '( [0-9]+)[.]0+(?= )', '\1', 'g')
+$$;
+
+-- The whole arguments of a response's tool calls, and its words with a digit or an @.
+create or replace function devart_private.quoted_values(p_response jsonb)
+returns table (value text, is_argument boolean) language sql immutable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    with arguments as (
+        select v #>> '{}' as text
+        from jsonb_path_query(p_response, 'strict $.** ? (exists (@.name))') c,
+            jsonb_path_query(
+                coalesce(devart_private.as_jsonb(c ->> 'arguments'), c -> 'input'),
+                'strict $.** ? (@.type() == "string" || @.type() == "number")') v
+        where c ?| '{arguments,input}'
+    ), texts as (
+        select a.text from arguments a
+        union all
+        select t #>> '{}'
+        from jsonb_path_query(p_response, 'strict $.** ? (@.type() == "object")') o,
+            unnest(array[o -> 'text', o -> 'content']) t
+        where jsonb_typeof(t) = 'string'
+    )
+    select a.text, true from arguments a where char_length(a.text) <= 200
+    union
+    select btrim(w, '.:!?*_`''#$'), false
+    from texts t, regexp_split_to_table(t.text, '[\s,;"()\[\]{}<>|]+') w
+    where w ~ '[0-9@]' and char_length(w) <= 200
+$$;
+
+-- The ways in which a word can tell a time within a period: each is a format and a time zone.
+create or replace function devart_private.time_readings(
+    p_words text[], p_from timestamptz, p_to timestamptz
+)
+returns table (word text, reading text) language sql stable
+set search_path = pg_catalog, pg_temp set timezone = 'UTC' as $$
+    with zones (minutes) as (select generate_series(-720, 840, 15)),
+    days as (
+        select distinct lower(to_char(t + make_interval(mins => z.minutes), f)) as word,
+            f || z.minutes as reading
+        from zones z, unnest(array[p_from, p_to]) t, unnest(
+            '{YYYY-MM-DD,YYYY/MM/DD,YYYYMMDD,MM/DD/YYYY,FMMM/FMDD/YYYY,DD/MM/YYYY,DD.MM.YYYY,DD,'
+            'FMDD,FMDDth,YYYY,FMDay,Dy,FMMonth,Mon}'::text[]) f
+    )
+    select w, d.reading from unnest(p_words) w join days d on d.word = w
+    union all
+    select w, 'clock' || z.minutes
+    from unnest(p_words) w,
+        regexp_match(w, '^(?:([0-9]{4}-[0-9]{2}-[0-9]{2})t)?([0-9]{1,2}):([0-9]{2})') m, zones z
+    where (m[1] is null or m[1] in (select d.word from days d))
+      -- In minutes, on a clock of twelve hours.
+      and ((m[2]::int * 60 + m[3]::int - z.minutes - floor(extract(epoch from p_from) / 60)) % 720
+           + 720) % 720 <= ceil(extract(epoch from p_to - p_from) / 60)
+    union all
+    select w, 'epoch'
+    from unnest(p_words) w, regexp_match(w, '^([0-9]{10})([0-9]{3}|[.][0-9]+)?$') m
+    where m[1]::bigint between extract(epoch from p_from) and extract(epoch from p_to)
+$$;
+
+-- From when a request's prompt may have read the clock.
+create or replace function devart_private.earliest_clock(p_call devart.model_calls)
+returns timestamptz language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(min(c.created_at), now()) - interval '2 minutes' from devart.model_calls c
+    where c.task_id = p_call.task_id and c.attempt = p_call.attempt
+$$;
+
+-- Whether these words of the old request told its time, and the new request tells its own in the
+-- same way. Both texts are from as_words.
+create or replace function devart_private.is_time_of_request(
+    p_words text, p_added text, p_old devart.model_calls, p_new devart.model_calls
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_added constant text[] := string_to_array(btrim(p_added), ' ');
+    v_gone constant text[] :=
+        devart_private.texts_without(string_to_array(btrim(p_words), ' '), v_added);
+begin
+    return v_gone <> '{}' and v_gone <@ array(
+        select o.word
+        from devart_private.time_readings(
+            v_gone, devart_private.earliest_clock(p_old), p_old.created_at + interval '1 minute') o
+        where o.reading in (
+            select n.reading from devart_private.time_readings(
+                v_added[:5000], devart_private.earliest_clock(p_new), now() + interval '1 minute'
+            ) n));
+end
+$$;
+
+-- The first sentences of the first lines that the others lack, for display.
+create or replace function devart_private.changed_passages(p_lines text[], p_others text[])
+returns text[] language sql immutable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    with split (is_own, passages) as (
+        select s.is_own, array(
+            select string_to_table(regexp_replace(l, '([.!?;,]) +', e'\\1\n', 'g'), e'\n')
+            from unnest(s.lines[:200]) l)
+        from (values (true, p_lines), (false, p_others)) s (is_own, lines)
+    )
+    select array(
+        select left(p, 300) from unnest(devart_private.texts_without(
+            (select s.passages from split s where s.is_own),
+            (select s.passages from split s where not s.is_own))) p
+        limit 10)
+$$;
+
+-- An object with the passages that were removed and added, and the values that the recorded
+-- response quotes although only the old request had them. A `once` call without arguments quotes
+-- nothing, so there every removed word that looks like an id counts.
+create or replace function devart_private.compare_requests(
+    p_old devart.model_calls, p_response text, p_new devart.model_calls, p_request text
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_old constant text[] := devart_private.request_lines(devart_private.stored_request(p_old));
+    v_new constant text[] := devart_private.request_lines(devart_private.as_jsonb(p_request));
+    v_removed constant text[] := devart_private.texts_without(v_old, v_new);
+    v_added constant text[] := devart_private.texts_without(v_new, v_old);
+    v_removed_words constant text := devart_private.as_words(array_to_string(v_removed, ' '));
+    v_added_words constant text := devart_private.as_words(array_to_string(v_added, ' '));
+    v_quoted record;
+    v_lost text[] := '{}';
+begin
+    for v_quoted in
+        select q.value, w.words, bool_or(q.is_argument) as is_argument
+        from (
+            select r.* from devart_private.quoted_values(devart_private.as_jsonb(p_response)) r
+            union all
+            select r.* from devart_private.quoted_values(
+                jsonb_build_object('text', array_to_string(v_removed, ' '))) r
+            where r.value ~ '@|[0-9]{3}' and exists (
+                select from devart.tool_calls c
+                where c.task_id = p_new.task_id and c.asked_by = p_old.id and c.effect = 'once'
+                  and c.arguments = '{}')
+        ) q, devart_private.as_words(q.value) w (words)
+        where btrim(w.words) <> '' and strpos(v_removed_words, w.words) > 0
+          and strpos(v_added_words, w.words) = 0
+        group by 1, 2 order by 3 desc, 1
+    loop
+        continue when devart_private.is_time_of_request(
+            v_quoted.words, v_added_words, p_old, p_new);
+        -- Most prompts have a 1 or a 2 somewhere, so that is no evidence for a short argument.
+        continue when not (v_quoted.is_argument and char_length(btrim(v_quoted.words)) <= 2)
+            and exists (
+                select from unnest(v_new) l
+                where strpos(lower(l), split_part(v_quoted.words, ' ', 2)) > 0
+                  and strpos(devart_private.as_words(l), v_quoted.words) > 0);
+        v_lost := v_lost || v_quoted.value;
+        exit when cardinality(v_lost) = 5;
+    end loop;
+    return jsonb_build_object(
+        'removed', devart_private.changed_passages(v_removed, v_added),
+        'added', devart_private.changed_passages(v_added, v_removed), 'values', v_lost);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/394_conversations_of_calls.sql ----
+
+begin;
+-- Follows a task's model calls back to the user message that began their turn.
+
+-- The call that began the turn of this one, or the earliest that is recorded.
+create or replace function devart_private.turn_start(p_call devart.model_calls)
+returns devart.model_calls language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_earlier devart.model_calls;
+begin
+    if p_call.turn ? 'answers' then
+        for v_earlier in
+            select c.* from devart.model_calls c
+            where c.task_id = p_call.task_id and c.created_at < p_call.created_at
+            order by c.created_at desc
+        loop
+            if v_earlier.turn -> 'ids' ? (p_call.turn ->> 'answers') then
+                p_call := v_earlier;
+                exit when not p_call.turn ? 'answers';
+            end if;
+        end loop;
+    end if;
+    return p_call;
+end
+$$;
+
+create or replace function devart_private.turn_start_of(p_response_id uuid)
+returns devart.model_calls language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.turn_start(c) from devart.model_calls c where c.id = p_response_id
+$$;
+
+-- Whether two responses are known to follow different user messages.
+create or replace function devart_private.follow_other_messages(p_earlier_id uuid, p_later_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_earlier jsonb;
+    v_later jsonb;
+begin
+    if p_earlier_id <> p_later_id then
+        v_earlier := (devart_private.turn_start_of(p_earlier_id)).turn;
+        v_later := (devart_private.turn_start_of(p_later_id)).turn;
+    end if;
+    return (not v_earlier ? 'answers' and not v_later ? 'answers' and (
+        v_earlier -> 'position' <> v_later -> 'position'
+        or not v_later -> 'after' @> (v_earlier #> '{after,-1}'))) is true;
+end
+$$;
+
+-- Whether everyone who sees a task's approvals may read its prompts.
+create or replace function devart_private.shows_prompts(p_task_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p.prompt_role = 'viewer'
+    from devart.tasks t join devart.projects p on p.id = t.project_id where t.id = p_task_id
+$$;
+
+-- The user message that a response follows. Null if it is not stored.
+create or replace function devart_private.user_message_of(p_response_id uuid)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select array_to_string(devart_private.request_lines(jsonb_build_object('input', coalesce(
+        jsonb_path_query_first(m.content, 'strict $ ? (@.type() == "string")'),
+        jsonb_path_query_array(m.content, '$[*].text')))), ' ')
+    from devart_private.stored_request(devart_private.turn_start_of(p_response_id)) r (request),
+        coalesce(r.request -> 'messages', r.request -> 'input') l (list),
+        coalesce(jsonb_path_query_array(l.list, '$[*] ? (@.role == "user").content') -> -1, l.list)
+            m (content)
+    where r.request is not null
+$$;
+
+-- Up to 200 characters of a text, from shortly before it departs from another.
+create or replace function devart_private.differing_part(p_text text, p_other text)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select case when d.at > 1 then '... ' else '' end
+        || left(array_to_string(w.words[d.at:], ' '), 200)
+    from string_to_array(p_text, ' ') w (words), lateral (
+        select greatest(min(p.n)::int - 8, 1) as at
+        from rows from (
+            pg_catalog.unnest(w.words), pg_catalog.unnest(string_to_array(p_other, ' '))
+        ) with ordinality p (own, other, n)
+        where p.own is distinct from p.other and p_other is not null) d
+$$;
+
+-- The user messages of two responses, as earlier_message and message, if they differ and an
+-- approval may show them.
+create or replace function devart_private.differing_messages(
+    p_task_id uuid, p_earlier_id uuid, p_later_id uuid
+)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce((
+        select jsonb_strip_nulls(jsonb_build_object(
+            'earlier_message', devart_private.differing_part(e.text, l.text),
+            'message', devart_private.differing_part(l.text, e.text)))
+        from devart_private.user_message_of(p_earlier_id) e (text),
+            devart_private.user_message_of(p_later_id) l (text)
+        where devart_private.shows_prompts(p_task_id) and e.text is distinct from l.text), '{}')
+$$;
+
+-- Whether the request of a response offered a tool. Null if the request is not stored.
+create or replace function devart_private.offered_tool(
+    p_response_id uuid, p_server text, p_tool text
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select 0 < devart_private.times_called(jsonb_build_object('calls', jsonb_path_query_array(
+            devart_private.as_jsonb('{' || devart_private.read_parts(
+                r, devart_private.expand_parts(r, r.members)) || '}'),
+            'lax $.tools.**.name ? (@.type() == "string")')), p_server, p_tool)
+        from devart_private.stored_requests r where r.call_id = p_response_id);
+end
+$$;
+
+-- The responses of a turn that broke off before p_next began, given the turn's first call. Empty if
+-- it went on, or came to an end: with a text, a final-output tool, or tools that all succeeded.
+create or replace function devart_private.broken_turn(
+    p_start devart.model_calls, p_next devart.model_calls
+)
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_last devart.model_calls := p_start;
+    v_ids jsonb := p_start.turn -> 'ids';
+    v_responses uuid[] := array[coalesce(p_start.replay_of, p_start.id)];
+    v_call devart.model_calls;
+begin
+    for v_call in
+        select c.* from devart.model_calls c
+        where c.task_id = p_start.task_id and c.attempt = p_start.attempt
+          and c.created_at > p_start.created_at
+        order by c.created_at
+    loop
+        if v_ids ? (v_call.turn ->> 'answers') then
+            v_last := v_call;
+            if v_call.outcome = 'succeeded' then
+                v_ids := v_call.turn -> 'ids';
+                v_responses := v_responses || coalesce(v_call.replay_of, v_call.id);
+            end if;
+        else
+            -- Some servers reuse the ids of tool calls.
+            exit when v_ids ?| array(select jsonb_array_elements_text(v_call.turn -> 'ids'));
+        end if;
+    end loop;
+    if v_last.created_at > p_next.created_at or v_last.outcome = 'running' then
+        return '{}';
+    end if;
+    -- Frameworks name a final-output tool final_something, or after its class.
+    return case when v_last.outcome <> 'succeeded' or (
+        select count(*) from jsonb_array_elements_text(v_last.turn -> 'calls') n (name)
+        where n.name !~ '^(final|[A-Z])'
+    ) > (
+        select count(*) from devart.tool_calls c
+        where c.task_id = v_last.task_id and c.attempt = v_last.attempt
+          and c.asked_by = coalesce(v_last.replay_of, v_last.id)
+          and c.outcome in ('running', 'succeeded')
+    ) then v_responses else '{}' end;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/395_repeated_children.sql ----
+
+begin;
+-- A child task without a key that may repeat one of an earlier attempt needs a user's approval.
+
+-- The children without a key that earlier attempts created after a response which this attempt has
+-- neither replayed nor gone past, although it has asked the model again.
+create or replace function devart_private.unexplained_children(p_parent devart.tasks)
+returns setof devart.tasks language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_received uuid[];
+begin
+    if p_parent.attempt < 2 or not exists (
+        select from devart.model_calls m
+        where m.task_id = p_parent.id and m.attempt = p_parent.attempt and not m.replayed
+          and m.route <> 'embeddings'
+    ) then
+        return;
+    end if;
+    v_received := devart_private.resumed_responses(p_parent.id, p_parent.attempt) || array(
+        select m.replay_of from devart.model_calls m
+        where m.task_id = p_parent.id and m.attempt = p_parent.attempt and m.replayed);
+    return query
+    select c.* from devart.tasks c, lateral (
+        select coalesce(m.replay_of, m.id) as id, m.attempt, m.created_at from devart.model_calls m
+        where m.task_id = p_parent.id and m.created_at < c.created_at and m.route <> 'embeddings'
+          and m.outcome in ('running', 'succeeded')
+        order by m.created_at desc limit 1) r
+    where c.parent_task_id = p_parent.id and c.created_at < p_parent.claimed_at
+      and strpos(c.idempotency_key, 'devart:child:') > 0 and c.status <> 'CANCELLED'
+      and r.id <> all (v_received) and not exists (
+          select from devart.task_steps s
+          where s.task_id = p_parent.id and s.status = 'DONE' and s.attempt = r.attempt
+            and r.created_at between s.started_at and s.finished_at);
+end
+$$;
+
+-- The earlier child that a new one may repeat: one with its title, or else the one in its place.
+create or replace function devart_private.repeated_child(p_parent_task_id uuid, p_title text)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_parent constant devart.tasks := (select t from devart.tasks t where t.id = p_parent_task_id);
+begin
+    return (
+        select e.id from (
+            select c.id, c.title, row_number() over (order by c.id) as place
+            from devart_private.unexplained_children(v_parent) c) e
+        where e.title = p_title or e.place > (
+            select count(*) from devart.tasks n
+            where n.parent_task_id = p_parent_task_id and n.created_at < now()
+              and n.created_at >= v_parent.claimed_at
+              and strpos(n.idempotency_key, 'devart:child:') > 0)
+        order by e.title <> p_title, e.place limit 1);
+end
+$$;
+
+-- False for anyone but the agent that works on the parent.
+create or replace function devart.may_repeat_child(p_parent_task_id uuid, p_title text)
+returns boolean language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart.is_my_task_in_progress(p_parent_task_id)
+        and devart_private.repeated_child(p_parent_task_id, p_title) is not null;
+end
+$$;
+
+-- The summary of a new child's approval, or null.
+create or replace function devart_private.repeated_child_in_words(p_task_id uuid)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select 'This may repeat the task '
+            || devart_private.repeated_child(t.parent_task_id, t.title)
+            || ', which an earlier attempt created. Approve to run this one too.'
+        from devart.tasks t
+        where t.id = p_task_id and t.created_at = now()
+          and strpos(t.idempotency_key, 'devart:child:') > 0);
 end
 $$;
 reset role;
@@ -30682,10 +31354,11 @@ create or replace function devart_private.request_approval(
 returns uuid language sql
 set search_path = pg_catalog, pg_temp as $$
     insert into devart.approvals (
-        subject, subject_id, digest, quorum, requested_by, expires_at, detail
+        subject, subject_id, digest, quorum, requested_by, expires_at, detail, summary
     ) values (
         p_subject, p_subject_id, p_digest, devart_private.setting_number('approval_quorum')::int,
-        p_requested_by, p_expires_at, p_detail
+        p_requested_by, p_expires_at, p_detail,
+        case when p_subject = 'task' then devart_private.repeated_child_in_words(p_subject_id) end
     )
     on conflict do nothing
     returning id
@@ -30782,7 +31455,7 @@ create or replace function devart_private.check_decision_of(
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_decisions text[] := devart_private.decisions_of(p_approval.subject);
+    v_decisions text[] := devart_private.decisions_of(p_approval);
 begin
     if p_decision <> all (v_decisions) then
         perform devart_private.refuse_argument('decision', format(
@@ -30794,16 +31467,18 @@ begin
 end
 $$;
 
--- What people can decide about this subject, beside giving their vote away.
-create or replace function devart_private.decisions_of(p_subject devart.approval_subject)
+-- What people can decide about this approval, beside giving their vote away.
+drop function if exists devart_private.decisions_of(devart.approval_subject);
+create or replace function devart_private.decisions_of(p_approval devart.approvals)
 returns text[] language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_decisions text[];
 begin
-    execute format('select %s()', devart_private.approval_handler('decisions', p_subject))
+    execute format('select %s()', devart_private.approval_handler('decisions', p_approval.subject))
         into v_decisions;
-    return v_decisions;
+    -- No agent reads the comment on a question about a changed attempt.
+    return case when p_approval.detail ? 'changed' then '{approve,reject}' else v_decisions end;
 end
 $$;
 
@@ -31644,7 +32319,7 @@ begin
         (select count(*)::int from devart_private.votes_for(a.id)),
         case when a.id is null then '{}'
              when o.objection is null
-                 then devart_private.decisions_of(a.subject) || '{delegate}'
+                 then devart_private.decisions_of(a) || '{delegate}'
              when o.is_own then '{reject}'::text[] else '{}' end,
         o.objection,
         case w.kind
@@ -32460,9 +33135,15 @@ $$;
 create or replace function devart_private.approval_granted_action(
     p_approval devart.approvals, p_substitute uuid
 )
-returns void language sql
+returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.wake_with_decision(p_approval)
+begin
+    if p_approval.detail ? 'changed' then
+        perform devart_private.conclude_change_request(p_approval);
+    else
+        perform devart_private.wake_with_decision(p_approval);
+    end if;
+end
 $$;
 
 create or replace function devart_private.approval_rejected_action(
@@ -32471,7 +33152,11 @@ create or replace function devart_private.approval_rejected_action(
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if p_approval.decision = 'expire' and p_approval.on_expiry = 'cancel' then
+    if p_approval.decision = 'expire' and p_approval.detail ?| '{changed,repeats}' then
+        perform devart_private.fail_undecided_task(p_approval);
+    elsif p_approval.detail ? 'changed' then
+        perform devart_private.conclude_change_request(p_approval);
+    elsif p_approval.decision = 'expire' and p_approval.on_expiry = 'cancel' then
         perform devart_private.end_refused_task(p_approval, p_why);
     else
         perform devart_private.wake_with_decision(p_approval);
@@ -32743,9 +33428,12 @@ $$;
 create or replace function devart_private.approval_granted_grant(
     p_approval devart.approvals, p_substitute uuid
 )
-returns void language sql
+returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
-    update devart.approval_grants g set granted_at = now() where g.id = p_approval.subject_id
+begin
+    update devart.approval_grants g set granted_at = now() where g.id = p_approval.subject_id;
+    perform devart_private.release_tasks_of_field(p_approval.subject_id);
+end
 $$;
 
 create or replace function devart_private.approval_rejected_grant(
@@ -33218,6 +33906,7 @@ begin
         || case
             when p_approval.action is not null then devart_private.action_in_words(p_approval)
             when p_approval.subject = 'task' then devart_private.task_in_words(v_task)
+                || jsonb_strip_nulls(jsonb_build_object('summary', p_approval.summary))
             when p_approval.subject = 'step' then devart_private.task_in_words(v_task)
                 || jsonb_build_object('reason', format(
                     '%s: %s', p_approval.detail ->> 'step', p_approval.detail ->> 'question'))
@@ -33776,6 +34465,21 @@ begin
 end
 $$;
 
+-- Whether the call's tool has started a `once` run in its task since a time.
+create or replace function devart_private.has_run_since(
+    p_call devart.tool_calls, p_since timestamptz
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.tool = p_call.tool and c.effect = 'once'
+          and c.created_at > p_since and c.replay_of is null
+          and c.outcome in ('running', 'succeeded', 'failed', 'unknown'));
+end
+$$;
+
 -- Decides about a call that has not run yet. The verdict is run (with the approval_id to use, if
 -- any), ask, rejected, or one of guard_tool_call. A rejection stands even if the call no longer
 -- needs approval. p_options: as for decide_tool_call.
@@ -33791,10 +34495,14 @@ declare
     v_request devart.approvals;
     v_is_first boolean :=
         p_call.attempt = 1 and devart_private.related_tasks(p_call.task_id) = '{}';
+    v_is_guarded boolean := p_call.effect = 'once' and (
+        not v_is_first or devart_private.has_run_since(p_call, '-infinity')
+        or exists (
+            select from devart_private.conversation_turns t where t.task_id = p_call.task_id));
     v_approval devart.approvals;
     v_decision jsonb;
 begin
-    if not v_is_needed and v_is_first then
+    if not v_is_needed and v_is_first and not v_is_guarded then
         return '{"verdict": "run"}';
     end if;
     v_request := devart_private.tool_approval_request(p_call);
@@ -33808,9 +34516,11 @@ begin
           and (c.attempt = 0 or devart_private.is_committed(c))
         limit 1;
     end if;
-    if not v_is_first and (
+    if v_is_guarded and (
         v_approval.id is null or v_approval.detail ? 'repeats' and v_approval.decision = 'reject'
-    ) and p_call.effect = 'once' then
+        or v_approval.status = 'APPROVED'
+           and devart_private.has_run_since(p_call, v_approval.decided_at)
+    ) then
         v_decision := devart_private.guard_tool_call(p_call, p_options);
         if v_decision is not null then
             return v_decision;
@@ -33857,14 +34567,15 @@ begin;
 -- Whether a task's tool call is replayed, runs, or needs a user. Function tools and tool servers
 -- share these rules. The caller has locked the task.
 
--- The latest run of the call's step, or the run whose result the step was given.
+-- The latest run of the call's step, or the call whose result the step was given.
 create or replace function devart_private.last_tool_run(p_call devart.tool_calls)
 returns devart.tool_calls language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     return (
         select o from devart.tool_calls o where o.id = (
-            select coalesce(c.replay_of, c.id) from devart.tool_calls c
+            select case when c.result is null then coalesce(c.replay_of, c.id) else c.id end
+            from devart.tool_calls c
             where c.task_id = p_call.task_id and c.digest = p_call.digest
               and c.occurrence = p_call.occurrence
               and c.outcome in ('running', 'succeeded', 'failed', 'unknown')
@@ -33874,7 +34585,7 @@ $$;
 
 -- An error is replayed after a crash or a wait, but not after a reported failure or a manual retry,
 -- which it may have caused. Nor is the error of a function tool that met a rate limit.
--- An error that a committed model call has seen is always replayed.
+-- An error that a committed model call has seen, or a user has decided about, is always replayed.
 create or replace function devart_private.is_error_replayed(
     p_call devart.tool_calls, p_run devart.tool_calls
 )
@@ -33887,7 +34598,11 @@ set search_path = pg_catalog, pg_temp as $$
             where r.task_id = p_run.task_id and r.attempt = p_run.attempt and p_run.server is null
               and r.attempt < p_call.attempt
               and r.refused_at between p_run.created_at and p_run.finished_at)
-        or devart_private.is_committed(p_run))
+        or devart_private.is_committed(p_run)
+        or exists (
+            select from devart.approvals a
+            where a.subject_id = p_call.task_id and a.decision in ('approve', 'reject')
+              and a.detail ->> 'reason' = 'failed' and a.detail -> 'repeats' ? p_run.id::text))
 $$;
 
 -- A server is read again whenever the model is asked again, since the data may have been fixed.
@@ -33934,7 +34649,8 @@ $$;
 --   ask, ask_again    pass it to ask_about_tool_call
 --   running           call_id is this call, and has not finished
 -- p_options: replay (if false, calls of earlier attempts run again unless they needed approval),
--- resumed (the attempt continues a session) and replayed_steps.
+-- resumed (the attempt continues a session), and replayed_steps, context and approver as for
+-- begin_tool_call. For a `once` call, the caller has called inherit_effects.
 drop function if exists devart_private.decide_tool_call(devart.tool_calls, boolean, boolean);
 create or replace function devart_private.decide_tool_call(
     p_call devart.tool_calls, p_needs_approval boolean, p_options jsonb
@@ -33947,9 +34663,6 @@ declare
     v_step devart.task_steps;
     v_run devart.tool_calls;
 begin
-    if p_call.effect = 'once' then
-        perform devart_private.inherit_effects(p_call.task_id);
-    end if;
     select s.* into v_step from devart.task_steps s
     where s.task_id = p_call.task_id and s.key = v_key;
     if found then
@@ -34033,6 +34746,7 @@ $$;
 -- wait: the seconds for which the caller waits in place for an approval; null if it cannot.
 -- nested_in: the keys of the enclosing steps, and the ids of the enclosing tool calls.
 -- replayed_steps: the keys of the steps that this attempt has replayed.
+-- context: a digest of each field of the tool's context, by name (see digests_fit).
 -- The verdict is one of:
 --   run       run it, then call finish_tool_call
 --   replay    an earlier attempt ran it, with this result or error
@@ -34044,11 +34758,13 @@ $$;
 drop function if exists devart.begin_tool_call(uuid, uuid, text, text, int, text, boolean);
 drop function if exists devart.begin_tool_call(
     uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[]);
+drop function if exists devart.begin_tool_call(
+    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text);
 create or replace function devart.begin_tool_call(
     task_id uuid, lease_token uuid, tool text, arguments text default '{}',
     occurrence int default 1, effect text default 'idempotent', approval boolean default false,
     wait int default null, replay boolean default true, nested_in text[] default null,
-    replayed_steps text[] default null, approver text default null
+    replayed_steps text[] default null, approver text default null, context jsonb default null
 )
 returns table (
     verdict text, call_id uuid, result text, error text, approval_id uuid, extra text,
@@ -34059,6 +34775,7 @@ set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
     v_call devart.tool_calls;
+    v_changed jsonb;
     v_decision jsonb;
 begin
     v_call.attempt := devart_private.lock_lease(task_id, lease_token);
@@ -34085,6 +34802,7 @@ begin
     elsif cardinality(nested_in) > 100 then
         perform devart_private.refuse_argument('nested_in', 'must have at most 100 elements');
     end if;
+    perform devart_private.check_context(context);
     select t.id, t.agent_id, t.retry_count, t.project_id
     into v_call.task_id, v_call.agent_id, v_call.retry_count, v_call.project_id
     from devart.tasks t where t.id = task_id;
@@ -34092,7 +34810,7 @@ begin
     v_call.arguments := arguments;
     v_call.digest := devart_private.tool_digest(v_call);
     v_call.asked_by := devart_private.asking_response(v_call);
-    v_call.occurrence := devart_private.occurrence_in_task(v_call, occurrence, replayed_steps);
+    v_call.attempt_occurrence := occurrence;
     if cardinality(nested_in) > 0 then
         v_call.nested_in := array(
             select case when c.id is null then left(n.key, 200)
@@ -34101,10 +34819,23 @@ begin
             left join devart.tool_calls c on c.task_id = task_id and c.id::text = n.key);
     end if;
     v_call.effect := case when approval then 'once' else effect end;
+    if v_call.effect = 'once' then
+        perform devart_private.inherit_effects(task_id);
+    end if;
+    v_call.occurrence := devart_private.occurrence_in_task(v_call, occurrence, replayed_steps);
+    select p.occurrence, p.changed into v_call.occurrence, v_changed
+    from devart_private.place_tool_call(v_call, context, replayed_steps) p;
+    if v_changed is not null then
+        v_decision := devart_private.ask_about_changes(task_id, v_changed, wait is not null);
+        return query select v_decision ->> 'verdict', null::uuid, null::text, null::text,
+            (v_decision ->> 'approval_id')::uuid, null::text, occurrence, false;
+        return;
+    end if;
 
     v_decision := devart_private.decide_tool_call(
-        v_call, approval and approver is null,
-        jsonb_build_object('replay', replay, 'replayed_steps', coalesce(replayed_steps, '{}')));
+        v_call, approval and approver is null, jsonb_strip_nulls(jsonb_build_object(
+            'replay', replay, 'replayed_steps', coalesce(replayed_steps, '{}'), 'context', context,
+            'approver', approver)));
     if approver is not null then
         v_decision := devart_private.require_confirmation(v_call, v_decision);
     end if;
@@ -34120,6 +34851,10 @@ begin
     elsif v_decision ->> 'verdict' = 'running' then
         -- The response to the first request was lost.
         v_decision := v_decision || '{"verdict": "run"}';
+    end if;
+    if context <> '{}' and v_decision ->> 'call_id' is not null then
+        insert into devart_private.tool_contexts (call_id, fields)
+        values ((v_decision ->> 'call_id')::uuid, context) on conflict do nothing;
     end if;
     return query select d.*, v_call.occurrence,
         d.verdict = 'replay' and devart_private.has_streamed(task_id, d.call_id::text)
@@ -34162,12 +34897,14 @@ end
 $$;
 
 -- Saves the outcome of a call that begin_tool_call let run: its result as JSON text, or its error.
--- extra: JSON text that a replay returns beside them.
+-- extra: JSON text that a replay returns beside them. context: the fields that the call changed, as
+-- for begin_tool_call. had_no_effect: the tool failed before it did anything.
 -- The first outcome stays. Errors: those of complete_step, P0002 no such call.
-drop function if exists devart.finish_tool_call(uuid, uuid, uuid, text, text);
+drop function if exists devart.finish_tool_call(uuid, uuid, uuid, text, text),
+    devart.finish_tool_call(uuid, uuid, uuid, text, text, text);
 create or replace function devart.finish_tool_call(
     task_id uuid, lease_token uuid, call_id uuid, result text default null, error text default null,
-    extra text default null
+    extra text default null, context jsonb default null, had_no_effect boolean default false
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -34177,6 +34914,7 @@ declare
 begin
     perform devart_private.check_json_text('result', result);
     perform devart_private.check_json_text('extra', extra);
+    perform devart_private.check_context(context);
     if v_call.outcome <> 'running' then
         return;
     elsif error is null then
@@ -34186,8 +34924,15 @@ begin
     end if;
     update devart.tool_calls c
     set outcome = case when error is null then 'succeeded' else 'failed' end, result = result,
-        error = left(error, 10000), extra = extra, finished_at = clock_timestamp()
+        error = left(error, 10000), extra = extra, finished_at = clock_timestamp(),
+        had_no_effect = case when error is not null then had_no_effect end
     where c.id = call_id;
+    if context <> '{}' then
+        insert into devart_private.tool_contexts (call_id, fields, changed_fields)
+        values (call_id, '{}', context)
+        on conflict on constraint tool_contexts_pkey
+            do update set changed_fields = excluded.changed_fields;
+    end if;
 end
 $$;
 reset role;
@@ -34212,7 +34957,8 @@ begin
         where c.task_id = p_call.task_id and c.digest = p_call.digest
           and (p_resumed or c.attempt = p_call.attempt)
           and c.outcome in ('running', 'succeeded', 'failed', 'rejected')
-        order by c.occurrence desc, c.created_at desc limit 1);
+        order by case when p_resumed then c.occurrence else c.attempt_occurrence end
+            desc nulls last, c.created_at desc limit 1);
 end
 $$;
 
@@ -34319,6 +35065,7 @@ declare
     v_call devart.tool_calls;
     v_previous devart.tool_calls;
     v_decision jsonb := '{"verdict": "run"}';
+    v_changed jsonb;
     v_problem text;
 begin
     if v_caller.project_id is null then
@@ -34370,11 +35117,23 @@ begin
 
     if p_task_id is not null then
         v_call.digest := devart_private.tool_digest(v_call);
+        if v_call.effect = 'once' then
+            perform devart_private.inherit_effects(p_task_id);
+        end if;
         v_previous := devart_private.previous_tool_call(v_call, p_state @> '{"resumed": true}');
         v_call.asked_by := devart_private.asking_response(v_call);
         v_call.occurrence := coalesce(v_previous.occurrence, 0) + 1;
-        if v_previous.id is null and not p_state @> '{"resumed": true}' then
-            v_call.occurrence := devart_private.occurrence_in_task(v_call, 1, null);
+        if not p_state @> '{"resumed": true}' then
+            v_call.attempt_occurrence :=
+                coalesce(v_previous.attempt_occurrence, v_previous.occurrence, 0) + 1;
+            if v_previous.id is null then
+                v_call.occurrence := devart_private.occurrence_in_task(v_call, 1, null);
+            end if;
+            select p.occurrence, p.changed into v_call.occurrence, v_changed
+            from devart_private.place_tool_call(v_call, null, null) p;
+        end if;
+        if v_changed is not null then
+            return devart_private.ask_about_changes_for_gateway(p_task_id, v_changed, false);
         end if;
         v_decision := coalesce(
             devart_private.repeat_tool_call(v_call, v_previous, (p_state ->> 'awaited_id')::uuid),
@@ -34384,8 +35143,8 @@ begin
     if v_decision ->> 'verdict' in ('ask', 'ask_again') then
         return devart_private.as_devart(
             'select devart_private.ask_about_tool_call(
-                 jsonb_populate_record(null::devart.tool_calls, $1), $1, null)',
-            to_jsonb(v_call) || v_decision);
+                 jsonb_populate_record(null::devart.tool_calls, $1 -> 0), $1 -> 1, null)',
+            jsonb_build_array(v_call, v_decision));
     elsif v_decision ->> 'verdict' <> 'run' then
         return v_decision;
     elsif not p_state @> '{"connected": true}' then
@@ -34421,10 +35180,12 @@ end
 $$;
 
 -- p_outcome: succeeded, failed, or unknown if the server did not respond. p_abandoned: the client
--- did not wait for the result. Needs no lease, so the call of a crashed agent is not lost. Calling
--- it again changes nothing.
+-- did not wait for the result. p_had_no_effect: the tool did not start. Needs no lease, so the call
+-- of a crashed agent is not lost. Calling it again changes nothing.
+drop function if exists devart_private.finish_server_call(uuid, text, text, text, boolean);
 create or replace function devart_private.finish_server_call(
-    p_id uuid, p_outcome text, p_result text, p_error text, p_abandoned boolean
+    p_id uuid, p_outcome text, p_result text, p_error text, p_abandoned boolean,
+    p_had_no_effect boolean default false
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
@@ -34447,7 +35208,7 @@ begin
         error = case when c.key_id is not null and c.arguments is null and p_outcome = 'failed'
             then 'The tool returned an error, which is not stored.' else left(p_error, 10000) end,
         abandoned = p_abandoned and p_outcome <> 'unknown', cost_usd = v_cost_usd,
-        finished_at = clock_timestamp()
+        had_no_effect = p_had_no_effect, finished_at = clock_timestamp()
     where c.id = p_id and c.outcome in ('running', 'unknown')
     returning c.* into v_call;
     if v_call.task_id is not null then
@@ -35201,6 +35962,201 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/469_call_numbers.sql ----
+
+begin;
+-- Which recorded call an identical call corresponds to. Their order does not tell, since a list can
+-- shrink between attempts, so the response that asked for each and its context count first.
+
+-- A field's value is one or two digests. The second is the same whatever the current time in it.
+create or replace function devart_private.digests_fit(p_one text, p_other text)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select string_to_array(p_one, ' ') && string_to_array(p_other, ' ')
+$$;
+
+-- Errors: 22023.
+create or replace function devart_private.check_context(p_context jsonb)
+returns void language plpgsql strict
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.check_json(p_context, 'context', 262144);
+    if jsonb_typeof(p_context) <> 'object' or exists (
+        select from jsonb_each(p_context) f
+        where char_length(f.key) not between 1 and 150 or jsonb_typeof(f.value) <> 'string'
+    ) then
+        perform devart_private.refuse_argument(
+            'context', 'must be an object with a digest for each field, whose name has 1 to 150 '
+            'characters');
+    end if;
+end
+$$;
+
+-- The fields that both a recorded call and p_context have, with other values. Those that a user has
+-- called the same work are left out.
+create or replace function devart_private.differing_fields(
+    p_recorded devart.tool_calls, p_task_id uuid, p_context jsonb
+)
+returns text[] language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return array(
+        select f.key from devart_private.tool_contexts r, jsonb_each_text(r.fields) f
+        where r.call_id = p_recorded.id and case
+            when devart_private.digests_fit(f.value, p_context ->> f.key) is not false then false
+            else not devart_private.is_same_work(p_task_id, 'field:' || f.key) end
+        order by f.key);
+end
+$$;
+
+-- The differing fields that the record does not explain. It does if a parallel call changed the
+-- field, or if a call that this attempt has not reached left either value in it.
+create or replace function devart_private.unexplained_fields(
+    p_recorded devart.tool_calls, p_call devart.tool_calls, p_context jsonb
+)
+returns text[] language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_before constant jsonb :=
+        (select x.fields from devart_private.tool_contexts x where x.call_id = p_recorded.id);
+begin
+    return array(
+        select f.name
+        from unnest(devart_private.differing_fields(p_recorded, p_call.task_id, p_context)) f (name)
+        where (
+            select bool_or(w.is_parallel or w.left_new and not w.is_reached)
+                or bool_or(w.left_old) and not bool_or(w.is_reached)
+            from (
+                select
+                    devart_private.digests_fit(x.changed_fields ->> f.name, p_context ->> f.name)
+                        as left_new,
+                    devart_private.digests_fit(x.changed_fields ->> f.name, v_before ->> f.name)
+                        as left_old,
+                    exists (
+                        select from devart.tool_calls r
+                        where r.task_id = c.task_id and r.digest = c.digest
+                          and r.occurrence = c.occurrence and r.attempt = p_call.attempt
+                    ) as is_reached,
+                    c.attempt = p_recorded.attempt and c.id <> p_recorded.id and (
+                        c.asked_by = p_recorded.asked_by
+                        or c.created_at < coalesce(p_recorded.finished_at, 'infinity')
+                           and c.finished_at > p_recorded.created_at) as is_parallel
+                from devart.tool_calls c join devart_private.tool_contexts x on x.call_id = c.id
+                where c.task_id = p_call.task_id and x.changed_fields ? f.name) w
+        ) is not true);
+end
+$$;
+
+-- The calls of earlier attempts that this one may correspond to, the likeliest first.
+create or replace function devart_private.unclaimed_calls(p_call devart.tool_calls, p_steps text[])
+returns setof devart.tool_calls language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_taken constant int[] := devart_private.skipped_occurrences(p_call, p_steps) || array(
+        select c.occurrence from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.digest = p_call.digest
+          and c.attempt = p_call.attempt);
+begin
+    return query
+    select c.* from devart.tool_calls c
+    where c.task_id = p_call.task_id and c.digest = p_call.digest and c.attempt < p_call.attempt
+      and c.outcome <> 'refused' and c.occurrence not in (select unnest(v_taken))
+    order by c.asked_by = p_call.asked_by is true desc, c.occurrence = p_call.occurrence desc,
+        c.occurrence, c.created_at desc;
+end
+$$;
+
+-- Null if a call may take the place of a recorded one. Otherwise the differences to ask a user
+-- about, or none if it certainly is another call.
+create or replace function devart_private.differences_from(
+    p_recorded devart.tool_calls, p_call devart.tool_calls, p_context jsonb, p_since timestamptz
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_fields constant text[] := case when p_context is null then '{}'
+        else devart_private.unexplained_fields(p_recorded, p_call, p_context) end;
+    v_is_once constant boolean := 'once' in (p_recorded.effect, p_call.effect);
+    v_key constant text := 'call:' || devart_private.tool_step_key(p_recorded);
+    v_about constant jsonb :=
+        jsonb_build_object('tool', devart_private.tool_name(p_call), 'call_id', p_recorded.id);
+begin
+    if p_recorded.created_at < p_since then
+        return case when v_fields <> '{}'
+            or v_is_once and p_recorded.asked_by is distinct from p_call.asked_by
+            or devart_private.follow_other_messages(p_recorded.asked_by, p_call.asked_by)
+            then '[]' end;
+    elsif v_fields <> '{}' then
+        -- A tool that has waited would lose its wait by running as a new call.
+        return case when p_call.effect = 'pure' and not v_is_once and p_recorded.yielded is not true
+            then '[]' else (
+                select jsonb_agg(v_about || jsonb_build_object(
+                    'kind', 'field', 'key', 'field:' || f, 'field', f))
+                from unnest(v_fields[:50]) f) end;
+    elsif v_is_once and devart_private.follow_other_messages(p_recorded.asked_by, p_call.asked_by)
+        and not devart_private.is_same_work(p_call.task_id, v_key) then
+        return jsonb_build_array(v_about || jsonb_build_object('kind', 'message', 'key', v_key)
+            || devart_private.differing_messages(
+                p_call.task_id, p_recorded.asked_by, p_call.asked_by));
+    end if;
+    return null;
+end
+$$;
+
+-- A call's number within its task, or else the differences to ask about. p_call.occurrence is the
+-- number that the order of calls suggests.
+create or replace function devart_private.place_tool_call(
+    p_call devart.tool_calls, p_context jsonb, p_replayed_steps text[],
+    out occurrence int, out changed jsonb
+)
+language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_since timestamptz;
+    v_recorded devart.tool_calls;
+    v_differences jsonb;
+begin
+    if not exists (
+        select from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.digest = p_call.digest and c.attempt < p_call.attempt
+    ) then
+        occurrence := p_call.occurrence;
+        return;
+    end if;
+    -- The client repeats its request.
+    select c.occurrence into occurrence from devart.tool_calls c
+    where c.task_id = p_call.task_id and c.digest = p_call.digest and c.attempt = p_call.attempt
+      and c.attempt_occurrence = p_call.attempt_occurrence
+    limit 1;
+    if found then
+        return;
+    end if;
+    v_since := devart_private.other_work_since(p_call.task_id);
+    for v_recorded in
+        select c.* from devart_private.unclaimed_calls(p_call, p_replayed_steps) c
+    loop
+        v_differences := devart_private.differences_from(v_recorded, p_call, p_context, v_since);
+        if v_differences is null then
+            occurrence := v_recorded.occurrence;
+            changed := null;
+            return;
+        end if;
+        changed := coalesce(changed, nullif(v_differences, '[]'));
+    end loop;
+    if changed is null then
+        select case when bool_or(c.occurrence = p_call.occurrence) then max(c.occurrence) + 1
+            else p_call.occurrence end
+        into occurrence
+        from devart.tool_calls c where c.task_id = p_call.task_id and c.digest = p_call.digest;
+    elsif devart_private.answer_by_field_grants(p_call.task_id, changed) then
+        select p.occurrence, p.changed into occurrence, changed
+        from devart_private.place_tool_call(p_call, p_context, p_replayed_steps) p;
+    end if;
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/470_resumed_calls.sql ----
 
 begin;
@@ -35402,7 +36358,7 @@ commit;
 -- ---- sql/idempotent/471_repeated_effects.sql ----
 
 begin;
--- The guard: a `once` call that may repeat an earlier one with other arguments needs a user.
+-- The guard: a `once` call that may repeat an earlier one needs a user.
 
 -- The responses that may have reached an attempt, and how often each calls this tool.
 create or replace function devart_private.responses_of(p_call devart.tool_calls, p_attempt int)
@@ -35437,7 +36393,7 @@ begin
     return array(
         with calls as materialized (
             select c.id, c.replay_of, c.digest, c.occurrence, c.attempt, c.effect, c.outcome,
-                c.asked_by, c.nested_in, c.approval_id, c.created_at
+                c.asked_by, c.nested_in, c.approval_id, c.created_at, c.had_no_effect
             from devart.tool_calls c
             where c.task_id = p_call.task_id and c.tool = p_call.tool
               and c.server is not distinct from p_call.server
@@ -35457,7 +36413,7 @@ begin
             select distinct on (c.digest, c.occurrence) c.* from calls c
             where c.replay_of is null and c.outcome <> 'rejected'
             order by c.digest, c.occurrence, c.created_at desc) r
-        where r.effect = 'once'
+        where r.effect = 'once' and r.had_no_effect is not true
           and (r.approval_id is not null or not p_options @> '{"replay": false}')
           and (r.digest, r.occurrence) not in (select s.digest, s.occurrence from seen s)
           and r.id not in (select coalesce(s.replay_of, s.id) from seen s));
@@ -35484,7 +36440,8 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- The runs that this call may repeat, oldest first. The model or the customer has been asked anew
--- since the run, or the response that asked for the run now leads to other arguments.
+-- since the run, or the response that asked for the run now leads to other arguments, or a
+-- user has said that an identical call is other work.
 create or replace function devart_private.repeated_runs(p_call devart.tool_calls, p_options jsonb)
 returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -35500,7 +36457,9 @@ begin
         with received as materialized (
             select r.* from devart_private.responses_of(p_call, p_call.attempt) r
         ), runs as materialized (
-            select c.id, c.attempt, c.created_at,
+            select c.id, c.attempt, c.created_at, c.digest = p_call.digest
+                    and c.created_at < (select devart_private.other_work_since(p_call.task_id))
+                    as is_replaced,
                 devart_private.may_repeat_for_customer(p_call, c) as is_for_customer,
                 c.asked_by in (select r.id from received r) as is_asked_again
             from devart.tool_calls c where c.id = any (v_runs)
@@ -35513,60 +36472,129 @@ begin
                 select e.id from devart_private.responses_of(p_call, a.attempt) e)
         )
         select r.id from runs r
-        where r.attempt in (select d.attempt from diverged d) or r.is_for_customer
+        where r.is_replaced or r.attempt in (select d.attempt from diverged d)
+           or r.is_for_customer
            or r.is_asked_again and v_to_come < (select count(*) from runs o where o.is_asked_again)
         order by r.created_at);
 end
 $$;
 
--- A user's decision about a run: approve (later calls run too), reject (they get its result), or
--- none. An approval ends when the run is replayed, since it is then part of the conversation again.
--- p_similarity: how many arguments the new call shares with the run. A decision about a call to Bob
--- says nothing about a call to Ada, so it counts only if the user saw a case that was no clearer.
+-- Whether a call has another context or user message than a recorded one.
+create or replace function devart_private.is_about_other_item(
+    p_recorded devart.tool_calls, p_call devart.tool_calls, p_context jsonb
+)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.differing_fields(p_recorded, p_call.task_id, p_context) <> '{}'
+        or devart_private.follow_other_messages(p_recorded.asked_by, p_call.asked_by)
+$$;
+
+-- A user's decision about a run that holds for this call: approve (it runs too), reject (it gets
+-- the run's result), or none. p_similarity: how many arguments the call shares with the run.
+--
+-- A decision about a call to Bob says nothing about a call to Ada, so it counts only if the user
+-- saw a case that was no clearer. An approval ends when an unreplayed run is replayed, since it is
+-- then part of the conversation again. A rejection covers the call shown and, for an unreplayed
+-- run, a rewording of it. If the user message varies anyway, a shared argument must identify that.
+drop function if exists devart_private.decision_about_run(uuid, uuid, int);
 create or replace function devart_private.decision_about_run(
-    p_task_id uuid, p_run_id uuid, p_similarity int
+    p_call devart.tool_calls, p_context jsonb, p_run devart.tool_calls, p_reason text,
+    p_similarity int
 )
 returns table (approval_id uuid, decision text) language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select a.id, a.decision from devart.approvals a
-    where a.subject_id = p_task_id and a.detail -> 'repeats' ? p_run_id::text
-      and case a.decision
-          when 'reject' then p_similarity >= (a.detail -> 'similarity')::int
-          when 'approve' then p_similarity <= (a.detail -> 'similarity')::int and not exists (
-              select from devart.tool_calls c
-              where c.task_id = p_task_id and c.replay_of = p_run_id
-                and c.created_at > a.decided_at) end
+    select a.id, a.decision
+    from devart.approvals a join devart.tool_calls shown
+        on shown.id = (a.detail ->> 'tool_call_id')::uuid
+    where a.subject_id = p_call.task_id and a.detail -> 'repeats' ? p_run.id::text
+      and a.decision in ('approve', 'reject') and case
+        when (shown.digest, shown.occurrence) = (p_call.digest, p_call.occurrence)
+            and (a.decision = 'reject' or a.consumed_at is null) then true
+        when a.decision = 'approve' then p_similarity <= (a.detail -> 'similarity')::int
+            and (not a.detail ?| '{fields,has_other_message}'
+                 or devart_private.is_about_other_item(p_run, p_call, p_context))
+            and (p_reason is not null or not exists (
+                select from devart.tool_calls c
+                where c.task_id = p_call.task_id and c.replay_of = p_run.id
+                  and c.created_at > a.decided_at))
+        else p_reason is null and not a.detail ?| '{reason,fields}'
+            and p_similarity >= (a.detail -> 'similarity')::int
+            and devart_private.differing_fields(shown, p_call.task_id, p_context) = '{}'
+            and (a.detail ? 'has_other_message' and p_similarity > 0
+                 or not devart_private.follow_other_messages(shown.asked_by, p_call.asked_by)) end
     order by a.id desc limit 1
 $$;
 
--- Null if the call repeats nothing. Otherwise the verdict is ask (with repeats, the runs to decide
--- about), replay or running.
+-- Gives a call a success that is its own, so that a failed run stays failed and a run of another
+-- task can be deleted.
+create or replace function devart_private.succeed_in_place_of(
+    p_call devart.tool_calls, p_run devart.tool_calls
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    p_call.replay_of := p_run.id;
+    if p_run.outcome = 'succeeded' and (p_run.server is null) = (p_call.server is null) then
+        p_call.result := coalesce(p_run.result, 'null');
+        p_call.extra := p_run.extra;
+        perform devart_private.mark_external(array[p_call.task_id], t.repository)
+        from devart.tasks t
+        where t.id = p_run.task_id and t.id <> p_call.task_id and t.trust = 'external';
+    else
+        p_call.result := devart_private.confirmed_result(p_call.server, case
+            when p_call.asked_by is not null
+            then '"A user confirmed that this call succeeded."'::jsonb end);
+    end if;
+    perform devart_private.write_tool_step(p_call, 'DONE');
+    return devart_private.record_tool_call(p_call, 'replay', 'succeeded')
+        || jsonb_build_object('result', p_call.result, 'extra', p_call.extra);
+end
+$$;
+
+-- Null if the call repeats nothing. Otherwise the verdict is replay, running, or ask. That one has
+-- the members of the request's detail: repeats (the runs to decide about), their reason, and how
+-- the most similar one (closest) differs.
 create or replace function devart_private.guard_tool_call(p_call devart.tool_calls, p_options jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_ids uuid[] := devart_private.repeated_runs(p_call, p_options);
+    v_context constant jsonb := p_options -> 'context';
     v_best record;
     v_run devart.tool_calls;
 begin
-    select c.id, s.similarity, d.approval_id into v_best
-    from devart.tool_calls c
-    cross join lateral devart_private.equal_arguments(c.arguments, p_call.arguments) s (similarity)
-    left join lateral devart_private.decision_about_run(c.task_id, c.id, s.similarity) d on true
-    where c.id = any (v_ids) and d.decision is distinct from 'approve'
-    order by s.similarity desc, c.created_at limit 1;
-    select c.* into v_run from devart.tool_calls c where c.id = v_best.id;
+    select r.* into v_best from (
+        select c.id, c.created_at, u.reason, s.similarity, d.approval_id, d.decision,
+            array_agg(c.id) over (partition by u.reason order by c.created_at
+                rows between unbounded preceding and unbounded following) as ids
+        from devart_private.suspect_runs(p_call, p_options) u
+        join devart.tool_calls c on c.id = u.id
+        cross join devart_private.equal_arguments(c.arguments, p_call.arguments) s (similarity)
+        left join devart_private.decision_about_run(p_call, v_context, c, u.reason, s.similarity) d
+            on true) r
+    where r.decision is distinct from 'approve'
+    order by r.similarity desc, r.approval_id is null, r.created_at limit 1;
     if not found then
         return null;
-    elsif v_best.approval_id is null then
-        return jsonb_build_object(
-            'verdict', 'ask', 'repeats', v_ids, 'similarity', v_best.similarity);
+    end if;
+    select c.* into v_run from devart.tool_calls c where c.id = v_best.id;
+    if v_best.approval_id is null then
+        return jsonb_strip_nulls(jsonb_build_object(
+            'verdict', 'ask', 'repeats', v_best.ids, 'similarity', v_best.similarity,
+            'reason', v_best.reason, 'closest', v_run.id,
+            'fields', nullif(
+                (devart_private.differing_fields(v_run, p_call.task_id, v_context))[:50], '{}'),
+            'has_other_message', nullif(
+                devart_private.follow_other_messages(v_run.asked_by, p_call.asked_by), false)))
+            || devart_private.differing_messages(p_call.task_id, v_run.asked_by, p_call.asked_by);
     elsif v_run.outcome = 'running' and v_run.server is not null then
         return jsonb_build_object('verdict', 'running', 'call_id', v_run.id);
+    end if;
+    p_call.approval_id := v_best.approval_id;
+    if v_best.reason is not null then
+        return devart_private.succeed_in_place_of(p_call, v_run);
     elsif v_run.outcome in ('running', 'unknown') then
         v_run := devart_private.confirm_tool_run(v_run.id, null);
     end if;
-    p_call.approval_id := v_best.approval_id;
     return devart_private.reuse_tool_run(p_call, v_run);
 end
 $$;
@@ -35599,7 +36627,15 @@ begin
             from devart.tool_calls w join devart.approvals a on a.id = w.approval_id
             where w.task_id = p_call.task_id and w.outcome = 'waiting' and a.subject = 'command'
               and a.decision is not null
-              and not (a.detail ? 'repeats' and a.decision in ('approve', 'reject'))
+              and a.created_at > (select devart_private.other_work_since(p_call.task_id))
+              and case when a.detail ? 'repeats' and a.decision in ('approve', 'reject')
+                  -- Such a decision can also serve another call, or follow a passing failure.
+                  then a.decision = 'reject'
+                      and coalesce(a.detail ->> 'reason', '') not in ('failed', 'restarted')
+                      and not exists (
+                          select from devart.tool_calls c
+                          where c.task_id = w.task_id and c.approval_id = a.id and c.id <> w.id)
+                  else true end
               and devart_private.is_same_life(w.task_id, a.created_at)
         ), unused as (
             select d.* from decided d
@@ -35662,7 +36698,34 @@ begin
 end
 $$;
 
--- The request for a call, with what the same tool has already done in this task.
+-- Why a call may be a repetition, and what tells it from the run p_run.
+create or replace function devart_private.repetition_in_words(
+    p_detail jsonb, p_run devart.tool_calls
+)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select left(concat_ws(' ',
+        format(case p_detail ->> 'reason'
+            when 'failed' then 'An earlier call of %s failed, but may have taken effect.'
+            when 'restarted' then 'The conversation started over after a call of %s.'
+            when 'renamed' then 'This may repeat a call of %s under a new name.'
+            when 'earlier_turn' then 'An earlier turn that did not finish called %s.'
+            else 'This may repeat an earlier call of %s.' end, devart_private.tool_name(p_run)),
+        'Approve to run this one too, or reject',
+        case when p_detail ? 'reason' and p_run.outcome <> 'succeeded'
+            then 'if the earlier one took effect.' else 'to use the earlier result.' end,
+        case when devart_private.shows_prompts(p_run.task_id)
+            then 'Earlier arguments: ' || left(nullif(p_run.arguments, '{}'), 100) || '.' end,
+        'The context differs in ' || left((
+            select string_agg(f, ', ') from jsonb_array_elements_text(p_detail -> 'fields') f
+        ), 80) || '.',
+        case when p_detail ? 'message' then format('Earlier message: "%s". Now: "%s".',
+                left(p_detail ->> 'earlier_message', 80), left(p_detail ->> 'message', 80))
+            when p_detail ? 'has_other_message' then 'The user message differs.' end), 500)
+$$;
+
+-- The request for a call, with what the same tool has already done in this task, and in turns of
+-- its conversation that did not finish.
 create or replace function devart_private.described_tool_request(
     p_call devart.tool_calls, p_decision jsonb
 )
@@ -35671,31 +36734,34 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_request devart.approvals := devart_private.tool_approval_request(p_call);
     v_runs uuid[] := array(
+        select devart_private.runs_of_earlier_turns(p_call) where p_decision ? 'approver' order by 1
+    ) || array(
         select c.id from devart.tool_calls c
         where c.task_id = p_call.task_id and c.tool = p_call.tool and c.replay_of is null
           and c.server is not distinct from p_call.server
           and c.outcome in ('running', 'succeeded', 'failed', 'unknown')
         order by c.created_at);
+    v_run devart.tool_calls := (
+        select c from devart.tool_calls c
+        where c.id = coalesce((p_decision ->> 'closest')::uuid, v_runs[cardinality(v_runs)]));
     v_times text := case cardinality(v_runs)
         when 1 then 'once' else cardinality(v_runs) || ' times' end;
 begin
     if p_decision ? 'approver' then
         v_request := devart_private.for_customer(v_request);
     end if;
-    if v_runs = '{}' then
+    if v_run.id is null then
         return v_request;
     end if;
-    v_request.detail := v_request.detail || jsonb_strip_nulls(jsonb_build_object(
-        'earlier_calls', v_runs[cardinality(v_runs) - 19:], 'repeats', p_decision -> 'repeats',
-        'similarity', p_decision -> 'similarity'));
+    v_request.detail := v_request.detail || (p_decision - 'verdict')
+        || jsonb_build_object('earlier_calls', v_runs[cardinality(v_runs) - 19:]);
     v_request.summary := case
-        when p_decision ? 'approver'
-        then v_request.summary || ' again'
-        when not p_decision ? 'repeats'
+        when p_decision ? 'repeats' then devart_private.repetition_in_words(p_decision, v_run)
+        when not p_decision ? 'approver'
         then format('%s, which was already called %s in this task', v_request.summary, v_times)
-        else format(
-            'This may repeat an earlier call of %s. Approve to run this one too, or reject to use '
-            'the earlier result.', v_request.detail ->> 'tool') end;
+        when v_run.task_id = p_call.task_id then v_request.summary || ' again'
+        else format('%s again. An earlier message already led to a call with %s',
+            v_request.summary, left(v_run.arguments, 250)) end;
     return v_request;
 end
 $$;
@@ -35736,6 +36802,40 @@ set search_path = pg_catalog, pg_temp as $$
     where p_seconds > 0 and w.until > clock_timestamp()
 $$;
 
+-- A task has one pending request at a time. If it has this key, or belongs to a parallel call, the
+-- caller waits for it too. Returns the verdict of ask_about_tool_call, or null if there is none.
+create or replace function devart_private.join_pending_request(
+    p_task devart.tasks, p_key text, p_can_wait boolean
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_request devart.approvals;
+    v_is_busy boolean;
+begin
+    select a.* into v_request from devart.approvals a
+    where a.subject_id = p_task.id and a.status = 'PENDING' and a.detail ? 'waits_until'
+      and (a.key in (p_key, p_key || ':customer') or (a.detail -> 'attempt')::int = p_task.attempt)
+      and devart_private.is_same_life(p_task.id, a.created_at);
+    if not found then
+        return null;
+    end if;
+    v_is_busy := devart_private.running_step(p_task.id) is not null;
+    if p_can_wait and (case when v_request.detail ? 'changed' then v_is_busy
+        else (v_request.detail ->> 'waits_until')::timestamptz > clock_timestamp() end) then
+        update devart.approvals a
+        set detail = a.detail || jsonb_build_object('attempt', p_task.attempt)
+        where a.id = v_request.id and (a.detail -> 'attempt')::int <> p_task.attempt;
+        return jsonb_build_object('verdict', 'pending', 'approval_id', v_request.id);
+    elsif v_is_busy then
+        return '{"verdict": "busy"}';
+    end if;
+    perform devart_private.await_approval(
+        v_request, devart_private.unseal_lease_token(p_task.lease_token));
+    return jsonb_build_object('verdict', 'waiting', 'approval_id', v_request.id);
+end
+$$;
+
 -- Acts on the verdict ask or ask_again. p_wait: the seconds for which the client waits in place, or
 -- null if it cannot. The verdict is pending (the lease continues), waiting (the task is suspended),
 -- or busy while other steps of the attempt run, whose results would be lost.
@@ -35751,31 +36851,21 @@ declare
     v_key text := devart_private.tool_step_key(p_call);
     v_is_busy boolean := devart_private.running_step(p_call.task_id) is not null;
     v_request devart.approvals;
+    v_joined jsonb := devart_private.join_pending_request(v_task, v_key, p_wait is not null);
     v_unused int := 0;
     v_until timestamptz;
 begin
-    -- A task has one pending request at a time: this call's, or that of a parallel call.
-    select a.* into v_request from devart.approvals a
-    where a.subject_id = p_call.task_id and a.status = 'PENDING' and a.detail ? 'waits_until'
-      and (a.key in (v_key, v_key || ':customer') or (a.detail -> 'attempt')::int = p_call.attempt)
-      and devart_private.is_same_life(p_call.task_id, a.created_at);
-    if found then
-        v_until := v_request.detail ->> 'waits_until';
-        if v_until > clock_timestamp() and p_wait is not null then
-            update devart.approvals a
-            set detail = a.detail || jsonb_build_object('attempt', p_call.attempt)
-            where a.id = v_request.id and (a.detail -> 'attempt')::int <> p_call.attempt;
-            return jsonb_build_object('verdict', 'pending', 'approval_id', v_request.id);
-        elsif v_is_busy then
-            return '{"verdict": "busy"}';
-        end if;
-        perform devart_private.await_approval(v_request, v_lease_token);
-        return jsonb_build_object('verdict', 'waiting', 'approval_id', v_request.id);
+    if v_joined is not null then
+        return v_joined;
     end if;
-
     if p_decision ->> 'verdict' = 'ask' then
         v_unused := devart_private.unused_approvals(p_call, p_wait is not null);
         v_until := devart_private.in_place_until(v_task, case
+            -- A task cannot be suspended inside a step, and its program cannot foresee the guard.
+            when v_unused < 2 and p_wait is not null and p_decision ? 'repeats' and exists (
+                select from devart_private.plain_steps(p_call.task_id) s
+                where s.key = any (p_call.nested_in) and s.status = 'RUNNING'
+            ) then greatest(p_wait, 3600)
             when v_unused = 0 then p_wait
             when v_unused = 1 and p_wait is not null then greatest(p_wait, 3600) end);
     end if;
@@ -35859,8 +36949,8 @@ begin
         order by c.digest, c.occurrence, c.created_at desc
     loop
         if v_call.replay_of is not null then
-            select o.result, o.extra into v_call.result, v_call.extra
-            from devart.tool_calls o where o.id = v_call.replay_of;
+            select o.result, o.extra into v_call.result, v_call.extra from devart.tool_calls o
+            where o.id = case when v_call.result is null then v_call.replay_of else v_call.id end;
             select o.arguments into v_call.arguments from devart.tool_calls o
             where o.task_id = p_task_id and o.digest = v_call.digest and o.arguments is not null
             limit 1;
@@ -36009,6 +37099,8 @@ create or replace function devart_private.inherit_tool_call(
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_original_id constant uuid := p_call.id;
 begin
     if exists (
         select from devart.tool_calls c
@@ -36033,6 +37125,9 @@ begin
     p_call.cost_usd := null;
     p_call.abandoned := false;
     insert into devart.tool_calls values (p_call.*);
+    insert into devart_private.tool_contexts
+    select p_call.id, x.fields, x.changed_fields from devart_private.tool_contexts x
+    where x.call_id = v_original_id;
 end
 $$;
 
@@ -36060,12 +37155,55 @@ begin
 end
 $$;
 
+-- related_tasks, after waiting for any of them that is beginning an effect just now.
+create or replace function devart_private.lock_related_tasks(p_task_id uuid)
+returns uuid[] language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_related constant uuid[] := devart_private.related_tasks(p_task_id);
+begin
+    if v_related <> '{}' then
+        perform from devart_private.replay_attempts a
+        where a.root_task_id = devart_private.root_of_forks(p_task_id)
+        order by a.task_id limit 1 for no key update;
+    end if;
+    return v_related;
+end
+$$;
+
+-- Copies a `once` step that a related task has begun (pg_devart/src/steps/begin.rs). One that has
+-- not finished there counts as failed, so a user decides about it.
+create or replace function devart_private.inherit_step(p_task_id uuid, p_key text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_related constant uuid[] := devart_private.lock_related_tasks(p_task_id);
+begin
+    if v_related = '{}' then
+        return;
+    end if;
+    insert into devart.task_steps as own (
+        task_id, key, effect, status, attempt, result, result_json, error, trust, repository,
+        started_at, finished_at)
+    select p_task_id, s.key, s.effect, case s.status when 'DONE' then s.status else 'FAILED' end,
+        0, s.result, s.result_json, s.error, s.trust, s.repository, now(), now()
+    from devart.task_steps s
+    where s.task_id = any (v_related) and s.key = p_key and s.effect = 'once' and s.tries > 0
+    order by s.status = 'DONE' desc limit 1
+    on conflict (task_id, key) do update
+        set (status, attempt, tries, result, result_json, error, trust, repository, finished_at) = (
+            excluded.status, 0, 1, excluded.result, excluded.result_json, excluded.error,
+            excluded.trust, excluded.repository, excluded.finished_at)
+        where own.status not in ('DONE', 'RUNNING') and (own.tries = 0 or excluded.status = 'DONE');
+end
+$$;
+
 -- Copies the `once` runs of related tasks, which may still be running, so that none is repeated.
 create or replace function devart_private.inherit_effects(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_related uuid[] := devart_private.related_tasks(p_task_id);
+    v_related uuid[] := devart_private.lock_related_tasks(p_task_id);
     v_run devart.tool_calls;
 begin
     for v_run in
@@ -36163,11 +37301,535 @@ $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/475_replay_misses.sql ----
+-- ---- sql/idempotent/476_replay_questions.sql ----
 
 begin;
--- Why an attempt paid again for model calls that an earlier attempt had made. Computed from the
--- stored requests when devart.why is called, so it adds nothing to a call.
+-- The question whether an attempt does the same work as its record, or other work. It is an
+-- approval whose detail.changed lists the differences: approve means other work, and reject the
+-- same. Each difference has a kind, and a key that the answer "the same work" covers:
+--   request     call_id is the recorded call, whose response quotes values that are gone
+--   claimed     call_id was replayed for a changed request, and now its own request has come
+--   field       a field of a tool's context differs from that of call_id
+--   message     call_id was asked for after another user message
+--   unmade      the handler returned without the call that approval_id approved
+
+create or replace function devart_private.is_same_work(p_task_id uuid, p_key text)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart.approvals a
+        where a.subject_id = p_task_id and a.decision = 'reject'
+          and a.detail -> 'changed' @> jsonb_build_array(jsonb_build_object('key', p_key)));
+end
+$$;
+
+-- When a user last said that the task does other work than its record.
+create or replace function devart_private.other_work_since(p_task_id uuid)
+returns timestamptz language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce((
+        select max(a.decided_at) from devart.approvals a
+        where a.subject_id = p_task_id and a.decision = 'approve' and a.detail ? 'changed'
+    ), '-infinity');
+end
+$$;
+
+create or replace function devart_private.change_in_words(p_change jsonb)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select case p_change ->> 'kind'
+        when 'request' then format(
+            'A request changed (%s), and its recorded response may depend on %s.',
+            p_change ->> 'changes', coalesce((
+                select string_agg(left(v, 60), ', ') || ', which the new request lacks'
+                from jsonb_array_elements_text(p_change -> 'values') v
+            ), 'a value that the new request lacks'))
+        when 'claimed' then
+            'A recorded response went to a changed request, and now the request that it was '
+            'recorded for has come too.'
+        when 'field' then format(
+            'The field %s of the context differs from that of the recorded call of %s.',
+            p_change ->> 'field', p_change ->> 'tool')
+        when 'message' then format(
+            'The recorded call of %s followed another user message.', p_change ->> 'tool')
+        when 'unmade' then format(
+            'After a changed request, the handler returned without the approved call of %s.',
+            p_change ->> 'tool') end
+$$;
+
+-- The text of the request, for chats and the command line.
+create or replace function devart_private.changes_in_words(p_task_id uuid, p_changed jsonb)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select concat_ws(e'\n', (
+        select string_agg(concat_ws(e'\n', devart_private.change_in_words(c),
+            'Before: ' || left(coalesce(c ->> 'earlier_message', c #>> '{removed,0}'), 150),
+            'Now: ' || left(coalesce(c ->> 'message', c #>> '{added,0}'), 150)), e'\n')
+        from jsonb_path_query(p_changed, '$[0 to 2]') c
+    ), 'Done so far: ' || coalesce((
+        select string_agg(d.text, '; ' order by d.at) filter (where d.place <= 3)
+            || case when count(*) > 3 then format('; and %s earlier', count(*) - 3) else '' end
+        from (
+            select e.*, row_number() over (order by e.at desc) as place from (
+                select left(concat_ws(' ', devart_private.tool_name(c), case
+                        when devart_private.shows_prompts(p_task_id) then c.arguments end
+                    ), 110) as text,
+                    c.created_at as at
+                from devart.tool_calls c
+                where c.task_id = p_task_id and c.effect = 'once' and c.replay_of is null
+                  and c.outcome in ('running', 'succeeded', 'failed', 'unknown')
+                union all
+                select 'the step ' || left(s.key, 100), s.started_at
+                from devart_private.plain_steps(p_task_id) s
+                where s.effect = 'once' and s.tries > 0) e) d
+    ), 'nothing irreversible') || '.')
+$$;
+
+create or replace function devart_private.change_request(p_task devart.tasks, p_changed jsonb)
+returns devart.approvals language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_request devart.approvals;
+begin
+    v_request.subject := 'command';
+    v_request.subject_id := p_task.id;
+    v_request.key := 'changed:' || md5(jsonb_path_query_array(p_changed, '$[*].key')::text);
+    v_request.action := convert_to(devart_private.changes_in_words(p_task.id, p_changed), 'UTF8');
+    v_request.digest := sha256(v_request.action);
+    v_request.summary := 'This attempt differs from the task''s record. Approve if it is other '
+        'work, or reject if it is the same work.';
+    v_request.preconditions := '{}';
+    v_request.quorum := devart_private.setting_number('approval_quorum');
+    v_request.on_expiry := 'reject';
+    v_request.requested_by := p_task.agent_id;
+    v_request.detail := jsonb_build_object('changed', p_changed, 'attempt', p_task.attempt);
+    return v_request;
+end
+$$;
+
+-- Asks about the differences. The verdict is that of ask_about_tool_call. The task waits in place
+-- only while a step keeps it from being suspended, and if p_can_wait.
+create or replace function devart_private.ask_about_changes(
+    p_task_id uuid, p_changed jsonb, p_can_wait boolean
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task devart.tasks := (select t from devart.tasks t where t.id = p_task_id);
+    v_request devart.approvals := devart_private.change_request(v_task, p_changed);
+    v_verdict jsonb := devart_private.join_pending_request(v_task, v_request.key, p_can_wait);
+    v_expires_in interval := least(
+        make_interval(secs => devart_private.setting_number('approval_expiry_seconds')::float8),
+        case when v_task.conversation is not null then interval '10 minutes' end);
+begin
+    if v_verdict is not null then
+        return v_verdict;
+    elsif devart_private.running_step(p_task_id) is not null then
+        if not p_can_wait then
+            return '{"verdict": "busy"}';
+        end if;
+        v_request.detail := v_request.detail
+            || jsonb_build_object('waits_until', now() + v_expires_in);
+    end if;
+    v_request := devart_private.ask_for_action(
+        v_request, devart_private.unseal_lease_token(v_task.lease_token), v_expires_in);
+    return jsonb_build_object('approval_id', v_request.id,
+        'verdict', case when v_request.detail ? 'waits_until' then 'pending' else 'waiting' end);
+end
+$$;
+
+-- ask_about_changes for the gateway, which does not hold the lease.
+create or replace function devart_private.ask_about_changes_for_gateway(
+    p_task_id uuid, p_changed jsonb, p_can_wait boolean
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.as_devart(
+        'select devart_private.ask_about_changes(
+             ($1 ->> 0)::uuid, $1 -> 1, ($1 -> 2)::boolean)',
+        jsonb_build_array(p_task_id, p_changed, p_can_wait));
+end
+$$;
+
+-- The approved tool calls that this attempt has left out after a changed replay, as differences.
+-- A call that only followed a failure need not come again.
+create or replace function devart_private.unmade_calls(p_task devart.tasks)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_agg(jsonb_build_object(
+        'kind', 'unmade', 'key', 'approval:' || a.id, 'approval_id', a.id,
+        'tool', a.detail -> 'tool', 'call_id', w.id) order by a.id)
+    from devart.approvals a join devart.tool_calls w on w.id = (a.detail ->> 'tool_call_id')::uuid
+    where a.subject_id = p_task.id and a.subject = 'command' and a.status = 'APPROVED'
+      and a.consumed_at is null and a.detail ->> 'reason' is distinct from 'restarted'
+      and a.created_at > devart_private.other_work_since(p_task.id)
+      and devart_private.is_same_life(p_task.id, a.created_at)
+      and not devart_private.is_same_work(p_task.id, 'approval:' || a.id)
+      and exists (
+          select from devart.model_calls m
+          where m.task_id = p_task.id and m.attempt = p_task.attempt
+            and m.request_changes is not null)
+      -- The call came again, or a rewording that needed another decision took its place.
+      and not exists (
+          select from devart.tool_calls c
+          where c.task_id = p_task.id and c.tool = w.tool and c.created_at > w.created_at and (
+              (c.digest, c.occurrence) = (w.digest, w.occurrence)
+              or c.outcome = 'waiting' and w.asked_by <> c.asked_by
+                 and not devart_private.follow_other_messages(w.asked_by, c.asked_by)))
+$$;
+
+-- Whether a user must decide before a running task ends (pg_devart/src/tasks/complete.sql).
+create or replace function devart_private.ends_in_doubt(p_task_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_task devart.tasks;
+begin
+    if not exists (select from devart.approvals a where a.subject_id = p_task_id) then
+        return false;
+    end if;
+    select t.* into v_task from devart.tasks t where t.id = p_task_id;
+    return devart_private.unmade_calls(v_task) is not null
+        or (devart_private.open_change_request(v_task)).id is not null;
+end
+$$;
+
+-- The question for which this attempt waits in place.
+create or replace function devart_private.open_change_request(p_task devart.tasks)
+returns devart.approvals language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select a from devart.approvals a
+    where a.subject_id = p_task.id and a.status = 'PENDING' and a.detail ? 'changed'
+      and (a.detail -> 'attempt')::int = p_task.attempt
+$$;
+
+-- Suspends a task that ends in doubt, if this is its lease. Returns whether it did.
+create or replace function devart_private.ask_before_completing(
+    p_task_id uuid, p_lease_token uuid, p_result jsonb, p_agent_id uuid
+)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task devart.tasks;
+    v_open devart.approvals;
+begin
+    select t.* into v_task from devart.tasks t
+    where t.id = p_task_id and t.lease_token = devart_private.seal_lease_token(p_lease_token)
+      and t.status = 'IN_PROGRESS' and t.agent_id = coalesce(p_agent_id, t.agent_id)
+    for no key update;
+    if not found or not devart_private.ends_in_doubt(p_task_id) then
+        return false;
+    end if;
+    update devart.task_steps s
+    set status = 'FAILED', error = 'The handler returned before this step ended.',
+        finished_at = clock_timestamp()
+    where s.task_id = p_task_id and s.attempt = v_task.attempt and s.status = 'RUNNING'
+      and s.hold_id is null;
+    v_open := devart_private.open_change_request(v_task);
+    if v_open.id is not null then
+        -- The handler gave up waiting and went on, so its result does not count.
+        perform devart_private.await_approval(v_open, p_lease_token);
+        return true;
+    end if;
+    perform devart_private.withdraw_tool_request(p_task_id, null);
+    perform devart_private.commit_calls(p_task_id);
+    update devart_private.replay_attempts a set result = p_result
+    where a.task_id = p_task_id and a.attempt = v_task.attempt;
+    perform devart_private.ask_about_changes(p_task_id, devart_private.unmade_calls(v_task), false);
+    return true;
+end
+$$;
+
+-- Acts on a decision. The caller has locked the task.
+create or replace function devart_private.conclude_change_request(p_approval devart.approvals)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_approval.decision = 'approve' then
+        perform devart_private.match_exactly(t.id, t.attempt)
+        from devart.tasks t where t.id = p_approval.subject_id;
+        -- An attempt that waits in place has built on responses that belong to other work.
+        update devart.tasks t
+        set status = 'TODO', agent_id = null, lease_token = null, lease_expires_at = null
+        where t.id = p_approval.subject_id and t.status = 'IN_PROGRESS';
+    elsif p_approval.detail -> 'changed' @> '[{"kind": "unmade"}]' then
+        update devart.tasks t
+        set status = 'DONE', finished_at = now(), agent_id = p_approval.requested_by, result = (
+            select a.result from devart_private.replay_attempts a
+            where a.task_id = t.id and a.attempt = t.attempt)
+        where t.id = p_approval.subject_id and t.status = 'AWAITING_APPROVAL';
+    end if;
+    perform devart_private.wake_with_decision(p_approval);
+end
+$$;
+
+-- A task never goes on without an effect because nobody decided about it.
+create or replace function devart_private.fail_undecided_task(p_approval devart.approvals)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    update devart.tasks t
+    set status = 'FAILED', finished_at = now(), lease_token = null, lease_expires_at = null,
+        last_error = format('Nobody decided in time whether %s. Retry the task to ask again.',
+            coalesce('the call of ' || (p_approval.detail ->> 'tool') || ' repeats an earlier one',
+                'this attempt does the same work as the earlier ones'))
+    where t.id = p_approval.subject_id
+      and devart_private.is_same_life(t.id, p_approval.created_at)
+$$;
+
+-- Counts a use of the standing grant "context field NAME" for each difference, if all have one.
+-- Returns whether they had.
+create or replace function devart_private.use_field_grants(p_task devart.tasks, p_changed jsonb)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_ids uuid[] := array(
+        select (
+            select g.id from devart.approval_grants g
+            where g.project_id = p_task.project_id and g.subject = 'command'
+              and g.pattern = 'context field ' || (c ->> 'field') and g.uses < g.max_uses
+              and coalesce(g.agent_id = p_task.agent_id, g.agent_id is null)
+              and devart_private.grant_is_in_force(g.id)
+            order by g.expires_at limit 1 for no key update)
+        from jsonb_array_elements(p_changed) c);
+begin
+    if array_position(v_ids, null) is not null or p_task.trust = 'external' then
+        return false;
+    end if;
+    update devart.approval_grants g set uses = g.uses + 1 where g.id = any (v_ids);
+    return true;
+end
+$$;
+
+-- Records the answer "the same work" if standing grants give it. Returns whether they did.
+create or replace function devart_private.answer_by_field_grants(p_task_id uuid, p_changed jsonb)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task devart.tasks := (select t from devart.tasks t where t.id = p_task_id);
+begin
+    if not devart_private.use_field_grants(v_task, p_changed) then
+        return false;
+    end if;
+    perform devart_private.withdraw_tool_request(p_task_id, r.key)
+    from devart_private.change_request(v_task, p_changed) r;
+    insert into devart.approvals (
+        subject, subject_id, digest, action, key, summary, requested_by, detail, status, decision,
+        decided_at, note)
+    select r.subject, r.subject_id, r.digest, r.action, r.key, r.summary, r.requested_by, r.detail,
+        'REJECTED', 'reject', now(), 'A standing grant covers this field.'
+    from devart_private.change_request(v_task, p_changed) r;
+    return true;
+end
+$$;
+
+-- Requeues the tasks that wait because of a new grant's field. Their next attempts use the grant.
+-- The caller has locked an approval, so a task that is locked keeps its request.
+create or replace function devart_private.release_tasks_of_field(p_grant_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.wake_task(w.id, '{"reason": "approval", "decision": "reject"}')
+    from (
+        select t.id
+        from devart.approval_grants g
+        join devart.approvals a on a.project_id = g.project_id and a.status = 'PENDING'
+        join devart.tasks t on t.id = a.subject_id
+        where g.id = p_grant_id and g.subject = 'command' and g.pattern ^@ 'context field '
+          and a.detail -> 'changed'
+              @> jsonb_build_array(jsonb_build_object('field', substr(g.pattern, 15)))
+          and coalesce(g.agent_id = a.requested_by, g.agent_id is null)
+          and t.status = 'AWAITING_APPROVAL' and t.trust <> 'external'
+        order by t.id for no key update of t skip locked) w;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/477_suspect_runs.sql ----
+
+begin;
+-- The earlier runs that a `once` call may repeat, by the reason to think so. The guard asks a user
+-- about them (471_repeated_effects.sql).
+
+-- Whether the task could call this tool when it made a run of another one.
+create or replace function devart_private.was_available(
+    p_call devart.tool_calls, p_run devart.tool_calls
+)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.attempt <= p_run.attempt and c.tool = p_call.tool
+          and c.server is not distinct from p_call.server
+    ) or p_run.tool <> p_call.tool and p_run.asked_by <> p_call.asked_by and exists (
+        select from (
+            select distinct on (o.turn -> 'tools') o.id, o.turn -> 'tools' as tools
+            from devart.model_calls o
+            where o.outcome = 'succeeded' and o.id in (
+                select coalesce(c.replay_of, c.id) from devart.model_calls c
+                where c.task_id = p_call.task_id and c.attempt <= p_run.attempt
+                union all
+                select p_run.asked_by)) r
+        where r.tools = (
+                select n.turn -> 'tools' from devart.model_calls n where n.id = p_call.asked_by)
+           or devart_private.offered_tool(r.id, p_call.server, p_call.tool))
+$$;
+
+-- Runs that this attempt has not replayed, of a tool that this one seems to replace.
+create or replace function devart_private.runs_under_other_names(
+    p_call devart.tool_calls, p_options jsonb
+)
+returns setof uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_turn constant jsonb := (select m.turn from devart.model_calls m where m.id = p_call.asked_by);
+    v_old devart.tool_calls := p_call;
+begin
+    for v_old.server, v_old.tool in
+        select distinct c.server, c.tool from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.attempt < p_call.attempt and c.effect = 'once'
+          and devart_private.tool_name(c) <> devart_private.tool_name(p_call)
+          and p_call.asked_by is not null
+    loop
+        return query
+        select c.id from devart.tool_calls c
+        where c.id = any (devart_private.unreplayed_runs(v_old, p_options))
+          and c.asked_by is not null and case
+            when devart_private.was_available(p_call, c) then false
+            when c.tool = p_call.tool then true
+            -- The model knows both by one name.
+            when c.asked_by = p_call.asked_by then c.arguments = p_call.arguments and 0 in (
+                devart_private.times_called(v_turn, c.server, c.tool),
+                devart_private.times_called(v_turn, p_call.server, p_call.tool))
+            else devart_private.offered_tool(p_call.asked_by, c.server, c.tool) is not true and (
+                not devart_private.follow_other_messages(c.asked_by, p_call.asked_by)
+                or devart_private.equal_arguments(c.arguments, p_call.arguments) > 0) end;
+    end loop;
+end
+$$;
+
+-- Runs of this tool that failed in this attempt, or whose error it has replayed. Another call of
+-- the same response is no retry.
+create or replace function devart_private.failed_runs(p_call devart.tool_calls)
+returns setof uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select o.id
+    from devart.tool_calls c join devart.tool_calls o on o.id = coalesce(c.replay_of, c.id)
+    where c.task_id = p_call.task_id and c.attempt = p_call.attempt and c.tool = p_call.tool
+      and c.server is not distinct from p_call.server and c.effect = 'once'
+      and c.outcome in ('failed', 'unknown') and o.outcome in ('failed', 'unknown')
+      and o.had_no_effect is not true
+      and (c.asked_by = p_call.asked_by and c.digest <> p_call.digest) is not true
+$$;
+
+-- Runs of this tool in a turn of this attempt that broke off, and which this call's turn repeats.
+create or replace function devart_private.restarted_runs(p_call devart.tool_calls, p_context jsonb)
+returns setof uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_start devart.model_calls;
+    v_responses uuid[];
+begin
+    if p_call.asked_by is null or not exists (
+        select from devart.model_calls m
+        where m.task_id = p_call.task_id and m.attempt = p_call.attempt and not m.turn ? 'answers'
+        group by m.turn -> 'position' having count(*) > 1
+    ) then
+        return;
+    end if;
+    select s.* into v_start from devart.model_calls m, devart_private.turn_start(m) s
+    where m.task_id = p_call.task_id and m.attempt = p_call.attempt
+      and coalesce(m.replay_of, m.id) = p_call.asked_by;
+    v_responses := array(
+        select unnest(devart_private.broken_turn(e.call, v_start)) from (
+            select m as call from devart.model_calls m
+            where m.task_id = p_call.task_id and m.attempt = p_call.attempt
+              and m.turn -> 'position' = v_start.turn -> 'position' and m.outcome = 'succeeded'
+              and m.created_at < v_start.created_at
+            order by m.created_at desc limit 20) e);
+    return query
+    select coalesce(c.replay_of, c.id) from devart.tool_calls c
+    where c.task_id = p_call.task_id and c.attempt = p_call.attempt and c.tool = p_call.tool
+      and c.server is not distinct from p_call.server and c.effect = 'once'
+      and c.outcome in ('running', 'succeeded') and c.asked_by = any (v_responses)
+      -- The first turn's tools may have changed the context that both share.
+      and devart_private.differing_fields(c, p_call.task_id, p_context) <@ array(
+          select jsonb_object_keys(x.changed_fields)
+          from devart.tool_calls o join devart_private.tool_contexts x on x.call_id = o.id
+          where o.task_id = p_call.task_id);
+end
+$$;
+
+-- Runs of this tool in the conversation's failed and cancelled turns since its last finished one.
+create or replace function devart_private.runs_of_earlier_turns(p_call devart.tool_calls)
+returns setof uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_own devart_private.conversation_turns := (
+        select t from devart_private.conversation_turns t where t.task_id = p_call.task_id);
+    v_turn record;
+begin
+    for v_turn in
+        select e.task_id, (select t.status from devart.tasks t where t.id = e.task_id)
+        from devart_private.conversation_turns e
+        where e.key_id = v_own.key_id and not e.is_copy and not v_own.is_copy
+          and e.turn < v_own.turn
+        order by e.turn desc
+    loop
+        exit when v_turn.status = 'DONE';
+        return query
+        select c.id from devart.tool_calls c
+        where c.task_id = v_turn.task_id and c.tool = p_call.tool
+          and c.server is not distinct from p_call.server and c.effect = 'once'
+          and c.outcome in ('running', 'succeeded', 'failed', 'unknown') and c.replay_of is null
+          and c.had_no_effect is not true;
+    end loop;
+end
+$$;
+
+-- Whether a user chose this run's result for a call that this attempt has made since.
+create or replace function devart_private.is_settled(p_call devart.tool_calls, p_run_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart.tool_calls s join devart.tool_calls c using (task_id, digest, occurrence)
+        where s.task_id = p_call.task_id and s.replay_of = p_run_id and s.result is not null
+          and c.attempt = p_call.attempt)
+$$;
+
+-- The reason is null for a run of an earlier attempt that this one has not replayed. p_options: as
+-- for decide_tool_call. A customer who confirms the tool is told of earlier turns instead.
+create or replace function devart_private.suspect_runs(p_call devart.tool_calls, p_options jsonb)
+returns table (id uuid, reason text) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select distinct on (s.id) s.id, s.reason from (
+        select r, 'failed', 1 from devart_private.failed_runs(p_call) r
+        where not devart_private.is_settled(p_call, r)
+        union all
+        select r, 'restarted', 2
+        from devart_private.restarted_runs(p_call, p_options -> 'context') r
+        union all
+        select r, null, 3 from unnest(devart_private.repeated_runs(p_call, p_options)) r
+        union all
+        select r, 'renamed', 4 from devart_private.runs_under_other_names(p_call, p_options) r
+        union all
+        select r, 'earlier_turn', 5 from devart_private.runs_of_earlier_turns(p_call) r
+        where not p_options ? 'approver' and not devart_private.is_settled(p_call, r)
+    ) s (id, reason, rank)
+    order by s.id, s.rank
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/478_replay_misses.sql ----
+
+begin;
+-- What changed between attempts, and why one paid again for model calls that an earlier one had
+-- made. Computed when devart.why is called, so it adds nothing to a call.
 
 -- The tool whose result differs between two versions of a message, in the format of any route. Null
 -- if the message has no tool result.
@@ -36265,6 +37927,35 @@ set search_path = pg_catalog, pg_temp as $$
         format('Attempt %s paid again from call %s: %s', x.attempt, x.n, x.cause))
         order by x.attempt)
     from explained x where x.cause is not null
+$$;
+
+-- What differed between attempts, oldest first: the last 20 distinct changes to replayed requests,
+-- and each question about a change. An element has attempt, explanation, and call_id or
+-- approval_id. Only a caller who may read prompts gets the passages that were removed and added.
+create or replace function devart_private.replay_changes(p_task_id uuid)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_agg(x.change order by x.at) from (
+        (select r.* from (
+            select distinct on (c.attempt, c.request_changes, b.difference) c.created_at as at,
+                jsonb_build_object('attempt', c.attempt, 'call_id', c.id, 'explanation', format(
+                    'Attempt %s replayed a call although %s changed.', c.attempt, c.request_changes
+                )) || coalesce(
+                    case when (select devart.reads_prompts()) then b.difference end, '{}') as change
+            from devart.model_calls c left join devart_private.model_bodies b on b.call_id = c.id
+            where c.task_id = p_task_id and c.request_changes is not null
+            order by c.attempt, c.request_changes, b.difference, c.created_at) r
+         order by r.at desc limit 20)
+        union all
+        select a.created_at, jsonb_build_object(
+            'attempt', a.detail -> 'attempt', 'approval_id', a.id, 'explanation', concat_ws(' ',
+                format('Attempt %s differed from the record.', a.detail -> 'attempt'), (
+                    select string_agg(devart_private.change_in_words(
+                        case when devart.reads_prompts() then c else c - 'values' end), ' ')
+                    from jsonb_path_query(a.detail, '$.changed[0 to 2]') c
+                ), case a.decision when 'approve' then 'The answer: it is other work.'
+                    when 'reject' then 'The answer: it is the same work.' end))
+        from devart.approvals a where a.subject_id = p_task_id and a.detail ? 'changed') x
 $$;
 reset role;
 commit;
@@ -37177,7 +38868,9 @@ begin
             'task_id', t.id, 'status', t.status, 'question', q.question,
             'waits_for', case when q.question is not null then 'question'
                 when t.status in ('WAITING', 'AWAITING_APPROVAL')
-                    then devart_private.awaited_by(t.id) end,
+                    then devart_private.awaited_by(t.id)
+                when t.status = 'IN_PROGRESS'
+                    and (devart_private.open_change_request(t)).id is not null then 'people' end,
             'result', case when t.status = 'DONE' then devart.readable_json(t.result) end,
             'files', devart_private.files_of(t.id, 'output'))
         from devart.tasks t, devart_private.open_question(t.id) q (question)
@@ -43037,7 +44730,8 @@ begin
         returning b.id
     ), requests as (
         delete from devart.approvals a using devart.budgets b
-        where b.scope = 'user' and a.subject_id = b.id and b.scope_id
+        where p_erasure.kind = 'user' and b.project_id = p_erasure.project_id
+          and b.scope = 'user' and a.subject_id = b.id and b.scope_id
             = devart_private.member_scope_id(p_erasure.project_id, p_erasure.subject_id)
         returning a.id
     )
@@ -54339,6 +56033,9 @@ comment on function devart.works_outside is
 comment on function devart.child_of_earlier_attempt is
     'Returns the child that an earlier attempt created under an idempotency key. Used by '
     'create_task.';
+comment on function devart.may_repeat_child is
+    'Returns whether a new child without a key may repeat one of an earlier attempt. Used by '
+    'create_task.';
 comment on function devart.task_request_digest is
     'Returns the SHA-256 by which create_task recognizes a repeated request.';
 comment on function devart.query_embeddings is
@@ -54399,12 +56096,15 @@ comment on function devart.begin_tool_call is
     'now awaits approval). arguments is canonical JSON text, and occurrence numbers identical '
     'calls within the attempt. With wait, the verdict is pending (call again soon) for up to that '
     'many seconds before the task is suspended. With the approver customer, the customer confirms '
-    'the call instead of a user.';
+    'the call instead of a user. context has a digest of each field of the tool''s context: if '
+    'one differs from the recorded call''s, a user decides whether this is the same work.';
 comment on function devart.yield_tool_call is
     'Lets the task be suspended while this call of a function tool is running. The next attempt '
     'treats the call as interrupted.';
 comment on function devart.finish_tool_call is
-    'Saves the result (JSON text, up to 8 MiB) or the error of a call of a function tool.';
+    'Saves the result (JSON text, up to 8 MiB) or the error of a call of a function tool. '
+    'context has the fields that the call changed. With had_no_effect, a failed once tool may be '
+    'called again without a user''s decision.';
 comment on function devart.set_tool_rule is
     'Sets the action (allow, ask or deny) for the tools that match a pattern, such as '
     'github/create_*. For admins.';
@@ -54421,7 +56121,11 @@ comment on column devart.tool_calls.outcome is
     'running, succeeded, failed, unknown (it may have run), waiting (it suspended the task), '
     'rejected (by an approver) or refused (by devart).';
 comment on column devart.tool_calls.replay_of is
-    'The call whose outcome was returned. That row has the arguments and the result.';
+    'The call whose outcome was returned. That row has the arguments and the result, unless this '
+    'one has its own.';
+comment on column devart.tool_calls.attempt_occurrence is
+    'The call''s number among the identical calls of its attempt.';
+comment on column devart.tool_calls.had_no_effect is 'The tool failed before it did anything.';
 comment on column devart.tool_calls.abandoned is 'The client did not wait for the result.';
 comment on column devart.tool_calls.extra is
     'JSON text with which an SDK restores the type of the result and the changes to a context.';
@@ -54431,6 +56135,8 @@ comment on column devart.tool_calls.nested_in is 'The keys of the enclosing step
 comment on column devart.tool_calls.yielded is 'The task could be suspended during this call.';
 comment on column devart.model_calls.turn is
     'Digests that locate a task''s call in its conversation. The format may change.';
+comment on column devart.model_calls.dropped_thinking is
+    'True if the gateway told Anthropic to drop thinking blocks that no longer match the request.';
 comment on column devart.model_calls.request_changes is
     'What had changed in a request that was replayed nevertheless.';
 reset role;
@@ -54996,6 +56702,7 @@ grant execute on function
         text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric,
         uuid[], boolean, int),
     devart.round_up_usd(numeric), devart.child_of_earlier_attempt(uuid, text),
+    devart.may_repeat_child(uuid, text),
     devart.find_tasks(
         text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int,
         devart.task_trust, timestamptz, timestamptz, text, text, text),

@@ -92,5 +92,5 @@ fn about_logs() -> String {
     .chain(bridges)
     .collect();
     let parts = parts.join(", ");
-    format!("Show the log of a part: {parts}, supervisor, setup")
+    format!("Show the log of a part: {parts}, supervisor, setup, or setup-STAGE")
 }
