@@ -67,8 +67,9 @@ const ACTS: &[&str] = &[
 
 /// What it can call beside those: it hears that it is out of service, says what it has spent, and
 /// finds nothing.
-const NO_ACTS: [&str; 5] = [
+const NO_ACTS: [&str; 6] = [
     "agent_heartbeat",
+    "child_of_earlier_attempt",
     "prepare_search",
     "search_knowledge",
     "settle_charge",

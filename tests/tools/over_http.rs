@@ -90,6 +90,8 @@ async fn after_a_restart_only_a_call_that_did_not_run_is_sent_again() -> Result<
             "during the call. The tool may have run",
         ),
     ] {
+        // In one task, a call after a failed one needs a user's decision.
+        let (_, client) = world.task().await?;
         fails(call(&client, "team-x/send", arguments).await?, cause);
     }
     assert_eq!(world.received().len(), 9);

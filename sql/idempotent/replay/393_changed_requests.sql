@@ -164,7 +164,7 @@ $$;
 
 -- An object with the passages that were removed and added, and the values that the recorded
 -- response quotes although only the old request had them. A `once` call without arguments quotes
--- nothing, so there every removed word that looks like an id counts.
+-- nothing, so there any removed word that looks like an id counts, unless the user message has one.
 create or replace function devart_private.compare_requests(
     p_old devart.model_calls, p_response text, p_new devart.model_calls, p_request text
 )
@@ -190,7 +190,7 @@ begin
             where r.value ~ '@|[0-9]{3}' and exists (
                 select from devart.tool_calls c
                 where c.task_id = p_new.task_id and c.asked_by = p_old.id and c.effect = 'once'
-                  and c.arguments = '{}')
+                  and c.arguments = '{}' and devart_private.user_message_of(p_old.id) !~ '[0-9@]')
         ) q, devart_private.as_words(q.value) w (words)
         where btrim(w.words) <> '' and strpos(v_removed_words, w.words) > 0
           and strpos(v_added_words, w.words) = 0

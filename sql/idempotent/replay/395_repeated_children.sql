@@ -56,7 +56,8 @@ $$;
 -- False for anyone but the agent that works on the parent.
 create or replace function devart.may_repeat_child(p_parent_task_id uuid, p_title text)
 returns boolean language plpgsql stable security definer
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
 begin
     return devart.is_my_task_in_progress(p_parent_task_id)
         and devart_private.repeated_child(p_parent_task_id, p_title) is not null;

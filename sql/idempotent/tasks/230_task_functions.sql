@@ -198,7 +198,8 @@ $$;
 -- the parent's model calls. Errors: 55000 it was erased.
 create or replace function devart.child_of_earlier_attempt(p_parent_task_id uuid, p_key text)
 returns setof devart.tasks language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
 begin
     if devart.is_my_task_in_progress(p_parent_task_id) then
         if exists (select from devart.model_calls c where c.task_id = p_parent_task_id) then

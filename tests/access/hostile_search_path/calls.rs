@@ -199,6 +199,8 @@ pub const CALLS: &[(&str, &str)] = &[
     ("devart_agent", "select devart.create_task(
         'keyed child', parent_task_id => '{message}', idempotency_key => 'k')
         from devart.my_tasks_in_progress()"),
+    ("devart_agent", "select devart.create_task(
+        'child without a key', parent_task_id => '{message}', idempotency_key => 'devart:child:a@1')"),
     // money
     ("authenticated", "insert into devart.service_registry (name, budget_usd, period, time_zone)
         values ('third', 10, 'day', 'UTC')"),

@@ -252,6 +252,10 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
     ),
     ("only reads its task", &["gateway_token"]),
     (
+        "finds a child for create_task, and at most frees its key",
+        &["child_of_earlier_attempt"],
+    ),
+    (
         "make and end tasks of runs, as inserts and updates that are steps (workflows::)",
         &[
             "cancel_run",

@@ -45,7 +45,8 @@ class Fields:
 
     def digests(self) -> dict[str, str]:
         """Return a digest of each field, and a second one without the current time if it has it."""
-        present, found = Present(self._started), {}
+        present = Present(self._started)
+        found: dict[str, str] = {}
         for root, context in self._roots.items():
             for name, value in self._fields((root,), context):
                 texts = list(self._texts(value, present))
