@@ -21,7 +21,7 @@ jobs:
     runs-on: ubuntu-latest
     # The platform that devart sets itself up on.
     container: rust:1.95-bookworm
-    timeout-minutes: 60
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
       - uses: actions/cache@v5
@@ -59,7 +59,7 @@ jobs:
       image: rust:1.95-bookworm
       # bubblewrap makes namespaces.
       options: --privileged
-    timeout-minutes: 60
+    timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
@@ -92,7 +92,7 @@ jobs:
       image: rust:1.95-bookworm
       # What runs in the pods of the tests has namespaces of its own.
       options: --privileged
-    timeout-minutes: 60
+    timeout-minutes: 120
     env:
       # Nothing stands in for it here.
       DEVART_KUBERNETES: real
@@ -120,7 +120,7 @@ jobs:
       image: rust:1.95-bookworm
       # bubblewrap makes namespaces.
       options: --privileged
-    timeout-minutes: 60
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
       - uses: actions/cache@v5

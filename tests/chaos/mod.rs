@@ -55,7 +55,7 @@ async fn survives(tasks: usize, plan: fn(usize, &mut StdRng) -> Vec<Disturbance>
     let seed = number("DEVART_CHAOS_SEED")?.unwrap_or_else(rand::random);
     say(&format!("DEVART_CHAOS_SEED={seed} with {tasks} tasks"));
     let mut random = StdRng::seed_from_u64(seed);
-    let mut world = World::create().await?;
+    let mut world = World::create(tasks).await?;
     let mut poison = Poison::new(&mut random);
     let mut more = More {
         runs: Runs::prepare(&world).await?,

@@ -35,8 +35,8 @@ const PRIORITIES: [&str; 4] = ["CRITICAL", "HIGH", "MEDIUM", "LOW"];
 /// The rows of one insert.
 const BATCH: usize = 500;
 
-/// What the first service may spend; then its substitute pays.
-const SMALL_BUDGET: &str = "2";
+/// What the first service may spend for each task, up to two dollars; then its substitute pays.
+const SMALL_BUDGET_PER_TASK: f64 = 0.0004;
 const LARGE_BUDGET: &str = "1000000";
 /// Longer than the leases here, which are of 5 s, and than it takes to rescue the tasks.
 const FROZEN: std::ops::Range<u64> = 9_000..12_000;
@@ -114,7 +114,7 @@ struct Consumer {
 }
 
 impl World {
-    pub async fn create() -> Result<Self> {
+    pub async fn create(tasks: usize) -> Result<Self> {
         let cluster = cluster::durable().await?;
         let pool = PgPoolOptions::new()
             .max_connections(3)
@@ -138,7 +138,7 @@ impl World {
             provider,
             api: Api::start_with(&database, &[]).await?,
             broker: Broker::start().await?,
-            service: services(&pool).await?,
+            service: services(&pool, tasks).await?,
             pool,
             cluster,
             created: 0,
@@ -331,10 +331,11 @@ pub async fn pause(random: &mut StdRng, milliseconds: std::ops::Range<u64>) {
 }
 
 /// A service with a budget that is soon spent, and one that stands in for it then.
-async fn services(pool: &PgPool) -> Result<Uuid> {
+async fn services(pool: &PgPool, tasks: usize) -> Result<Uuid> {
+    let usd = format!("{:.2}", (SMALL_BUDGET_PER_TASK * tasks as f64).min(2.0));
     let substitute = budget::service(pool, "large", LARGE_BUDGET).await?;
     let small = json!({
-        "name": "small", "budget_usd": budget::number(SMALL_BUDGET), "substitute_service_id": substitute,
+        "name": "small", "budget_usd": budget::number(&usd), "substitute_service_id": substitute,
     });
     Ok(budget::service_with(pool, small).await?)
 }

@@ -25,6 +25,12 @@ pub struct Network {
     proxies: Vec<JoinHandle<()>>,
 }
 
+impl Default for Network {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
 impl Network {
     pub fn new() -> Self {
         Self {

@@ -105,7 +105,8 @@ async fn the_conversation_goes_on(db: &Database, api: &Api, agent: Uuid) -> Resu
     let content = user.get(&format!("{path}/files/{input}")).await?;
     assert_eq!(content.text, "\norder 42");
     let stream = user.get(&format!("{path}/stream")).await?;
-    assert!(stream.text.contains("text-delta"), "{}", stream.text);
+    let chunk = "event: chunk\ndata: \"Your \"";
+    assert!(stream.text.contains(chunk), "{}", stream.text);
     let budget = "select budget_usd = 5 from devart.budgets where customer = 'ada'";
     assert_eq!(value(db, budget).await?, true);
     Ok(())

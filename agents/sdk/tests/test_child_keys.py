@@ -1,21 +1,25 @@
 """A later attempt finds the children that were created without a key."""
 
 import time
+from collections.abc import Sequence
 from datetime import datetime, timedelta, timezone
 
 import pytest
 
-from devart import TaskFailed
+from devart import Task, TaskFailed
 from devart.testing import Rehearsal
 
 TODAY = datetime.now(timezone.utc)
 
 
-def children(monkeypatch, first, second):
+def children(
+    monkeypatch: pytest.MonkeyPatch, first: Sequence[str], second: Sequence[str]
+) -> list[list[str]]:
     """Return the ids of the children with these titles, in two attempts that are two days apart."""
-    harness, ids, clock = Rehearsal(), [], time.time
+    harness, clock = Rehearsal(), time.time
+    ids: list[list[str]] = []
 
-    def handle(task):
+    def handle(task: Task) -> None:
         titles = second if ids else first
         ids.append([harness.sdk.create_task(title, parent=task).id for title in titles])
         monkeypatch.setattr(time, "time", lambda: clock() + 2 * 86400)
@@ -25,25 +29,27 @@ def children(monkeypatch, first, second):
     return ids
 
 
-def day(offset):
+def day(offset: int) -> str:
     return f"Report for {(TODAY + timedelta(days=offset)).date()}"
 
 
-def test_identical_children_are_numbered_whatever_their_order(monkeypatch):
+def test_identical_children_are_numbered_whatever_their_order(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     first, second = children(monkeypatch, "AAB", "BAA")
     assert (len(set(first)), second) == (3, [first[2], *first[:2]])
 
 
-def test_the_current_date_does_not_make_another_child(monkeypatch):
+def test_the_current_date_does_not_make_another_child(monkeypatch: pytest.MonkeyPatch) -> None:
     first, second = children(monkeypatch, [day(0)], [day(2)])
     assert second == first
 
 
-def test_a_date_that_is_today_in_only_one_attempt_is_data(monkeypatch):
+def test_a_date_that_is_today_in_only_one_attempt_is_data(monkeypatch: pytest.MonkeyPatch) -> None:
     first, second = children(monkeypatch, [day(0), day(2)], [day(0), day(2), day(3)])
     assert (second[:2], len(set(second))) == (first, 3)
 
 
-def test_the_child_of_another_day_is_not_returned(monkeypatch):
+def test_the_child_of_another_day_is_not_returned(monkeypatch: pytest.MonkeyPatch) -> None:
     with pytest.raises(TaskFailed, match="Give each child a key"):
         children(monkeypatch, [day(-9), day(-8)], [day(-8)])

@@ -22,7 +22,7 @@ from shop_back_end import (
 )
 from shop_tools import Context, Order, Run, agent_with, build, invoice_of, sdk
 
-from devart import Task
+from devart import Task, TaskStopped
 
 mail = MCPServerStreamableHttp(sdk.mcp_server("mail"), client_session_timeout_seconds=60)
 
@@ -170,6 +170,9 @@ async def delegate() -> None:
     text = (await Runner.run(writer, f"{MESSAGE} {now() if option('dated') else ''}")).final_output
     await create_sender(f"{text} {now() if option('dated_child') else ''}", option("key"))
     await sdk.wait_for_children()
+    # The child may have finished before the wait began.
+    if TASK.get().attempt == 1:
+        raise TaskStopped
 
 
 async def remind_twice() -> None:
