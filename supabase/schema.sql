@@ -13858,7 +13858,8 @@ $$;
 -- the parent's model calls. Errors: 55000 it was erased.
 create or replace function devart.child_of_earlier_attempt(p_parent_task_id uuid, p_key text)
 returns setof devart.tasks language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
 begin
     if devart.is_my_task_in_progress(p_parent_task_id) then
         if exists (select from devart.model_calls c where c.task_id = p_parent_task_id) then
@@ -27516,7 +27517,7 @@ $$;
 
 -- An object with the passages that were removed and added, and the values that the recorded
 -- response quotes although only the old request had them. A `once` call without arguments quotes
--- nothing, so there every removed word that looks like an id counts.
+-- nothing, so there any removed word that looks like an id counts, unless the user message has one.
 create or replace function devart_private.compare_requests(
     p_old devart.model_calls, p_response text, p_new devart.model_calls, p_request text
 )
@@ -27542,7 +27543,7 @@ begin
             where r.value ~ '@|[0-9]{3}' and exists (
                 select from devart.tool_calls c
                 where c.task_id = p_new.task_id and c.asked_by = p_old.id and c.effect = 'once'
-                  and c.arguments = '{}')
+                  and c.arguments = '{}' and devart_private.user_message_of(p_old.id) !~ '[0-9@]')
         ) q, devart_private.as_words(q.value) w (words)
         where btrim(w.words) <> '' and strpos(v_removed_words, w.words) > 0
           and strpos(v_added_words, w.words) = 0
@@ -27796,7 +27797,8 @@ $$;
 -- False for anyone but the agent that works on the parent.
 create or replace function devart.may_repeat_child(p_parent_task_id uuid, p_title text)
 returns boolean language plpgsql stable security definer
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
 begin
     return devart.is_my_task_in_progress(p_parent_task_id)
         and devart_private.repeated_child(p_parent_task_id, p_title) is not null;
