@@ -95,6 +95,15 @@ async fn tasks_agents_services_and_budgets_are_managed_by_name_and_short_id() ->
     admin
         .run("budget set agent nobody 1")?
         .refused("no agent matches nobody");
+    for (line, id) in [("-1001 3/day", "-1001"), ("-- -chat 3/day", "-chat")] {
+        let set = admin.ok(&format!("budget set customer {line}"))?;
+        assert!(set.contains(id) && set.contains("$3/day"), "{set}");
+    }
+    admin.ok("task list --customer -1001")?;
+    admin.ok("budget remove customer -1001")?;
+    admin.ok("budget remove customer -- -chat")?;
+    admin.run("budget set total")?.refused("give an amount");
+    admin.run("budget set agent coder")?.refused("'coder'");
 
     let id =
         admin.ok(r#"task create Review --service search --priority high --payload {"a":1}"#)?;

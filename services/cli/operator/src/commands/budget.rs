@@ -3,7 +3,7 @@
 
 mod defaults;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use clap::{Args, Subcommand};
 use rust_decimal::Decimal;
 use serde_json::{Value, json};
@@ -46,13 +46,13 @@ pub enum Budget {
         format: Format,
     },
     /// Create or change a budget
-    #[command(allow_missing_positional = true)]
+    #[command(override_usage = "devart budget set [OPTIONS] <SCOPE> [NAME] <USD[/PERIOD]>")]
     Set {
         #[command(flatten)]
         owner: Owner,
         /// Dollars per day, week or month, such as 20/day; a plain amount never resets
         #[arg(value_name = "USD[/PERIOD]", value_parser = model::budget)]
-        amount: (Decimal, &'static str),
+        amount: Option<Amount>,
     },
     /// Remove a budget
     Remove(Owner),
@@ -69,8 +69,12 @@ pub struct Owner {
     ])]
     scope: String,
     /// An id, a name or a user's email address; omit it for a default and for `total`
+    #[arg(allow_negative_numbers = true)]
     name: Option<String>,
 }
+
+/// Dollars and their period.
+type Amount = (Decimal, &'static str);
 
 /// Runs the command through the API.
 pub async fn run(command: Budget) -> Result<()> {
@@ -80,20 +84,18 @@ pub async fn run(command: Budget) -> Result<()> {
             scope,
             format,
         } => list(all_projects, scope, format).await?,
-        Budget::Set { owner, amount } if owner.is_default()? => {
-            defaults::change(&owner.scope, Some(amount)).await?
+        Budget::Set { mut owner, amount } => {
+            let amount = amount.map_or_else(|| owner.take_amount(), Ok)?;
+            if owner.is_default()? {
+                defaults::change(&owner.scope, Some(amount)).await?;
+            } else if owner.is_members() {
+                set_member_default(amount).await?;
+            } else {
+                set(&owner, amount).await?;
+            }
         }
         Budget::Remove(owner) if owner.is_default()? => {
             defaults::change(&owner.scope, None).await?
-        }
-        Budget::Set {
-            owner,
-            amount: (usd, period),
-        } if owner.is_members() => {
-            let body = json!({"budget_usd": number(usd), "period": period});
-            let remote = Remote::to_change().await?;
-            print_member_default(&remote.put(MEMBER_DEFAULT, &body).await?);
-            say!("{AGENTS_NOT_COVERED}");
         }
         Budget::Remove(owner) if owner.is_members() => {
             let remote = Remote::to_change().await?;
@@ -102,7 +104,6 @@ pub async fn run(command: Budget) -> Result<()> {
                 .await?;
             say!("Removed the default budget per member.");
         }
-        Budget::Set { owner, amount } => set(&owner, amount).await?,
         Budget::Remove(owner) => {
             let remote = Remote::to_change().await?;
             let path = owner.budget(&remote, owner.id(&remote).await?).await?;
@@ -130,6 +131,14 @@ async fn list(all_projects: bool, scope: Option<String>, format: Format) -> Resu
         print_member_default(&remote.get(MEMBER_DEFAULT).await?);
         defaults::print(remote.get(defaults::PATH).await?);
     }
+    Ok(())
+}
+
+async fn set_member_default((usd, period): Amount) -> Result<()> {
+    let body = json!({"budget_usd": number(usd), "period": period});
+    let remote = Remote::to_change().await?;
+    print_member_default(&remote.put(MEMBER_DEFAULT, &body).await?);
+    say!("{AGENTS_NOT_COVERED}");
     Ok(())
 }
 
@@ -177,6 +186,14 @@ async fn set(owner: &Owner, (usd, period): (Decimal, &str)) -> Result<()> {
 }
 
 impl Owner {
+    /// Without a name, the amount stands in its place. clap's `allow_missing_positional` would
+    /// leave no way to give a name that starts with a hyphen.
+    fn take_amount(&mut self) -> Result<Amount> {
+        let last = self.name.take().context("give an amount, such as 20/day")?;
+        model::budget(&last)
+            .map_err(|problem| anyhow!("invalid value '{last}' for <USD[/PERIOD]>: {problem}"))
+    }
+
     fn is_members(&self) -> bool {
         self.scope == "members" && self.name.is_none()
     }

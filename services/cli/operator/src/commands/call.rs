@@ -98,7 +98,7 @@ pub struct List {
     #[arg(long, value_name = "NAME=VALUE")]
     tag: Option<String>,
     /// Only the calls for this customer
-    #[arg(long)]
+    #[arg(long, allow_negative_numbers = true)]
     customer: Option<String>,
     /// Only the calls that this model served
     #[arg(long)]

@@ -37,7 +37,7 @@ pub struct Erase {
 #[group(required = true, multiple = false)]
 struct Subject {
     /// A customer's tasks, runs and calls
-    #[arg(long, value_name = "ID")]
+    #[arg(long, value_name = "ID", allow_negative_numbers = true)]
     customer: Option<String>,
     /// A task, with its children, forks, run, and later turns of its conversation
     #[arg(long, value_name = "ID")]

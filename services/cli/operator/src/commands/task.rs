@@ -142,10 +142,15 @@ pub struct Create {
     )]
     concurrency_limit: Option<i32>,
     /// Your application's id of the customer
-    #[arg(long, value_name = "ID")]
+    #[arg(long, value_name = "ID", allow_negative_numbers = true)]
     customer: Option<String>,
     /// Tasks of the same conversation run one by one, and can read earlier results
-    #[arg(long, value_name = "ID", conflicts_with = "concurrency_key")]
+    #[arg(
+        long,
+        value_name = "ID",
+        conflicts_with = "concurrency_key",
+        allow_negative_numbers = true
+    )]
     conversation: Option<String>,
     /// The most that the task and its children may spend
     #[arg(long, value_name = "USD", allow_negative_numbers = true)]
@@ -176,10 +181,10 @@ pub struct List {
     #[arg(long)]
     run: Option<GivenId>,
     /// Only tasks of this customer
-    #[arg(long, value_name = "ID")]
+    #[arg(long, value_name = "ID", allow_negative_numbers = true)]
     customer: Option<String>,
     /// Only the turns of this conversation
-    #[arg(long, value_name = "ID")]
+    #[arg(long, value_name = "ID", allow_negative_numbers = true)]
     conversation: Option<String>,
     /// Only tasks with these words in the title
     #[arg(long, value_name = "WORDS")]
