@@ -52,6 +52,52 @@ async fn a_question_takes_one_valid_answer() -> Result<()> {
 }
 
 #[tokio::test]
+async fn an_answer_is_checked_for_dates_and_not_for_patterns_that_look_ahead() -> Result<()> {
+    let world = World::start().await?;
+    let task = world.running().await?;
+    let browser = task.browser(&world.app).await?;
+    let mut reader = Reader::open(&browser, &task, "").await?;
+    let ask = |schema| json!({"step": "q", "text": "When?", "schema": schema});
+    let invalid = ask(json!({"pattern": "(?=a"}));
+    refused(task.post("/questions", invalid).await?, 422, "not a valid");
+    let schema = json!({
+        "type": "object",
+        "$defs": {"day": {"type": "string", "format": "date"}},
+        "properties": {
+            "day": {"$ref": "#/$defs/day"},
+            "at": {"anyOf": [{"type": "string", "format": "date-time"}, {"type": "null"}]},
+            "times": {"type": "array", "items": {"type": "string", "format": "time"}},
+            // Pydantic's Decimal.
+            "amount": {"type": "string", "pattern": r"^(?!^[-+.]*$)[+-]?0*\d*\.?\d*$"},
+            "site": {"type": "string", "format": "uri"},
+            "enum": {"pattern": "^[a-z]+$", "not": {"pattern": "^(?=admin)"}},
+            "pattern": {"const": {"pattern": "(?=a)"}},
+        },
+    });
+    task.ok("/questions", ask(schema.clone())).await?;
+    let question = reader.event("question").await?;
+    assert_eq!(question["schema"], schema);
+    let answer = |value| task.answer(&browser, &question["id"], value);
+    for (value, cause) in [
+        (json!({"day": "Friday"}), "at day is not a valid date"),
+        (json!({"day": "2027-02-29"}), "at day is not a valid date"),
+        (json!({"day": "2027-04-31"}), "at day is not a valid date"),
+        (json!({"at": "2027-03-31"}), "at at is not a valid date"),
+        (json!({"times": ["25:00"]}), "at times.0 is not a valid"),
+        (json!({"amount": 3}), "at amount does not match"),
+        (json!({"enum": "A1"}), "at enum does not match"),
+    ] {
+        refused(answer(value).await?, 422, cause);
+    }
+    let valid = json!({
+        "day": "2028-02-29", "at": "2027-12-31T14:30", "times": ["09:00", "23:59:59.5+01:00"],
+        "amount": "1.50", "site": "our shop", "enum": "abc", "pattern": {"pattern": "(?=a)"},
+    });
+    answer(valid).await?.expect(204);
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_question_inside_a_tool_expires() -> Result<()> {
     let world = World::start().await?;
     let task = world.running().await?;

@@ -1,27 +1,5 @@
 -- Questions that a task asks its customer.
 
--- The extension checks schemas, including the cost of their references and patterns, only as part
--- of a manifest. That check skips the top-level type. Errors: 22023.
-create or replace function devart_private.check_answer_schema(p_schema jsonb)
-returns void language plpgsql strict
-set search_path = pg_catalog, pg_temp as $$
-begin
-    perform devart_private.check_json(p_schema, 'schema', 32768);
-    if jsonb_typeof(p_schema) <> 'object' then
-        perform devart_private.refuse_argument('schema', 'must be an object');
-    elsif p_schema ? 'type' and devart_private.misfit(jsonb_set(
-        '{"anyOf": [true, {}]}', '{anyOf,1,type}', p_schema -> 'type'), 'null') is not null then
-        perform devart_private.refuse_argument('schema', 'has an unknown type');
-    end if;
-    perform devart_private.check_agent_manifest(jsonb_build_object(
-        'capabilities', '[]'::jsonb, 'image', 'none@sha256:' || repeat('0', 64),
-        'configuration_schema', p_schema));
-exception when invalid_parameter_value then
-    perform devart_private.refuse_argument(
-        'schema', regexp_replace(sqlerrm, '^(configuration_)?schema ', ''));
-end
-$$;
-
 -- Errors: those of await_event.
 create or replace function devart.ask_question(
     task_id uuid, lease_token uuid, question text, schema jsonb default null,
@@ -110,7 +88,7 @@ begin
                 then 'The question has expired.'
             else 'The task is not waiting for an answer to this question.' end, '55000');
     end if;
-    v_misfit := devart_private.misfit(
+    v_misfit := devart_private.answer_misfit(
         coalesce(v_wait.answer_schema, '{"type": "string"}'), p_answer);
     if v_misfit is not null then
         perform devart_private.refuse_argument('answer', format(

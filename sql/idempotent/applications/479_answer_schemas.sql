@@ -1,0 +1,145 @@
+-- The JSON Schema of a question, and whether an answer fits it.
+
+-- The extension checks schemas, including the cost of their references and patterns, only as part
+-- of a manifest. That check skips the top-level type. Errors: 22023.
+create or replace function devart_private.check_linear_schema(p_schema jsonb)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.check_agent_manifest(jsonb_build_object(
+        'capabilities', '[]'::jsonb, 'image', 'none@sha256:' || repeat('0', 64),
+        'configuration_schema', p_schema));
+end
+$$;
+
+-- Whether a pattern is valid, but needs a lookaround or a backreference, which the linear engine
+-- lacks.
+create or replace function devart_private.needs_backtracking(p_pattern text)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_schema constant jsonb := jsonb_build_object('pattern', p_pattern);
+begin
+    if p_pattern !~ '\(\?<?[=!]|\\[1-9k]'
+       or devart_private.misfit(v_schema, 'null') is not null then
+        return false;
+    end if;
+    perform devart_private.check_linear_schema(v_schema);
+    return false;
+exception when invalid_parameter_value then
+    return true;
+end
+$$;
+
+-- Null for other formats. Seconds and the offset are optional, unlike in RFC 3339: browsers' inputs
+-- omit them, and Pydantic and Zod can accept that.
+create or replace function devart_private.format_pattern(p_format text)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select '^' || case p_format when 'date' then p.day when 'time' then p.clock
+        when 'date-time' then p.day || '[Tt ]' || p.clock end || '$'
+    from (select
+        '((\d\d(0[48]|[2468][048]|[13579][26])|([02468][048]|[13579][26])00)-02-29|\d{4}-('
+            '(0[1-9]|1[0-2])-(0[1-9]|1\d|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31))',
+        '([01]\d|2[0-3]):[0-5]\d(:[0-5]\d(\.\d+)?)?([Zz]|[+-]([01]\d|2[0-3]):?[0-5]\d)?'
+    ) as p (day, clock)
+$$;
+
+-- The schema without the patterns that need backtracking. It accepts whatever the original does, so
+-- a negation or a condition that has such a pattern is dropped as a whole. p_checks_dates adds the
+-- formats of dates and times as patterns.
+create or replace function devart_private.applied_answer_schema(
+    p_schema jsonb, p_checks_dates boolean
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_applied jsonb := p_schema;
+    v_format constant text := devart_private.format_pattern(p_schema ->> 'format');
+    v_key text;
+    v_value jsonb;
+    v_new jsonb;
+begin
+    if jsonb_typeof(p_schema) = 'array' then
+        return (
+            select coalesce(jsonb_agg(
+                devart_private.applied_answer_schema(e.value, p_checks_dates) order by e.n), '[]')
+            from jsonb_array_elements(p_schema) with ordinality as e (value, n));
+    elsif jsonb_typeof(p_schema) <> 'object' then
+        return p_schema;
+    end if;
+    for v_key, v_value in
+        select e.key, e.value from jsonb_each(p_schema) e
+        where e.key not in ('const', 'enum', 'default', 'examples')
+          and jsonb_typeof(e.value) in ('object', 'array')
+    loop
+        if v_key in ('properties', 'patternProperties', '$defs', 'definitions', 'dependentSchemas')
+           and jsonb_typeof(v_value) = 'object' then
+            select coalesce(jsonb_object_agg(
+                e.key, devart_private.applied_answer_schema(e.value, p_checks_dates)), '{}')
+            into v_new from jsonb_each(v_value) e;
+        else
+            v_new := devart_private.applied_answer_schema(v_value, p_checks_dates);
+        end if;
+        v_applied := v_applied || jsonb_build_object(v_key, v_new);
+        if v_key in ('not', 'if', 'oneOf') and jsonb_path_exists(v_new, '$.**."x-skipped"') then
+            v_applied := v_applied - v_key || '{"x-skipped": true}' || case v_key
+                when 'oneOf' then jsonb_build_object('anyOf', v_new) else '{}' end;
+        end if;
+    end loop;
+    if jsonb_typeof(p_schema -> 'pattern') = 'string'
+       and devart_private.needs_backtracking(p_schema ->> 'pattern') then
+        v_applied := v_applied - 'pattern' || '{"x-skipped": true}';
+    end if;
+    if jsonb_typeof(p_schema -> 'patternProperties') = 'object' and exists (
+        select from jsonb_object_keys(p_schema -> 'patternProperties') as k (pattern)
+        where devart_private.needs_backtracking(k.pattern)
+    ) then
+        v_applied := v_applied - '{patternProperties,additionalProperties}'::text[]
+            || '{"x-skipped": true}';
+    end if;
+    if p_checks_dates and v_format is not null then
+        v_applied := v_applied || jsonb_build_object('allOf', coalesce(v_applied -> 'allOf', '[]')
+            || jsonb_build_object('pattern', v_format));
+    end if;
+    return v_applied;
+end
+$$;
+
+-- Errors: 22023.
+create or replace function devart_private.check_answer_schema(p_schema jsonb)
+returns void language plpgsql strict
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.check_json(p_schema, 'schema', 32768);
+    if jsonb_typeof(p_schema) <> 'object' then
+        perform devart_private.refuse_argument('schema', 'must be an object');
+    elsif p_schema ? 'type' and devart_private.misfit(jsonb_set(
+        '{"anyOf": [true, {}]}', '{anyOf,1,type}', p_schema -> 'type'), 'null') is not null then
+        perform devart_private.refuse_argument('schema', 'has an unknown type');
+    end if;
+    perform devart_private.check_linear_schema(
+        devart_private.applied_answer_schema(p_schema, false));
+exception when invalid_parameter_value then
+    perform devart_private.refuse_argument(
+        'schema', regexp_replace(sqlerrm, '^(configuration_)?schema ', ''));
+end
+$$;
+
+-- As misfit, with the formats of dates and times.
+create or replace function devart_private.answer_misfit(p_schema jsonb, p_answer jsonb)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_misfit constant jsonb := devart_private.misfit(
+        devart_private.applied_answer_schema(p_schema, true), p_answer);
+begin
+    if v_misfit is null then
+        return null;
+    end if;
+    return coalesce(
+        devart_private.misfit(devart_private.applied_answer_schema(p_schema, false), p_answer),
+        v_misfit || jsonb_build_object('problem', 'is not a valid date or time: write a date as '
+            '2027-03-31, a time as 14:30:00Z, and both as 2027-03-31T14:30:00Z'));
+end
+$$;
