@@ -2,6 +2,7 @@
 
 mod files;
 mod interruptions;
+mod outages;
 mod outcomes;
 mod resume;
 mod tasks;

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use devart_kit::db;
 use rust_decimal::Decimal;
 use serde_json::Value;
 
@@ -17,8 +18,8 @@ use crate::turn::Reply;
 use crate::usage::{self, INPUT, OUTPUT, Usage};
 use crate::{conversation, observe, prefixes, provider_objects, wire};
 
-/// How long a settlement is retried while the database is away. After that the hold is presumed
-/// spent.
+/// How long a settlement that the database refuses is retried. After that the hold is presumed
+/// spent. The time of an outage counts only once the gateway is stopping.
 const RETRY_FOR: Duration = Duration::from_secs(300);
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -146,7 +147,7 @@ impl Held {
     }
 
     async fn retry(self, ending: Arc<Ending>) {
-        let until = Instant::now() + RETRY_FOR;
+        let mut until = Instant::now() + RETRY_FOR;
         loop {
             tokio::time::sleep(RETRY_INTERVAL).await;
             let Err(error) = self.store(&ending, true).await else {
@@ -154,6 +155,9 @@ impl Held {
             };
             let code = error.as_database_error().and_then(|it| it.code());
             let is_bad_data = code.is_some_and(|code| code.starts_with("22"));
+            if is_outage(&error) && !self.gateway.tasks.is_closed() {
+                until = Instant::now() + RETRY_FOR;
+            }
             if is_bad_data || Instant::now() > until {
                 let call_id = self.admission.call_id;
                 tracing::error!(%call_id, %error, "a call will be presumed spent: {error}");
@@ -161,4 +165,12 @@ impl Held {
             }
         }
     }
+}
+
+/// Whether the database is away or read-only, as opposed to refusing this call.
+fn is_outage(error: &sqlx::Error) -> bool {
+    let code = error.as_database_error().and_then(|it| it.code());
+    matches!(error, sqlx::Error::PoolTimedOut)
+        || db::is_connection_error(error)
+        || code.is_some_and(|it| it == "25006" || it.starts_with("53"))
 }

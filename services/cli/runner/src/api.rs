@@ -1,6 +1,8 @@
 //! Calls to the HTTP API as an agent.
 
 use std::fmt;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use anyhow::Result;
@@ -12,7 +14,7 @@ use uuid::Uuid;
 
 /// Longer than a claim waits for a task.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(40);
-/// Outlasts a restart of the API or the database.
+/// How long a request is repeated after a temporary failure. An outage is waited out in full.
 const RETRY_FOR: Duration = Duration::from_secs(120);
 
 /// A request that did not succeed.
@@ -28,6 +30,11 @@ impl Failure {
     /// Whether the same request may succeed later.
     pub fn is_temporary(&self) -> bool {
         self.code != "no_gateway" && matches!(self.status, None | Some(408 | 429 | 500..))
+    }
+
+    /// Whether the API or its database is away.
+    pub fn is_outage(&self) -> bool {
+        self.is_temporary() && matches!(self.status, None | Some(502..=504))
     }
 
     /// Whether the task no longer belongs to this attempt.
@@ -51,6 +58,7 @@ pub struct Api {
     pub url: String,
     key_header: &'static str,
     key: String,
+    is_impatient: Arc<AtomicBool>,
 }
 
 impl Api {
@@ -61,6 +69,7 @@ impl Api {
             url: url.trim_end_matches('/').to_owned(),
             key_header: "X-Agent-Key",
             key: key.trim().to_owned(),
+            is_impatient: Arc::default(),
         })
     }
 
@@ -81,7 +90,34 @@ impl Api {
     /// Sends a request, and repeats it with the same idempotency key while the API is unavailable.
     pub async fn change(&self, method: Method, path: &str, body: &Value) -> Result<Value, Failure> {
         let key = Some(Uuid::new_v4());
-        retrying(|| self.send(method.clone(), path, Some(body), key)).await
+        self.retrying(|| self.send(method.clone(), path, Some(body), key))
+            .await
+    }
+
+    /// Repeats a request while the API is unavailable.
+    pub async fn retrying<T, F>(&self, send: impl Fn() -> F) -> Result<T, Failure>
+    where
+        F: Future<Output = Result<T, Failure>>,
+    {
+        let mut deadline = Instant::now() + RETRY_FOR;
+        loop {
+            match send().await {
+                Err(failure) if failure.is_outage() => {
+                    if self.is_impatient.load(Ordering::Relaxed) {
+                        return Err(failure);
+                    }
+                    deadline = Instant::now() + RETRY_FOR;
+                }
+                Err(failure) if failure.is_temporary() && Instant::now() < deadline => (),
+                outcome => return outcome,
+            }
+            sleep(Duration::from_secs(1)).await;
+        }
+    }
+
+    /// From now on, no request waits for the end of an outage.
+    pub fn stop_waiting(&self) {
+        self.is_impatient.store(true, Ordering::Relaxed);
     }
 
     /// Sends a request once. An empty response is null.
@@ -137,22 +173,6 @@ impl Api {
             detail: problem["detail"]
                 .as_str()
                 .map_or_else(foreign, str::to_owned),
-        }
-    }
-}
-
-/// Repeats a request while the API is unavailable.
-pub async fn retrying<T, F>(send: impl Fn() -> F) -> Result<T, Failure>
-where
-    F: Future<Output = Result<T, Failure>>,
-{
-    let deadline = Instant::now() + RETRY_FOR;
-    loop {
-        match send().await {
-            Err(failure) if failure.is_temporary() && Instant::now() < deadline => {
-                sleep(Duration::from_secs(1)).await;
-            }
-            outcome => return outcome,
         }
     }
 }

@@ -36,6 +36,8 @@ enum Outcome {
     /// Another attempt would fail in the same way.
     FailedPermanently(String),
     Crashed(String),
+    /// It failed, and devart was unavailable while it ran.
+    MetOutage(String),
     Untrusted,
     Interrupted(Interruption),
 }
@@ -116,6 +118,7 @@ impl Attempt<'_> {
             };
             self.log(note).await;
         }
+        let missed_beats = self.leases.missed_beats();
         let starting = || format!("starting {}", self.program.executable.display());
         let mut process = Process::start(&mut command).with_context(starting)?;
 
@@ -165,7 +168,11 @@ impl Attempt<'_> {
             return Ok(Outcome::Interrupted(interruption));
         }
         let printed = format!("{}\n{errors}", output::end_of(&result, ERROR_BYTES));
-        Ok(self.diagnose(status, printed.trim()).await)
+        let met_outage = self.leases.missed_beats() > missed_beats;
+        Ok(match self.diagnose(status, printed.trim()).await {
+            Outcome::Failed(error) if met_outage => Outcome::MetOutage(error),
+            outcome => outcome,
+        })
     }
 
     /// Whether an exit status of 0 means that the work was done.
@@ -210,7 +217,7 @@ impl Attempt<'_> {
     /// Null if this attempt has made none.
     async fn last_model_call(&self) -> Result<Value, Failure> {
         let path = format!("/api/model-calls?task_id={}&limit=1", self.lease.task_id);
-        let page = self.api.get(&path).await?;
+        let page = self.api.retrying(|| self.api.get(&path)).await?;
         let call = page["items"].get(0);
         let call = call.filter(|it| it["attempt"] == self.task["attempt"]);
         Ok(call.cloned().unwrap_or_default())
@@ -242,6 +249,13 @@ impl Attempt<'_> {
                 self.log(&cause).await;
                 self.leases.expire(self.api, self.lease).await?;
                 return Ok(format!("requeued: {cause}"));
+            }
+            Outcome::MetOutage(error) => {
+                let reason = "devart was unavailable while the command ran";
+                self.log(reason).await;
+                let body = json!({"error": error, "for_now": true});
+                self.change(Method::POST, "decline", body).await?;
+                return Ok(format!("requeued: {reason}"));
             }
             Outcome::Untrusted => {
                 let reason = "it has untrusted input, and --allow-untrusted is not set";

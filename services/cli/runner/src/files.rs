@@ -9,7 +9,7 @@ use anyhow::{Context, Result, ensure};
 use nix::fcntl::OFlag;
 use reqwest::{Method, Url};
 
-use crate::api::{Api, Failure, retrying};
+use crate::api::{Api, Failure};
 use crate::leases::Lease;
 
 const MAX_BYTES: u64 = 25 << 20;
@@ -19,7 +19,7 @@ const MAX_FILES: usize = 100;
 /// take a customer's file beside it for its own settings.
 pub async fn download_inputs(api: &Api, lease: Lease, work: &Path) -> Result<Vec<String>> {
     let list = format!("/api/tasks/{}/files", lease.task_id);
-    let files = match retrying(|| api.get(&list)).await {
+    let files = match api.retrying(|| api.get(&list)).await {
         // An older API.
         Err(failure) if failure.status == Some(404) => return Ok(Vec::new()),
         files => files?,
@@ -35,7 +35,9 @@ pub async fn download_inputs(api: &Api, lease: Lease, work: &Path) -> Result<Vec
         // A resumed attempt keeps what the earlier one made of the file.
         if work.join(&path).symlink_metadata().is_err() {
             let url = format!("{list}/{id}");
-            let content = retrying(|| api.bytes(api.request(Method::GET, &url))).await?;
+            let content = api
+                .retrying(|| api.bytes(api.request(Method::GET, &url)))
+                .await?;
             save(work, &path, &content).with_context(|| format!("writing {path}"))?;
         }
         paths.push(path);
@@ -112,6 +114,6 @@ async fn upload(api: &Api, lease: Lease, root: &Path, path: &Path) -> Result<()>
         let request = api.request(Method::POST, &url).body(content.clone());
         api.bytes(request.header("X-Lease-Token", lease.lease_token.to_string()))
     };
-    retrying(send).await?;
+    api.retrying(send).await?;
     Ok(())
 }

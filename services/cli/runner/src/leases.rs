@@ -1,6 +1,7 @@
 //! Heartbeats: they extend the leases of running tasks, and find out which tasks must end.
 
 use std::collections::HashMap;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -54,6 +55,7 @@ pub struct Leases {
     running: Arc<Mutex<HashMap<Lease, Option<oneshot::Sender<Interruption>>>>>,
     /// Shared by the heartbeats in flight.
     beats: Arc<RwLock<()>>,
+    missed_beats: Arc<AtomicU64>,
 }
 
 impl Leases {
@@ -78,6 +80,11 @@ impl Leases {
             .await
     }
 
+    /// How many heartbeats have met an outage.
+    pub fn missed_beats(&self) -> u64 {
+        self.missed_beats.load(Ordering::Relaxed)
+    }
+
     pub fn requeue_all(&self, reason: &str) {
         for lease in self.all() {
             self.interrupt(lease, Interruption::Requeue(reason.to_owned()));
@@ -88,24 +95,35 @@ impl Leases {
     pub async fn keep(self, api: Api, on_deactivated: impl Fn()) {
         let mut is_failing = false;
         loop {
-            let outcome = timeout(BEAT_TIMEOUT, self.beat(&api)).await;
+            let outcome = self.beat(&api).await;
             match &outcome {
-                Ok(Ok(response)) if response["stop"] == true => on_deactivated(),
-                Ok(Err(failure)) if failure.status == Some(401) => {
+                Some(Ok(response)) if response["stop"] == true => on_deactivated(),
+                Some(Err(failure)) if failure.status == Some(401) => {
                     for lease in self.all() {
                         self.interrupt(lease, Interruption::LeaseLost);
                     }
                 }
-                Ok(Err(failure)) if !is_failing => warn!("heartbeat failed, retrying: {failure}"),
+                Some(Err(failure)) if !is_failing => warn!("heartbeat failed, retrying: {failure}"),
                 _ => (),
             }
-            is_failing = matches!(outcome, Ok(Err(_)));
+            is_failing = matches!(outcome, Some(Err(_)));
             sleep(INTERVAL).await;
         }
     }
 
-    /// Sends one heartbeat, and interrupts the attempts that must end.
-    pub async fn beat(&self, api: &Api) -> Result<Value, Failure> {
+    /// Sends one heartbeat, and interrupts the attempts that must end. None if it timed out.
+    pub async fn beat(&self, api: &Api) -> Option<Result<Value, Failure>> {
+        let outcome = timeout(BEAT_TIMEOUT, self.send_beat(api)).await.ok();
+        if outcome
+            .as_ref()
+            .is_none_or(|it| it.as_ref().is_err_and(Failure::is_outage))
+        {
+            self.missed_beats.fetch_add(1, Ordering::Relaxed);
+        }
+        outcome
+    }
+
+    async fn send_beat(&self, api: &Api) -> Result<Value, Failure> {
         let _in_flight = self.beats.read().await;
         let leases = self.all();
         let tokens: Vec<_> = leases.iter().map(|it| it.lease_token).collect();

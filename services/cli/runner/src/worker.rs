@@ -45,7 +45,7 @@ pub async fn run(api: Api, program: Program, options: Options) -> Result<()> {
     });
     let (drain, mut draining) = watch::channel(false);
     let mut background = JoinSet::new();
-    background.spawn(handle_signals(worker.leases.clone(), drain.clone())?);
+    background.spawn(handle_signals(worker.clone(), drain.clone())?);
     background.spawn(worker.leases.clone().keep(worker.api.clone(), move || {
         if !drain.send_replace(true) {
             say!("The agent is deactivated. Exiting when the running tasks have finished.");
@@ -63,7 +63,10 @@ pub async fn run(api: Api, program: Program, options: Options) -> Result<()> {
     outcome
 }
 
-fn handle_signals(leases: Leases, drain: watch::Sender<bool>) -> Result<impl Future<Output = ()>> {
+fn handle_signals(
+    worker: Arc<Worker>,
+    drain: watch::Sender<bool>,
+) -> Result<impl Future<Output = ()>> {
     let mut terminate = signal(SignalKind::terminate())?;
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut hangup = signal(SignalKind::hangup())?;
@@ -75,7 +78,10 @@ fn handle_signals(leases: Leases, drain: watch::Sender<bool>) -> Result<impl Fut
                 _ = hangup.recv() => (),
             }
             match drain.send_replace(true) {
-                true => leases.requeue_all("the runner is shutting down"),
+                true => {
+                    worker.api.stop_waiting();
+                    worker.leases.requeue_all("the runner is shutting down");
+                }
                 false => say!("Finishing the running tasks. Press Ctrl-C again to requeue them."),
             }
         }
