@@ -8,9 +8,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use devart_kit::config::{PoolArgs, Pooler};
-use devart_kit::db::{self, AsCaller, Caller, OneTrip, Role};
+use devart_kit::db::{self, AsCaller, Caller, OneTrip, Pool, Role};
 use serde_json::{Value, json};
-use sqlx::PgPool;
 use uuid::Uuid;
 
 use crate::support::api::Api;
@@ -24,7 +23,7 @@ const HEARTBEAT: &str = "select devart_private.agent_heartbeat_as($1, $2, null)"
 /// One connection, so that the next user gets that of the one before.
 struct World {
     db: Database,
-    pool: PgPool,
+    pool: Pool,
     agent: Uuid,
     caller: Caller,
 }
@@ -75,7 +74,7 @@ impl World {
         let (role, claims): (String, Option<String>) = sqlx::query_as(
             "select current_user::text, nullif(current_setting('request.jwt.claims', true), '')",
         )
-        .fetch_one(&self.pool)
+        .fetch_one(OneTrip::Alone(&self.pool))
         .await
         .context(after.to_owned())?;
         assert_eq!((role.as_str(), claims), ("authenticator", None), "{after}");
@@ -165,7 +164,7 @@ async fn a_call_does_no_more_than_the_callers_role_may() -> Result<()> {
     assert!(!calls.is_empty());
     for call in calls {
         let refused = sqlx::query(sqlx::AssertSqlSafe(call.clone()))
-            .execute(&world.pool)
+            .execute(OneTrip::Alone(&world.pool))
             .await;
         assert_eq!(sqlstate(&refused), "42501", "{call}");
         world.assert_nothing_is_left(&call).await?;
@@ -197,7 +196,7 @@ async fn a_statement_that_fails_leaves_nothing() -> Result<()> {
     )
     .bind(world.caller.role())
     .bind(world.caller.claims())
-    .execute(&world.pool)
+    .execute(OneTrip::Alone(&world.pool))
     .await;
     assert!(failed.is_err());
     world.assert_nothing_is_left("an error of a call").await
@@ -218,7 +217,7 @@ async fn a_role_that_cannot_be_taken_on_leaves_nothing() -> Result<()> {
     world.pool = db::lazy_pool(options, &args);
     assert_eq!(sqlstate(&world.change().await), "42501");
     let next: String = sqlx::query_scalar("select current_user::text")
-        .fetch_one(&world.pool)
+        .fetch_one(OneTrip::Alone(&world.pool))
         .await?;
     assert_eq!(next, "outsider");
     world.pool.close().await;

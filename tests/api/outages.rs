@@ -3,13 +3,16 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use devart_kit::config::{PoolArgs, Pooler};
+use devart_kit::db::{self, OneTrip};
 use serde_json::json;
+use sqlx::{Connection, PgConnection};
 
 use crate::support::api::Api;
 use crate::support::network::{Network, State};
 use crate::support::queue::{claim, complete, create, status};
 use crate::support::wait::{eventually, within};
-use crate::support::{Database, run_sql};
+use crate::support::{Database, cluster, run_sql};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn leases_and_holds_that_nobody_could_renew_get_one_fresh_period() -> Result<()> {
@@ -94,6 +97,92 @@ async fn the_scheduler_leaves_a_silent_connection() -> Result<()> {
         async || (status(&db.owner, task).await.ok()? == "TODO").then_some(()),
     )
     .await;
+    eventually("the other pools have recovered", async || {
+        let ready = anybody.get("/readyz").await.ok()?;
+        let listed = anybody.get("/api/tasks").await.ok()?;
+        (ready.status == 200 && listed.status == 200).then_some(())
+    })
+    .await;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_pool_keeps_its_place_whenever_the_server_goes_silent() -> Result<()> {
+    let db = Database::create().await?;
+    let mut network = Network::new();
+    let target = db.cluster().port();
+    let port = network.lead_to(target).await?;
+    let url = db.authenticator_url();
+    let url = url.replace(&format!(":{target}/"), &format!(":{port}/"));
+    let args = PoolArgs {
+        max_connections: 1,
+        acquire_timeout: Duration::from_secs(20),
+        statement_timeout: Duration::from_secs(1),
+        pooler: Pooler::None,
+        direct_url: None,
+    };
+    let pool = db::lazy_pool(db::connect_options(&url, "a service", &args)?, &args);
+    let ask = async || sqlx::query("select").execute(OneTrip::Alone(&pool)).await;
+    // Directly after a statement, and after the time from which an idle connection is pinged.
+    for idle in [0, 1500] {
+        eventually("the pool has a connection", async || ask().await.ok()).await;
+        network.set(State::Silent);
+        tokio::time::sleep(Duration::from_millis(50 + idle)).await;
+        network.set(State::Whole);
+        let met_silence = ask().await.is_err();
+        assert!(!met_silence || idle == 0);
+    }
+    eventually("the pool has a connection", async || ask().await.ok()).await;
+    assert_eq!(pool.size(), 1);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_commit_that_no_standby_has_confirmed_is_not_acknowledged_again() -> Result<()> {
+    let cluster = cluster::durable().await?;
+    let url = cluster.url(cluster::DATABASE);
+    let mut observer = PgConnection::connect(&url).await?;
+    let require = |names: &str| {
+        let set = format!("alter system set synchronous_standby_names = '{names}'");
+        cluster.psql("postgres", &set)?;
+        cluster.psql("postgres", "select pg_reload_conf()")
+    };
+    require("absent")?;
+    let send = |sql: &'static str| {
+        let url = url.clone();
+        tokio::spawn(async move {
+            let mut session = PgConnection::connect(&url).await?;
+            sqlx::query(sql).execute(&mut session).await
+        })
+    };
+    // Ends the session that waits for the standby, which makes its commit visible.
+    let mut end_wait = async || {
+        let end = "select pg_terminate_backend(pid, 5000) from pg_stat_activity
+            where wait_event = 'SyncRep'";
+        let ended = sqlx::query(end).execute(&mut observer).await;
+        ended.map(|it| it.rows_affected() > 0)
+    };
+    let mut waits = async |sql| -> Result<bool> {
+        let request = send(sql);
+        while !request.is_finished() {
+            end_wait().await?;
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+        Ok(request.await?.is_err())
+    };
+    // The setting takes effect some time after the reload.
+    while !waits("select pg_logical_emit_message(true, 'probe', '')").await? {}
+    let create = "select devart.create_task('t', idempotency_key => 'key')";
+    assert!(waits(create).await?);
+    assert!(
+        waits(create).await?,
+        "the repeated request was acknowledged"
+    );
+    require("")?;
+    let count = sqlx::query_scalar("select count(*) from devart.tasks");
+    let count: i64 = count.fetch_one(&mut observer).await?;
+    assert_eq!(count, 1);
+    send(create).await??;
     Ok(())
 }
 

@@ -83,7 +83,8 @@ pub async fn serve(
     if !config.maintain_interval.is_zero() {
         let (state, shutdown) = (state.clone(), shutdown.clone());
         tokio::spawn(async move {
-            state.maintenance.run(&state.pools, shutdown).await;
+            let pool = state.pools.upkeep.clone();
+            state.maintenance.run(pool, shutdown).await;
         });
     }
     let door = Door {

@@ -53,13 +53,13 @@ use std::time::Duration;
 use anyhow::Context;
 use axum::response::IntoResponse;
 use devart_kit::connections::{self, Door, Places, Times};
+use devart_kit::db::Pool;
 use devart_kit::endpoint::ReadyCheck;
 use devart_kit::health::database_problem;
 use devart_kit::startup_check::StartupCheck;
 use devart_kit::{db, descriptors};
 use metrics_exporter_prometheus::PrometheusHandle;
 use secrecy::ExposeSecret;
-use sqlx::PgPool;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::{AbortOnDropHandle, TaskTracker};
@@ -146,7 +146,7 @@ pub async fn serve(
     Ok(())
 }
 
-fn ready_check(pool: PgPool, shutdown: CancellationToken) -> ReadyCheck {
+fn ready_check(pool: Pool, shutdown: CancellationToken) -> ReadyCheck {
     Arc::new(move || {
         let (pool, shutdown) = (pool.clone(), shutdown.clone());
         Box::pin(async move {

@@ -2,10 +2,9 @@
 
 use std::collections::HashMap;
 
-use devart_kit::db::OneTrip;
+use devart_kit::db::{OneTrip, Pool};
 use devart_kit::outbox::HandlerError;
 use serde_json::Value;
-use sqlx::PgPool;
 
 use crate::files::Changes;
 use crate::pull::Place;
@@ -13,11 +12,11 @@ use crate::pull::Place;
 /// The door to what the database knows of GitHub.
 #[derive(Debug, Clone)]
 pub struct Store {
-    pool: PgPool,
+    pool: Pool,
 }
 
 impl Store {
-    pub fn new(pool: PgPool) -> Self {
+    pub fn new(pool: Pool) -> Self {
         Self { pool }
     }
 

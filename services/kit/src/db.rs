@@ -1,20 +1,17 @@
 //! The door to Postgres: one pool per process, one role per transaction.
 
 mod caller;
-mod last_failure;
 mod liveness;
 mod login;
 mod one_trip;
+mod pool;
 mod timeouts;
 mod transaction;
 
-use std::time::Duration;
-
 use devart_core::libpq_url;
 use secrecy::ExposeSecret;
-use sqlx::postgres::{PgConnectOptions, PgDatabaseError, PgPoolOptions, PgSeverity};
-use sqlx::{Connection, PgConnection, PgPool};
-use tokio::time::timeout;
+use sqlx::PgConnection;
+use sqlx::postgres::{PgConnectOptions, PgDatabaseError, PgSeverity};
 use tokio_util::sync::CancellationToken;
 
 use crate::config::{PoolArgs, Pooler};
@@ -23,17 +20,8 @@ use crate::listener::Listener;
 pub use caller::{AsCaller, Caller, Role};
 pub use liveness::{Asking, Pulse};
 pub use one_trip::OneTrip;
-use timeouts::Timeouts;
+pub use pool::{Pool, lazy_pool};
 pub use transaction::{Transaction, begin, begin_as};
-
-/// A connection idle for longer is tried before it is handed out. Busy ones are not, unless another
-/// was found dead meanwhile: that would be one more round trip for every request, and [`retrying`]
-/// and [`OneTrip`] cope with a dead one.
-const TEST_AFTER_IDLE: Duration = Duration::from_secs(1);
-
-/// How long the answer to that may take. A network that was cut says nothing, so a pool of silent
-/// connections would cost a whole `acquire_timeout` for each of them.
-const TEST_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Connection options for `url`, which may be written in any way that libpq reads, with the limits
 /// every service works under.
@@ -103,45 +91,11 @@ fn parse(url: &str) -> Result<PgConnectOptions, sqlx::Error> {
     Ok(options)
 }
 
-/// How long a returned connection may take to respond.
-const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// A pool that connects on first use, so that a service starts while Postgres is still down.
-pub fn lazy_pool(options: PgConnectOptions, args: &PoolArgs) -> PgPool {
-    let pool = PgPoolOptions::new()
-        .max_connections(args.max_connections)
-        .acquire_timeout(args.acquire_timeout)
-        .test_before_acquire(false)
-        // The driver pings a returned connection without a timeout, so a silent server would
-        // occupy its place in the pool forever. This ping comes first.
-        .after_release(|connection, _| {
-            Box::pin(async move {
-                let tested = timeout(RELEASE_TIMEOUT, connection.ping()).await;
-                tested.unwrap_or_else(|_| Err(timeouts::silence()))?;
-                Ok(true)
-            })
-        })
-        .before_acquire(|connection, meta| {
-            Box::pin(async move {
-                if meta.idle_for > TEST_AFTER_IDLE || last_failure::falls_on(meta.idle_for) {
-                    let tested = timeout(TEST_TIMEOUT, connection.ping()).await;
-                    tested
-                        .unwrap_or_else(|_| Err(timeouts::silence()))
-                        .inspect_err(|_| last_failure::raise())?;
-                }
-                Ok(true)
-            })
-        })
-        .connect_lazy_with(options);
-    Timeouts::new(args).note(&pool);
-    pool
-}
-
 /// The database as a sidecar knows it: connections to call functions with, and one to be woken by.
 #[derive(Debug, Clone)]
 pub struct Database {
     /// For calls.
-    pub pool: PgPool,
+    pub pool: Pool,
     /// For wake-ups.
     pub listener: Listener,
     /// Whether it answers.
@@ -172,16 +126,16 @@ impl Database {
 ///
 /// # Errors
 /// Those of `attempt`.
-pub async fn retrying<T, F>(pool: &PgPool, mut attempt: impl FnMut() -> F) -> Result<T, sqlx::Error>
+pub async fn retrying<T, F>(pool: &Pool, mut attempt: impl FnMut() -> F) -> Result<T, sqlx::Error>
 where
     F: Future<Output = Result<T, sqlx::Error>>,
 {
-    let mut attempts_left = pool.options().get_max_connections();
+    let mut attempts_left = pool.max_connections();
     loop {
         match attempt().await {
             // Whoever met silence has waited long enough.
             Err(error) if is_connection_error(&error) && !timeouts::is_silence(&error) => {
-                last_failure::raise();
+                pool.close_idle();
                 if attempts_left == 0 {
                     return Err(error);
                 }
@@ -241,6 +195,8 @@ pub fn is_closed_database(error: &sqlx::Error) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
 
     #[test]

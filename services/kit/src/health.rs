@@ -3,9 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
 
-use sqlx::PgPool;
-
-use crate::db::OneTrip;
+use crate::db::{OneTrip, Pool};
 
 /// A probe that hangs is as useless as one that fails.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -73,7 +71,7 @@ impl DatabaseProblem {
 }
 
 /// Why the database cannot serve this program; none when it can.
-pub async fn database_problem(pool: &PgPool) -> Option<DatabaseProblem> {
+pub async fn database_problem(pool: &Pool) -> Option<DatabaseProblem> {
     let problem = tokio::time::timeout(PROBE_TIMEOUT, probe(pool))
         .await
         .unwrap_or(Some(DatabaseProblem::Away));
@@ -83,7 +81,7 @@ pub async fn database_problem(pool: &PgPool) -> Option<DatabaseProblem> {
     problem
 }
 
-async fn probe(pool: &PgPool) -> Option<DatabaseProblem> {
+async fn probe(pool: &Pool) -> Option<DatabaseProblem> {
     let problem: sqlx::Result<Option<String>> =
         sqlx::query_scalar("select devart_private.readiness($1)")
             .bind(MIGRATIONS)
@@ -98,7 +96,7 @@ async fn probe(pool: &PgPool) -> Option<DatabaseProblem> {
 }
 
 /// Asked only while there is reason to: the answer costs half a megabyte of writing.
-async fn disk_problem(pool: &PgPool) -> Option<DatabaseProblem> {
+async fn disk_problem(pool: &Pool) -> Option<DatabaseProblem> {
     let can_grow = sqlx::query_scalar("select devart_private.can_grow()");
     if let Ok(true) = can_grow.fetch_one(OneTrip::Alone(pool)).await {
         DISK_IS_FULL.store(false, Relaxed);

@@ -4,11 +4,10 @@
 
 use std::time::Duration;
 
-use sqlx::PgPool;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
-use crate::db::OneTrip;
+use crate::db::{OneTrip, Pool};
 use crate::health::{DatabaseProblem, MIGRATIONS, database_problem, has_had_our_schema};
 
 /// A database that is away is waited for.
@@ -72,7 +71,7 @@ pub struct StartupCheck {
 
 impl StartupCheck {
     /// Begins to ask. `shutdown` is cancelled if the program may not stay.
-    pub fn ask(pool: PgPool, shutdown: &CancellationToken) -> Self {
+    pub fn ask(pool: Pool, shutdown: &CancellationToken) -> Self {
         let stop = shutdown.clone();
         let asking = tokio::spawn(async move {
             let answer = stop.run_until_cancelled(other_schema(&pool)).await;
@@ -101,7 +100,7 @@ impl StartupCheck {
     }
 }
 
-async fn other_schema(pool: &PgPool) -> Option<OtherSchema> {
+async fn other_schema(pool: &Pool) -> Option<OtherSchema> {
     loop {
         let problem = database_problem(pool).await;
         // Others of this process ask, too.
@@ -116,7 +115,7 @@ async fn other_schema(pool: &PgPool) -> Option<OtherSchema> {
     }
 }
 
-async fn older_schema(pool: &PgPool) -> OtherSchema {
+async fn older_schema(pool: &Pool) -> OtherSchema {
     let applied: Result<Vec<String>, sqlx::Error> = sqlx::query_scalar(APPLIED)
         .bind(MIGRATIONS)
         .bind(DatabaseProblem::OlderSchema.to_string())

@@ -2,12 +2,11 @@
 //!
 //! Two databases with one namespace would each take the other's sandboxes for orphans.
 
-use devart_kit::db::OneTrip;
+use devart_kit::db::{OneTrip, Pool};
 use devart_kit::sandbox::RunnerError;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{Patch, PatchParams};
 use serde_json::json;
-use sqlx::PgPool;
 
 use crate::cluster::Cluster;
 use crate::network_probe::Enforcement;
@@ -33,7 +32,7 @@ impl Notes {
     ///
     /// # Errors
     /// When the cluster or the database does not answer.
-    pub async fn read(cluster: &Cluster, pool: &PgPool) -> Result<Self, RunnerError> {
+    pub async fn read(cluster: &Cluster, pool: &Pool) -> Result<Self, RunnerError> {
         let database = database(pool).await?;
         let notes = cluster.all::<ConfigMap>();
         let mut there = notes.get_opt(NAME).await.map_err(in_words)?;
@@ -85,7 +84,7 @@ impl Notes {
 }
 
 /// What tells this database from all others, copies made by a dump included.
-async fn database(pool: &PgPool) -> Result<String, RunnerError> {
+async fn database(pool: &Pool) -> Result<String, RunnerError> {
     let identity: sqlx::Result<String> = sqlx::query_scalar(
         "select format('%s/%s', c.system_identifier, d.oid)
          from pg_control_system() c, pg_database d where d.datname = current_database()",

@@ -7,13 +7,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use devart_kit::db::Pool;
 use devart_kit::sandbox::{Network, RunnerError};
 use k8s_openapi::api::core::v1::{LimitRange, Namespace, Node, ResourceQuota};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use k8s_openapi::api::storage::v1::StorageClass;
 use kube::Api;
 use kube::api::ListParams;
-use sqlx::PgPool;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
@@ -49,7 +49,7 @@ const DEFAULT_CLASS: &str = "storageclass.kubernetes.io/is-default-class";
 /// Looks after it.
 pub struct Prerequisites {
     cluster: Cluster,
-    pool: PgPool,
+    pool: Pool,
     storage_class: Option<String>,
     probe_image: Option<String>,
     user_namespaces: UserNamespaces,
@@ -85,7 +85,7 @@ pub enum Volumes {
 }
 
 impl Prerequisites {
-    pub fn new(cluster: Cluster, pool: PgPool, config: &Config) -> Self {
+    pub fn new(cluster: Cluster, pool: Pool, config: &Config) -> Self {
         Self {
             cluster,
             pool,

@@ -3,8 +3,7 @@
 
 use std::time::Duration;
 
-use devart_kit::db::{OneTrip, is_connection_error};
-use sqlx::PgPool;
+use devart_kit::db::{OneTrip, Pool, is_connection_error};
 use uuid::Uuid;
 
 use crate::batch::{Batch, Claimed, Outcome, PutOff};
@@ -24,7 +23,7 @@ const PASSING: [&str; 5] = ["40001", "40P01", "55P03", "57014", "25006"];
 /// The door to what the database wants embedded.
 #[derive(Debug, Clone)]
 pub struct Store {
-    pool: PgPool,
+    pool: Pool,
 }
 
 /// What this bridge can do.
@@ -43,7 +42,7 @@ pub struct Offer {
 type Result<T> = std::result::Result<T, sqlx::Error>;
 
 impl Store {
-    pub fn new(pool: PgPool) -> Self {
+    pub fn new(pool: Pool) -> Self {
         Self { pool }
     }
 
@@ -134,7 +133,7 @@ struct Made {
 }
 
 impl Made {
-    async fn store(self, pool: PgPool) -> Result<()> {
+    async fn store(self, pool: Pool) -> Result<()> {
         loop {
             let stored = self.store_once(&pool).await;
             let Some(error) = stored.as_ref().err().filter(|error| is_passing(error)) else {
@@ -146,7 +145,7 @@ impl Made {
     }
 
     /// Stored twice, they are paid once.
-    async fn store_once(&self, pool: &PgPool) -> Result<()> {
+    async fn store_once(&self, pool: &Pool) -> Result<()> {
         sqlx::query("select devart_private.store_embeddings($1, $2, $3, $4, $5, $6)")
             .bind(&self.model)
             .bind(&self.digests)

@@ -11,9 +11,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use anyhow::Context;
-use devart_kit::db::{self, OneTrip};
+use devart_kit::db::{self, OneTrip, Pool};
 use devart_kit::outbox::{OutboxHandler, register_topic};
-use sqlx::PgPool;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep_until, timeout};
 use tokio_util::task::AbortOnDropHandle;
@@ -94,7 +93,7 @@ impl LaneKeeper {
 }
 
 /// Compares lanes and queues at each connection and then each `interval`.
-pub fn keep(pool: PgPool, brokers: BrokerWatch, interval: Duration) -> LaneKeeper {
+pub fn keep(pool: Pool, brokers: BrokerWatch, interval: Duration) -> LaneKeeper {
     let lost = LostLanes::default();
     let keeper = Lanes {
         pool,
@@ -108,7 +107,7 @@ pub fn keep(pool: PgPool, brokers: BrokerWatch, interval: Duration) -> LaneKeepe
 }
 
 struct Lanes {
-    pool: PgPool,
+    pool: Pool,
     lost: LostLanes,
     /// The lanes that were compared last over this connection. One that has come since has its first
     /// invitations on their way, so a queue that it lacks was never lost.

@@ -4,13 +4,12 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use sqlx::PgPool;
-
 use crate::backlog::Told;
 use crate::pgoutput::{Change, Row, Value};
 use crate::registry::{Channel, Registry};
 use crate::snapshot::until_seen;
 use crate::viewer::NotLetIn;
+use devart_kit::db::Pool;
 
 /// Each has `user_id` in its key.
 const ROLES: [(&str, &str); 4] = [
@@ -27,7 +26,7 @@ pub fn decides(schema: &str, table: &str) -> bool {
 }
 
 /// Lets those whom a change of such a table is about join again, or nevermore.
-pub async fn review(told: &Told, registry: &Registry, pool: &PgPool) {
+pub async fn review(told: &Told, registry: &Registry, pool: &Pool) {
     let relation = &told.table.relation;
     if (relation.schema.as_str(), relation.name.as_str()) == SESSIONS {
         if has_ended(told) {

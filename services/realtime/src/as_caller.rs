@@ -1,8 +1,8 @@
 //! Questions to the database in the role and with the claims of somebody, in one round trip.
 
-use devart_kit::db::{self, Caller, OneTrip};
+use devart_kit::db::{self, Caller, OneTrip, Pool};
+use sqlx::AssertSqlSafe;
 use sqlx::postgres::{PgDatabaseError, PgRow};
-use sqlx::{AssertSqlSafe, PgPool};
 
 /// The first row of the answer. Statements of one message are one transaction, in which role and
 /// claims are set; both end with it. What is part of them comes as hexadecimal digits, among which
@@ -10,7 +10,7 @@ use sqlx::{AssertSqlSafe, PgPool};
 ///
 /// # Errors
 /// When the database refuses or is gone.
-pub async fn ask(pool: &PgPool, caller: &Caller, question: &str) -> sqlx::Result<PgRow> {
+pub async fn ask(pool: &Pool, caller: &Caller, question: &str) -> sqlx::Result<PgRow> {
     let (role, claims) = (caller.role(), literal(caller.claims()));
     let statements = format!(
         "select set_config('role', '{role}', true), \

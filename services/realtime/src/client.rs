@@ -9,9 +9,9 @@ use std::time::{Duration, Instant};
 
 use axum::extract::ws::{CloseFrame, Message as Frame, WebSocket, close_code};
 use devart_kit::auth::Verifier;
+use devart_kit::db::Pool;
 use futures::SinkExt;
 use serde_json::{Value, json};
-use sqlx::PgPool;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval};
@@ -45,9 +45,9 @@ const LOOK_INTERVAL: Duration = Duration::from_secs(2);
 /// What all clients share.
 pub struct Shared {
     pub verifier: Verifier,
-    pub pool: PgPool,
+    pub pool: Pool,
     /// For the conditions of clients, which must not keep others waiting.
-    pub filters: PgPool,
+    pub filters: Pool,
     pub registry: Arc<Registry>,
     pub catalog: Catalog,
     pub stream: watch::Receiver<Stream>,

@@ -4,8 +4,8 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use devart_kit::db::{self, OneTrip};
-use sqlx::{FromRow, PgPool};
+use devart_kit::db::{self, OneTrip, Pool};
+use sqlx::FromRow;
 
 /// After a restart everybody joins at once, and asks the same.
 const KNOWN_FOR: Duration = Duration::from_secs(5);
@@ -24,7 +24,7 @@ impl Catalog {
     /// When the database is gone.
     pub async fn ask(
         &self,
-        pool: &PgPool,
+        pool: &Pool,
         schema: &str,
         table: &str,
         role: &'static str,
@@ -67,12 +67,7 @@ impl Followed {
     ///
     /// # Errors
     /// When the database is gone.
-    async fn ask(
-        pool: &PgPool,
-        schema: &str,
-        table: &str,
-        role: &str,
-    ) -> sqlx::Result<Option<Self>> {
+    async fn ask(pool: &Pool, schema: &str, table: &str, role: &str) -> sqlx::Result<Option<Self>> {
         let columns: Vec<Column> = db::retrying(pool, || {
             sqlx::query_as(include_str!("followed.sql"))
                 .bind(schema)

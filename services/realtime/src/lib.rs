@@ -36,13 +36,13 @@ use axum::response::IntoResponse;
 use devart_kit::auth::Verifier;
 use devart_kit::config::{PoolArgs, comma_separated};
 use devart_kit::connections::{self, Door, Places};
+use devart_kit::db::Pool;
 use devart_kit::endpoint::{self, ReadyCheck};
 use devart_kit::health::database_problem;
 use devart_kit::startup_check::StartupCheck;
 use devart_kit::{db, descriptors, memory};
 use metrics_exporter_prometheus::PrometheusHandle;
 use secrecy::ExposeSecret;
-use sqlx::PgPool;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -133,13 +133,13 @@ async fn stay_small() {
 const UNUSABLE_URL: &str = "REALTIME_DATABASE_URL is not a valid database URL";
 
 /// Names are looked up in no schema but Postgres' own: policies come with the names of others.
-fn pool(url: &str, args: &PoolArgs) -> anyhow::Result<PgPool> {
+fn pool(url: &str, args: &PoolArgs) -> anyhow::Result<Pool> {
     let options = db::connect_options(url, APPLICATION, args).context(UNUSABLE_URL)?;
     let options = options.options([("search_path", "pg_catalog")]);
     Ok(db::lazy_pool(options, args))
 }
 
-fn pool_of_filters(url: &str, args: &PoolArgs) -> anyhow::Result<PgPool> {
+fn pool_of_filters(url: &str, args: &PoolArgs) -> anyhow::Result<Pool> {
     let args = PoolArgs {
         max_connections: FILTER_CONNECTIONS,
         statement_timeout: FILTER_TIMEOUT,
@@ -193,7 +193,7 @@ async fn listen(
 }
 
 fn ready_check(
-    pool: PgPool,
+    pool: Pool,
     stream: watch::Receiver<Stream>,
     shutdown: CancellationToken,
 ) -> ReadyCheck {

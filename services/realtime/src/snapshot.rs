@@ -3,8 +3,7 @@
 
 use std::time::Duration;
 
-use devart_kit::db::{self, OneTrip};
-use sqlx::PgPool;
+use devart_kit::db::{self, OneTrip, Pool};
 
 const FIRST_PAUSE: Duration = Duration::from_millis(1);
 /// With a standby that has to confirm commits, and is away, it can take for ever.
@@ -14,7 +13,7 @@ const PATIENCE: Duration = Duration::from_secs(5);
 ///
 /// # Errors
 /// When the database is gone.
-pub async fn until_seen(pool: &PgPool, transactions: &[u32]) -> sqlx::Result<()> {
+pub async fn until_seen(pool: &Pool, transactions: &[u32]) -> sqlx::Result<()> {
     let (mut pause, mut waited) = (FIRST_PAUSE, Duration::ZERO);
     while waited < PATIENCE {
         let snapshot: String = db::retrying(pool, || {

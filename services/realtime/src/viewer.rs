@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use devart_kit::auth::{AuthError, Verifier};
-use devart_kit::db::{Caller, Role};
+use devart_kit::db::{Caller, Pool, Role};
 use serde_json::{Map, Value, json};
-use sqlx::{PgPool, Row};
+use sqlx::Row;
 
 use crate::as_caller;
 
@@ -70,7 +70,7 @@ impl Viewer {
         token: &str,
         project: Option<&str>,
         verifier: &Verifier,
-        pool: &PgPool,
+        pool: &Pool,
     ) -> Result<Self, NotLetIn> {
         if token.starts_with(PUBLISHABLE) {
             let caller = Caller::new(Role::Anon, &json!({"role": "anon"}));
@@ -123,12 +123,12 @@ impl Viewer {
     ///
     /// # Errors
     /// When it cannot say, or the session has ended.
-    pub async fn is_unchanged(&self, pool: &PgPool) -> Result<bool, NotLetIn> {
+    pub async fn is_unchanged(&self, pool: &Pool) -> Result<bool, NotLetIn> {
         Ok(standing(&self.caller, pool).await? == self.app_role)
     }
 }
 
-async fn standing(caller: &Caller, pool: &PgPool) -> Result<String, NotLetIn> {
+async fn standing(caller: &Caller, pool: &Pool) -> Result<String, NotLetIn> {
     let question = match caller.role() {
         "authenticated" => PEOPLES_STANDING,
         _ => AGENTS_STANDING,

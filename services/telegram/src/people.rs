@@ -1,10 +1,9 @@
 //! The database's side of people at Telegram, one function per call. It decides who they are, what
 //! they may do, and whether it was done before.
 
-use devart_kit::db::OneTrip;
+use devart_kit::db::{OneTrip, Pool};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use sqlx::PgPool;
 use uuid::Uuid;
 
 use crate::answer::Answer;
@@ -15,7 +14,7 @@ use crate::question::Question;
 /// The door to what the database knows of people at Telegram.
 #[derive(Debug, Clone)]
 pub struct People {
-    pool: PgPool,
+    pool: Pool,
 }
 
 /// What is shown of an approval, and the same as the database wants it back.
@@ -28,7 +27,7 @@ pub struct Shown {
 type Result<T> = std::result::Result<T, sqlx::Error>;
 
 impl People {
-    pub fn new(pool: PgPool) -> Self {
+    pub fn new(pool: Pool) -> Self {
         Self { pool }
     }
 

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use sqlx::PgPool;
+use devart_kit::db::Pool;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
 
@@ -30,7 +30,7 @@ pub struct Batches<Item, Answer>(mpsc::UnboundedSender<Queued<Item, Answer>>);
 
 impl<Item: Send + 'static, Answer: Send + 'static> Batches<Item, Answer> {
     /// `run` returns one answer for each item, in the same order.
-    pub fn start<F>(pool: PgPool, run: fn(PgPool, Vec<Item>) -> F) -> Self
+    pub fn start<F>(pool: Pool, run: fn(Pool, Vec<Item>) -> F) -> Self
     where
         F: Future<Output = sqlx::Result<Vec<Answer>>> + Send + 'static,
     {

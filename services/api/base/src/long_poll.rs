@@ -9,8 +9,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use devart_core::capabilities;
+use devart_kit::db::Pool;
 use devart_kit::listener::Wakeups;
-use sqlx::PgPool;
 use tokio::sync::{Notify, oneshot};
 use tokio::time::{Instant, MissedTickBehavior};
 
@@ -95,7 +95,7 @@ impl LongPoll {
     }
 
     /// Reads the lanes and calls claims, for as long as it is polled.
-    pub async fn serve(&self, pool: &PgPool, mut wakeups: Wakeups) {
+    pub async fn serve(&self, pool: &Pool, mut wakeups: Wakeups) {
         let mut ticks = tokio::time::interval(POLL_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut is_failing = false;

@@ -4,13 +4,10 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use devart_kit::db::OneTrip;
+use devart_kit::db::{OneTrip, Pool};
 use devart_kit::health;
-use sqlx::PgPool;
 use tokio::time::MissedTickBehavior;
 use tokio_util::sync::CancellationToken;
-
-use crate::pools::Pools;
 
 /// Due tasks, expired leases and holds are late by so much before anybody is told.
 const LATE_AFTER: Duration = Duration::from_secs(60);
@@ -68,17 +65,12 @@ impl Maintenance {
 
     /// Does the periodic work at every interval until shutdown. Restarts of the database are waited
     /// out; each outage is logged once.
-    pub async fn run(&self, pools: &Pools, shutdown: CancellationToken) {
-        let mut pool = pools.upkeep.clone();
+    pub async fn run(&self, pool: Pool, shutdown: CancellationToken) {
         let mut ticks = tokio::time::interval(self.interval);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let (mut working, mut still, mut called_at) = (true, false, None);
         while shutdown.run_until_cancelled(ticks.tick()).await.is_some() {
             let result = maintain(&pool, self.interval, &mut called_at, &shutdown).await;
-            if matches!(result, Err(sqlx::Error::PoolTimedOut)) {
-                // The driver may wait forever for a silent server, in the pool's only place.
-                pool = pools.another_upkeep();
-            }
             report(&result, working);
             working = result.is_ok();
             if let Ok(seconds_ago) = result {
@@ -96,7 +88,7 @@ impl Maintenance {
 /// Does all of it, unless shutdown comes; gives how long ago that was last done, in seconds.
 /// `called_at`: when the last call that succeeded began.
 async fn maintain(
-    pool: &PgPool,
+    pool: &Pool,
     interval: Duration,
     called_at: &mut Option<Instant>,
     shutdown: &CancellationToken,
@@ -118,7 +110,7 @@ async fn maintain(
 }
 
 /// Keeps the next call from expiring the leases and holds that nobody could renew.
-async fn extend_after_outage(pool: &PgPool, interval: Duration) -> Result<(), sqlx::Error> {
+async fn extend_after_outage(pool: &Pool, interval: Duration) -> Result<(), sqlx::Error> {
     let extend = sqlx::query_scalar::<_, i32>("select devart_private.extend_after_outage($1)");
     let extend = extend.bind(interval.as_secs_f64());
     match extend.fetch_one(OneTrip::Alone(pool)).await {

@@ -5,9 +5,8 @@ use std::time::Duration;
 
 use anyhow::Context;
 use devart_kit::config::PoolArgs;
-use devart_kit::db;
+use devart_kit::db::{self, Pool};
 use secrecy::ExposeSecret;
-use sqlx::PgPool;
 use sqlx::postgres::PgConnectOptions;
 
 use crate::config::Config;
@@ -15,17 +14,16 @@ use crate::config::Config;
 /// The pools of this process.
 pub struct Pools {
     /// For agents and deliveries.
-    pub agents: PgPool,
+    pub agents: Pool,
     /// For people.
-    pub people: PgPool,
+    pub people: Pool,
     /// For searches, which take longest.
-    pub searches: PgPool,
+    pub searches: Pool,
     pub search_timeout: Duration,
     /// For periodic work.
-    pub upkeep: PgPool,
-    upkeep_args: PoolArgs,
+    pub upkeep: Pool,
     /// For the question whether the database can serve.
-    pub readiness: PgPool,
+    pub readiness: Pool,
 }
 
 impl Pools {
@@ -50,22 +48,12 @@ impl Pools {
             searches: pool(searches.search_connections, searches.search_timeout)?,
             search_timeout: searches.search_timeout,
             upkeep: pool(1, timeout)?,
-            upkeep_args: PoolArgs {
-                max_connections: 1,
-                ..config.pool.clone()
-            },
             readiness: pool(1, timeout)?,
         })
     }
 
-    /// A new pool with the settings of `upkeep`.
-    pub fn another_upkeep(&self) -> PgPool {
-        let options = (*self.upkeep.connect_options()).clone();
-        db::lazy_pool(options, &self.upkeep_args)
-    }
-
     /// Connections that are open, and those of them that nobody uses.
-    pub fn size(&self) -> (u32, usize) {
+    pub fn size(&self) -> (usize, usize) {
         let all = self.all();
         let open = all.iter().map(|pool| pool.size()).sum();
         (open, all.iter().map(|pool| pool.num_idle()).sum())
@@ -78,7 +66,7 @@ impl Pools {
         }
     }
 
-    fn all(&self) -> [&PgPool; 5] {
+    fn all(&self) -> [&Pool; 5] {
         [
             &self.agents,
             &self.people,

@@ -7,8 +7,8 @@
 
 use std::time::Duration;
 
+use devart_kit::db::Pool;
 use devart_kit::health::{DatabaseProblem, database_problem};
-use sqlx::PgPool;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -41,7 +41,7 @@ impl Default for SchemaGate {
 
 impl SchemaGate {
     /// Asks what keeps the database from serving this program, and opens or closes accordingly.
-    pub async fn ask(&self, pool: &PgPool) -> Option<DatabaseProblem> {
+    pub async fn ask(&self, pool: &Pool) -> Option<DatabaseProblem> {
         let problem = database_problem(pool).await;
         self.learn(problem.as_ref());
         problem
@@ -64,7 +64,7 @@ impl SchemaGate {
     }
 
     /// Asks again and again until shutdown.
-    pub async fn keep_asking(&self, pool: &PgPool, shutdown: &CancellationToken) {
+    pub async fn keep_asking(&self, pool: &Pool, shutdown: &CancellationToken) {
         let mut interval = Duration::ZERO;
         while shutdown
             .run_until_cancelled(tokio::time::sleep(interval))

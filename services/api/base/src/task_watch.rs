@@ -4,7 +4,7 @@
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use sqlx::PgPool;
+use devart_kit::db::Pool;
 use tokio::sync::{Notify, oneshot};
 use uuid::Uuid;
 
@@ -60,7 +60,7 @@ impl TaskWatch {
     }
 
     /// Polls while there are readers. Never returns.
-    pub async fn serve(&self, pool: &PgPool) {
+    pub async fn serve(&self, pool: &Pool) {
         loop {
             if self.readers().is_empty() {
                 self.joined.notified().await;
@@ -80,7 +80,7 @@ impl TaskWatch {
         }
     }
 
-    async fn poll(&self, pool: &PgPool, batch: Vec<Reader>) {
+    async fn poll(&self, pool: &Pool, batch: Vec<Reader>) {
         let positions: Vec<_> = batch.iter().map(|reader| &reader.position).collect();
         let found = news::poll(pool, &positions).await;
         if let Err(error) = &found {

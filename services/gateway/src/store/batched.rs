@@ -2,10 +2,9 @@
 
 use std::sync::Arc;
 
-use devart_kit::db::OneTrip;
+use devart_kit::db::{OneTrip, Pool};
 use rust_decimal::Decimal;
 use serde_json::{Value, json};
-use sqlx::PgPool;
 use sqlx::types::Json;
 use uuid::Uuid;
 
@@ -25,7 +24,7 @@ const LOST_RACE: &str = "DV429";
 
 /// `begin_model_calls`.
 pub struct Begin {
-    pub pool: PgPool,
+    pub pool: Pool,
     pub kinds: Arc<Value>,
     pub hold_seconds: f64,
 }
@@ -76,7 +75,7 @@ impl Statement for Begin {
 }
 
 /// `finish_model_calls`.
-pub struct Finish(pub PgPool);
+pub struct Finish(pub Pool);
 
 /// A call to settle and record.
 pub struct Ended {

@@ -6,11 +6,10 @@ mod parts;
 use std::sync::Arc;
 use std::time::Duration;
 
-use devart_kit::db::OneTrip;
+use devart_kit::db::{OneTrip, Pool};
 use rust_decimal::Decimal;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use sqlx::PgPool;
 use sqlx::types::Json;
 use time::OffsetDateTime;
 use uuid::Uuid;
@@ -122,7 +121,7 @@ pub struct Model {
 /// The database.
 #[derive(Clone)]
 pub struct Store {
-    pool: PgPool,
+    pool: Pool,
     kinds: Arc<Value>,
     admissions: Arc<Batches<Begin>>,
     settlements: Arc<Batches<Finish>>,
@@ -131,7 +130,7 @@ pub struct Store {
 
 impl Store {
     pub fn new(
-        pool: PgPool,
+        pool: Pool,
         providers: &Providers,
         hold_seconds: u32,
         in_flight: impl Fn() -> usize + Clone + Send + 'static,

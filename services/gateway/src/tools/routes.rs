@@ -9,11 +9,11 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::any;
 use axum::{Json, Router};
+use devart_kit::db::Pool;
 use rmcp::transport::streamable_http_server::session::never::NeverSessionManager;
 use rmcp::transport::streamable_http_server::{StreamableHttpServerConfig, StreamableHttpService};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use sqlx::PgPool;
 use tokio::task::JoinSet;
 
 use super::call::Call;
@@ -59,7 +59,7 @@ struct Params {
 /// names.
 pub fn router(
     gateway: Arc<Gateway>,
-    pool: PgPool,
+    pool: Pool,
     config: &Config,
 ) -> anyhow::Result<(Router, Vec<String>)> {
     let path = config.mcp_config.as_deref().filter(|it| !it.is_empty());

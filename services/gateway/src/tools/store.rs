@@ -1,10 +1,9 @@
 //! The functions of `sql/idempotent/tools`, one round trip each.
 
-use devart_kit::db::OneTrip;
+use devart_kit::db::{OneTrip, Pool};
 use rmcp::model::Tool;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use sqlx::PgPool;
 use sqlx::types::Json;
 use uuid::Uuid;
 
@@ -74,7 +73,7 @@ impl Reply {
 
 /// The database.
 #[derive(Clone)]
-pub struct Store(pub PgPool);
+pub struct Store(pub Pool);
 
 impl Store {
     pub async fn report(

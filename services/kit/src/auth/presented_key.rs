@@ -1,11 +1,10 @@
 //! A key that somebody presents: an agent's own, or a service account's.
 
 use devart_core::api_key::{self, Holder};
-use sqlx::PgPool;
 use uuid::Uuid;
 
 use super::error::{AuthError, AuthResult};
-use crate::db::{self, OneTrip};
+use crate::db::{self, OneTrip, Pool};
 
 /// A key of the right form and checksum. Keeps the hash, not the key.
 #[derive(Debug, Clone)]
@@ -57,7 +56,7 @@ impl PresentedKey {
     ///
     /// # Errors
     /// Refused when it is unknown, expired or revoked.
-    pub async fn authenticate(&self, pool: &PgPool) -> AuthResult<Uuid> {
+    pub async fn authenticate(&self, pool: &Pool) -> AuthResult<Uuid> {
         let query = match self.holder {
             Holder::Agent => "select devart_private.authenticate_agent_key($1, $2)",
             Holder::ServiceAccount => "select devart_private.authenticate_service_key($1, $2)",

@@ -6,11 +6,11 @@ use futures::{FutureExt, StreamExt, TryFutureExt, TryStreamExt};
 use sqlx::postgres::{
     PgArguments, PgDatabaseError, PgQueryResult, PgRow, PgSeverity, PgStatement, PgTypeInfo,
 };
-use sqlx::{Either, Execute, Executor, PgConnection, PgPool, Postgres, SqlStr};
+use sqlx::{Either, Execute, Executor, PgConnection, Postgres, SqlStr};
 
 use super::timeouts::{Timeouts, silence};
-use super::transaction::{CloseUnlessKept, begin};
-use super::{is_connection_error, last_failure};
+use super::transaction::begin;
+use super::{Pool, is_connection_error};
 
 /// Where a function that takes the caller on itself is called.
 #[derive(Debug)]
@@ -19,7 +19,7 @@ pub enum OneTrip<'a> {
     Within(&'a mut PgConnection),
     /// Over a connection of this pool, in a transaction of the call's own. Should the server have
     /// ended the connection before the call, another one is taken: [`never_ran`] tells.
-    Alone(&'a PgPool),
+    Alone(&'a Pool),
 }
 
 /// A statement that can be sent again.
@@ -37,11 +37,11 @@ impl OneTrip<'_> {
         let mut answers = Vec::new();
         match self {
             Self::Within(connection) => send(connection, statement, &mut answers).await?,
-            Self::Alone(pool) if Timeouts::of(pool).is_pooled() => {
+            Self::Alone(pool) if pool.timeouts.is_pooled() => {
                 send_in_transaction(pool, statement, &mut answers).await?;
             }
             Self::Alone(pool) => {
-                let mut attempts_left = pool.options().get_max_connections();
+                let mut attempts_left = pool.max_connections();
                 while !sent_alone(pool, &statement, attempts_left > 0, &mut answers).await? {
                     attempts_left -= 1;
                 }
@@ -54,13 +54,13 @@ impl OneTrip<'_> {
 /// Preparing and executing are two messages, which a pooler sends to one connection only within a
 /// transaction.
 async fn send_in_transaction(
-    pool: &PgPool,
+    pool: &Pool,
     statement: Statement,
     answers: &mut Vec<Answer>,
 ) -> Result<(), sqlx::Error> {
     let mut transaction = begin(pool).await?;
     let sent = send(&mut transaction, statement, answers);
-    in_time(Timeouts::of(pool), sent).await?;
+    in_time(pool.timeouts, sent).await?;
     transaction.commit().await
 }
 
@@ -75,23 +75,23 @@ async fn in_time<T>(
 
 /// False when the statement never ran and may be sent again.
 async fn sent_alone(
-    pool: &PgPool,
+    pool: &Pool,
     statement: &Statement,
     may_repeat: bool,
     answers: &mut Vec<Answer>,
 ) -> Result<bool, sqlx::Error> {
     // Dropped while it waits for an answer, it is closed: it might wait for ever.
-    let mut connection = CloseUnlessKept(Some(pool.acquire().await?));
+    let mut connection = pool.acquire().await?;
     let sending = send(&mut connection, statement.clone(), answers);
-    let sent = in_time(Timeouts::of(pool), sending).await;
+    let sent = in_time(pool.timeouts, sending).await;
     let Err(error) = sent else {
-        connection.keep();
+        connection.give_back();
         return Ok(true);
     };
     if is_connection_error(&error) {
-        last_failure::raise();
-    } else if !is_read_only(&error) {
-        connection.keep();
+        pool.close_idle();
+    } else if leaves_connection_usable(&error) {
+        connection.give_back();
     }
     if may_repeat && statement.arguments.is_some() && never_ran(&error, answers) {
         return Ok(false);
@@ -99,10 +99,12 @@ async fn sent_alone(
     Err(error)
 }
 
-/// The server may be a demoted primary. A new connection reaches the new one.
-fn is_read_only(error: &sqlx::Error) -> bool {
-    let code = error.as_database_error().and_then(|error| error.code());
-    code.is_some_and(|code| code == "25006")
+/// A FATAL error ends the session. A read-only server may be a demoted primary, and a new
+/// connection reaches the new one.
+fn leaves_connection_usable(error: &sqlx::Error) -> bool {
+    let error = error.as_database_error();
+    let error = error.and_then(|it| it.try_downcast_ref::<PgDatabaseError>());
+    error.is_some_and(|it| it.severity() == PgSeverity::Error && it.code() != "25006")
 }
 
 /// Whether the error, after these answers, proves that the transaction of a statement sent with
@@ -201,7 +203,7 @@ impl<'c> Executor<'c> for OneTrip<'c> {
         async move {
             match self {
                 Self::Within(connection) => connection.prepare_with(sql, parameters).await,
-                Self::Alone(pool) => pool.prepare_with(sql, parameters).await,
+                Self::Alone(pool) => begin(pool).await?.prepare_with(sql, parameters).await,
             }
         }
         .boxed()
@@ -217,7 +219,7 @@ impl<'c> Executor<'c> for OneTrip<'c> {
         async move {
             match self {
                 Self::Within(connection) => connection.describe(sql).await,
-                Self::Alone(pool) => pool.describe(sql).await,
+                Self::Alone(pool) => begin(pool).await?.describe(sql).await,
             }
         }
         .boxed()

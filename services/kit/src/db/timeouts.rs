@@ -1,11 +1,7 @@
 //! How long an answer of the database is waited for, and what a pooler in between needs. Both belong
 //! to a pool of connections.
 
-use std::sync::{Arc, PoisonError, RwLock, Weak};
 use std::time::Duration;
-
-use sqlx::PgPool;
-use sqlx::postgres::PgConnectOptions;
 
 use crate::config::{PoolArgs, Pooler};
 
@@ -16,9 +12,6 @@ const MARGIN: Duration = Duration::from_secs(2);
 /// ever.
 pub(super) const FORGOTTEN_TRANSACTION_TIMEOUT: &str = "60s";
 
-/// The pools of this process, by their options, which no two of them share.
-static POOLS: RwLock<Vec<(Weak<PgConnectOptions>, Timeouts)>> = RwLock::new(Vec::new());
-
 /// What a pool's statements may take, and whether a pooler shares their connections.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Timeouts {
@@ -27,8 +20,8 @@ pub(super) struct Timeouts {
 }
 
 impl Timeouts {
-    /// Of a pool that is not ours.
-    pub const UNKNOWN: Self = Self {
+    #[cfg(test)]
+    pub const DIRECT: Self = Self {
         statement_timeout: Duration::from_secs(15),
         is_pooled: false,
     };
@@ -38,24 +31,6 @@ impl Timeouts {
             statement_timeout: args.statement_timeout,
             is_pooled: args.pooler == Pooler::Transaction,
         }
-    }
-
-    /// Notes that it is this pool's.
-    pub fn note(self, pool: &PgPool) {
-        let options = Arc::downgrade(&pool.connect_options());
-        let mut pools = POOLS.write().unwrap_or_else(PoisonError::into_inner);
-        pools.retain(|(of, _)| of.strong_count() > 0);
-        pools.push((options, self));
-    }
-
-    /// The pool's.
-    pub fn of(pool: &PgPool) -> Self {
-        let options = pool.connect_options();
-        let pools = POOLS.read().unwrap_or_else(PoisonError::into_inner);
-        let mut pools = pools.iter();
-        let is_its =
-            |(of, _): &&(Weak<PgConnectOptions>, Self)| of.as_ptr() == Arc::as_ptr(&options);
-        pools.find(is_its).map_or(Self::UNKNOWN, |(_, it)| *it)
     }
 
     /// How long to wait for an answer: Postgres ends what takes longer, so whoever is still silent
@@ -98,7 +73,7 @@ pub(super) fn is_silence(error: &sqlx::Error) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{connect_options, lazy_pool};
+    use super::super::{Pool, connect_options, lazy_pool};
     use super::*;
 
     #[test]
@@ -109,7 +84,7 @@ mod tests {
         assert!(!is_silence(&sqlx::Error::Io(said)));
     }
 
-    fn pool(seconds: u64, pooler: Pooler) -> PgPool {
+    fn pool(seconds: u64, pooler: Pooler) -> Pool {
         let args = PoolArgs {
             max_connections: 1,
             acquire_timeout: Duration::from_secs(1),
@@ -126,11 +101,11 @@ mod tests {
         let searches = pool(3, Pooler::Transaction);
         let others = pool(15, Pooler::Transaction);
         let direct = pool(20, Pooler::None);
-        let begins = |pool: &PgPool, timeout: &str| Timeouts::of(pool).begin().contains(timeout);
+        let begins = |pool: &Pool, timeout: &str| pool.timeouts.begin().contains(timeout);
         assert!(begins(&searches, "statement_timeout = '3000ms'"));
         assert!(begins(&others, "statement_timeout = '15000ms'"));
-        assert_eq!(Timeouts::of(&direct).begin(), "begin");
-        assert_eq!(Timeouts::of(&searches.clone()).limit().as_secs(), 5);
-        assert_eq!(Timeouts::of(&direct).limit().as_secs(), 22);
+        assert_eq!(direct.timeouts.begin(), "begin");
+        assert_eq!(searches.timeouts.limit().as_secs(), 5);
+        assert_eq!(direct.timeouts.limit().as_secs(), 22);
     }
 }

@@ -2,11 +2,11 @@
 
 use std::ops::{Deref, DerefMut};
 
-use sqlx::pool::PoolConnection;
-use sqlx::{AssertSqlSafe, Executor, PgConnection, PgPool, Postgres};
+use sqlx::{AssertSqlSafe, Executor, PgConnection};
 use tokio::time::timeout;
 
 use super::caller::Caller;
+use super::pool::{Borrowed, Pool};
 use super::retrying;
 use super::timeouts::{Timeouts, silence};
 
@@ -22,7 +22,7 @@ const COMMIT: &str = "select; commit";
 /// role. Here a connection is closed unless its transaction is known to have ended.
 pub struct Transaction {
     /// None once the transaction has ended.
-    connection: Option<PoolConnection<Postgres>>,
+    connection: Option<Borrowed>,
     patience: Timeouts,
 }
 
@@ -33,14 +33,13 @@ impl Transaction {
     /// # Errors
     /// A deferred constraint's, or that the database is gone.
     pub async fn commit(mut self) -> Result<(), sqlx::Error> {
-        let connection = self.connection.take().ok_or(sqlx::Error::PoolClosed)?;
-        let mut connection = CloseUnlessKept(Some(connection));
+        let mut connection = self.connection.take().ok_or(sqlx::Error::PoolClosed)?;
         let committed = timeout(
             self.patience.limit(),
             connection.execute(sqlx::raw_sql(COMMIT)),
         );
         committed.await.map_err(|_| silence())??;
-        connection.keep();
+        connection.give_back();
         Ok(())
     }
 }
@@ -64,7 +63,6 @@ const OPEN: &str = "only commit and drop end a transaction, and both consume it"
 impl Drop for Transaction {
     fn drop(&mut self) {
         if let Some(connection) = self.connection.take() {
-            let connection = CloseUnlessKept(Some(connection));
             tokio::spawn(roll_back(connection, self.patience));
         }
     }
@@ -72,12 +70,12 @@ impl Drop for Transaction {
 
 /// A statement that is still under way is waited for; its error, too, closes the connection. So
 /// does a demoted primary, which may be why the transaction failed.
-async fn roll_back(mut connection: CloseUnlessKept, patience: Timeouts) {
+async fn roll_back(mut connection: Borrowed, patience: Timeouts) {
     let rollback = "rollback; select where pg_catalog.pg_is_in_recovery()";
     let rolled_back = connection.fetch_all(sqlx::raw_sql(rollback));
     let done = timeout(patience.limit(), rolled_back).await;
     if matches!(done, Ok(Ok(standby)) if standby.is_empty()) {
-        connection.keep();
+        connection.give_back();
     }
 }
 
@@ -85,8 +83,8 @@ async fn roll_back(mut connection: CloseUnlessKept, patience: Timeouts) {
 ///
 /// # Errors
 /// When no transaction can be opened.
-pub async fn begin(pool: &PgPool) -> Result<Transaction, sqlx::Error> {
-    let patience = Timeouts::of(pool);
+pub async fn begin(pool: &Pool) -> Result<Transaction, sqlx::Error> {
+    let patience = pool.timeouts;
     retrying(pool, || open(pool, patience, patience.begin())).await
 }
 
@@ -95,8 +93,8 @@ pub async fn begin(pool: &PgPool) -> Result<Transaction, sqlx::Error> {
 ///
 /// # Errors
 /// When no transaction can be opened; 28000 when the caller's session has ended.
-pub async fn begin_as(pool: &PgPool, caller: &Caller) -> Result<Transaction, sqlx::Error> {
-    let patience = Timeouts::of(pool);
+pub async fn begin_as(pool: &Pool, caller: &Caller) -> Result<Transaction, sqlx::Error> {
+    let patience = pool.timeouts;
     retrying(pool, || open(pool, patience, opening(patience, caller))).await
 }
 
@@ -118,11 +116,11 @@ fn opening(patience: Timeouts, caller: &Caller) -> String {
 }
 
 async fn open(
-    pool: &PgPool,
+    pool: &Pool,
     patience: Timeouts,
     statements: String,
 ) -> Result<Transaction, sqlx::Error> {
-    let mut connection = CloseUnlessKept(Some(pool.acquire().await?));
+    let mut connection = pool.acquire().await?;
     let opening = connection.execute(sqlx::raw_sql(AssertSqlSafe(statements)));
     // Not tried again: whoever waits has waited long enough.
     let opened = timeout(patience.limit(), opening).await;
@@ -134,41 +132,9 @@ async fn open(
     }
     opened?;
     Ok(Transaction {
-        connection: connection.keep(),
+        connection: Some(connection),
         patience,
     })
-}
-
-/// A connection in a state that is not known: closed when it is dropped, so that nobody gets it.
-pub(super) struct CloseUnlessKept(pub(super) Option<PoolConnection<Postgres>>);
-
-impl CloseUnlessKept {
-    /// The state is known after all.
-    pub(super) fn keep(&mut self) -> Option<PoolConnection<Postgres>> {
-        self.0.take()
-    }
-}
-
-impl Deref for CloseUnlessKept {
-    type Target = PgConnection;
-
-    fn deref(&self) -> &PgConnection {
-        self.0.as_ref().expect(OPEN)
-    }
-}
-
-impl DerefMut for CloseUnlessKept {
-    fn deref_mut(&mut self) -> &mut PgConnection {
-        self.0.as_mut().expect(OPEN)
-    }
-}
-
-impl Drop for CloseUnlessKept {
-    fn drop(&mut self) {
-        if let Some(connection) = &mut self.0 {
-            connection.close_on_drop();
-        }
-    }
 }
 
 #[cfg(test)]
@@ -183,7 +149,7 @@ mod tests {
         let claims = json!({"email": "'; drop table devart.tasks; --\\\u{1F600}\u{0}"});
         let opening = |claims: &serde_json::Value| {
             let caller = Caller::new(Role::Authenticated, claims);
-            opening(Timeouts::UNKNOWN, &caller)
+            opening(Timeouts::DIRECT, &caller)
         };
         let (statements, plain) = (opening(&claims), opening(&json!({})));
         let hexadecimal = hex::encode(claims.to_string());

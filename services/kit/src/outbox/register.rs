@@ -1,15 +1,14 @@
 //! Enabling a topic. The database writes no messages for a topic until a bridge registers it.
 
-use sqlx::PgPool;
 use tokio::time::{Duration, sleep};
 
 use super::options::DATABASE_BACKOFF;
 use super::store::is_refusal;
-use crate::db::OneTrip;
+use crate::db::{OneTrip, Pool};
 
 /// Enables `topic`, retrying while the database is unavailable. If the login may not deliver the
 /// topic this does nothing: the worker's first claim reports that error.
-pub async fn register_topic(pool: &PgPool, topic: &str) {
+pub async fn register_topic(pool: &Pool, topic: &str) {
     let mut failures: u32 = 0;
     loop {
         let registered = sqlx::query("select devart_private.register_topic($1)")

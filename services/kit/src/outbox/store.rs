@@ -2,12 +2,11 @@
 
 use std::time::Duration;
 
-use sqlx::PgPool;
 use sqlx::postgres::types::PgInterval;
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use crate::db::OneTrip;
+use crate::db::{OneTrip, Pool};
 
 const NOT_ALLOWED: &str = "42501";
 
@@ -52,14 +51,14 @@ pub(super) struct Depth {
 /// The outbox of one topic.
 #[derive(Debug, Clone)]
 pub(super) struct Store {
-    pool: PgPool,
+    pool: Pool,
     topic: &'static str,
 }
 
 type Result<T> = std::result::Result<T, sqlx::Error>;
 
 impl Store {
-    pub fn new(pool: PgPool, topic: &'static str) -> Self {
+    pub fn new(pool: Pool, topic: &'static str) -> Self {
         Self { pool, topic }
     }
 

@@ -1,12 +1,11 @@
 //! The database's side of sandboxes, one function per call.
 
 use serde_json::Value;
-use sqlx::PgPool;
 use uuid::Uuid;
 
 use super::leader::{Leadership, now};
 use super::{Desired, Observed, Phase};
-use crate::db::{OneTrip, is_connection_error};
+use crate::db::{OneTrip, Pool, is_connection_error};
 
 /// So many rows come at once; fewer mean that there are no more.
 const PAGE: usize = 1000;
@@ -17,7 +16,7 @@ const LEASE_IS_OVER: &str = "55P03";
 /// The sandboxes of one runner.
 #[derive(Debug, Clone)]
 pub(super) struct Store {
-    pool: PgPool,
+    pool: Pool,
     runner: &'static str,
     /// This process, among those that run the same.
     holder: Uuid,
@@ -36,7 +35,7 @@ pub(super) struct Wishes {
 type Result<T> = std::result::Result<T, sqlx::Error>;
 
 impl Store {
-    pub fn new(pool: PgPool, runner: &'static str) -> Self {
+    pub fn new(pool: Pool, runner: &'static str) -> Self {
         let holder = Uuid::new_v4();
         Self {
             pool,

@@ -3,9 +3,8 @@
 use std::sync::Arc;
 
 use anyhow::Result;
-use devart_kit::db::OneTrip;
+use devart_kit::db::{OneTrip, Pool};
 use serde_json::{Value, json};
-use sqlx::PgPool;
 
 use super::api::Api;
 use super::blocks::{self, Target};
@@ -16,7 +15,7 @@ const USAGE: &str = "Use /devart link CODE or /devart unlink. Get a code in the 
 #[derive(Clone)]
 pub struct Interactions {
     pub api: Arc<Api>,
-    pub pool: PgPool,
+    pub pool: Pool,
 }
 
 impl Interactions {

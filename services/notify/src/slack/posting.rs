@@ -2,12 +2,11 @@
 
 use std::sync::Arc;
 
-use devart_kit::db::OneTrip;
+use devart_kit::db::{OneTrip, Pool};
 use devart_kit::outbox::{Delivery, HandlerError, OutboxHandler};
 use devart_messages::question::Question;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use sqlx::PgPool;
 use sqlx::types::Json;
 use uuid::Uuid;
 
@@ -17,7 +16,7 @@ use crate::links::Links;
 
 pub struct Posting {
     pub api: Arc<Api>,
-    pub pool: PgPool,
+    pub pool: Pool,
     pub links: Links,
 }
 

@@ -10,11 +10,10 @@ mod span;
 
 use std::collections::BTreeMap;
 
-use devart_kit::db::OneTrip;
+use devart_kit::db::{OneTrip, Pool};
 use devart_kit::outbox::{Delivery, HandlerError, OutboxHandler};
 use devart_kit::sidecar::Sidecar;
 use serde::Deserialize;
-use sqlx::PgPool;
 use tokio::sync::Semaphore;
 use uuid::Uuid;
 
@@ -49,7 +48,7 @@ pub async fn run(config: &Config, sidecar: &Sidecar) -> anyhow::Result<()> {
 
 struct Exporter {
     backend: Backend,
-    pool: PgPool,
+    pool: Pool,
     connections: Semaphore,
     resource: BTreeMap<String, String>,
     captures_content: bool,

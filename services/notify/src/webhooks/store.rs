@@ -1,8 +1,8 @@
 //! The calls to the database (sql/idempotent/webhooks/773_webhook_sending.sql).
 
-use devart_kit::db::OneTrip;
+use devart_kit::db::{OneTrip, Pool};
+use sqlx::FromRow;
 use sqlx::types::Json;
-use sqlx::{FromRow, PgPool};
 use uuid::Uuid;
 
 use super::message::Message;
@@ -19,7 +19,7 @@ pub struct Batch {
     pub messages: Json<Vec<Message>>,
 }
 
-pub struct Store(pub PgPool);
+pub struct Store(pub Pool);
 
 impl Store {
     pub async fn due(&self) -> sqlx::Result<Vec<Uuid>> {

@@ -4,11 +4,10 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use sqlx::PgPool;
-
 use crate::filter::{Answers, Asked};
 use crate::pgoutput::Row;
 use crate::table::Table;
+use devart_kit::db::Pool;
 
 /// Conditions in one question: a hundred take hardly longer than one.
 const AT_ONCE: usize = 100;
@@ -28,7 +27,7 @@ pub struct Answered {
 
 /// Asks each condition, given with its column, about the values of these rows.
 pub async fn ask(
-    pool: &PgPool,
+    pool: &Pool,
     table: &Table,
     rows: &[&Row],
     asked: HashSet<(&str, &Arc<Asked>)>,
@@ -73,7 +72,7 @@ impl Answered {
     /// Asks these together; whether that is settled.
     async fn take(
         &mut self,
-        pool: &PgPool,
+        pool: &Pool,
         asked: &[Arc<Asked>],
         values: &[Option<&str>],
         until: Instant,

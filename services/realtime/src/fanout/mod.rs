@@ -14,12 +14,11 @@ use std::collections::hash_map::Entry;
 use std::sync::Arc;
 use std::time::Duration;
 
-use sqlx::PgPool;
-
 use crate::access_changes;
 use crate::registry::{Channel, Registry};
 use crate::wal::{Event, Told, Waiting, moment};
 use audience::Audience;
+use devart_kit::db::Pool;
 pub use slow_filters::SlowFilters;
 
 /// How many changes are judged together.
@@ -33,9 +32,9 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(25);
 /// Who is told, and who is asked.
 pub struct Fanout {
     pub registry: Arc<Registry>,
-    pub pool: PgPool,
+    pub pool: Pool,
     /// For the conditions of clients, which must not keep others waiting.
-    pub filters: PgPool,
+    pub filters: Pool,
     pub slow_filters: SlowFilters,
 }
 

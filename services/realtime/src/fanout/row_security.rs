@@ -6,7 +6,8 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use sqlx::{PgPool, Row};
+use devart_kit::db::Pool;
+use sqlx::Row;
 
 use crate::as_caller::{self, literal, quoted};
 use crate::pgoutput::{self, Value};
@@ -54,7 +55,7 @@ enum Answer {
 
 /// A question about rows of one table, for viewers who all see the same.
 pub struct Judge<'a> {
-    pub pool: &'a PgPool,
+    pub pool: &'a Pool,
     pub table: &'a Table,
     pub shape: &'a Shape,
     pub view: &'a View,

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use anyhow::{Context, anyhow, ensure};
-use devart_kit::db::{self, OneTrip};
-use sqlx::{AssertSqlSafe, PgPool};
+use devart_kit::db::{self, OneTrip, Pool};
+use sqlx::AssertSqlSafe;
 
 use super::condition::{Condition, Operator};
 use super::{Filter, Prepared, Test};
@@ -31,7 +31,7 @@ impl Asked {
     /// When Postgres takes too long or is gone.
     pub async fn ask(
         asked: &[Arc<Self>],
-        pool: &PgPool,
+        pool: &Pool,
         values: &[Option<&str>],
     ) -> sqlx::Result<Vec<Vec<bool>>> {
         let Some(sql_type) = asked.first().map(|it| &it.sql_type) else {
@@ -59,7 +59,7 @@ impl Asked {
 ///
 /// # Errors
 /// When it does not fit the table. The sentence is made for the client.
-pub async fn prepare(pool: &PgPool, filter: &str, table: &Followed) -> anyhow::Result<Filter> {
+pub async fn prepare(pool: &Pool, filter: &str, table: &Followed) -> anyhow::Result<Filter> {
     let mut tests = Vec::new();
     for condition in Condition::read_all(filter)? {
         let column = table.column(&condition.column);
@@ -74,7 +74,7 @@ pub async fn prepare(pool: &PgPool, filter: &str, table: &Followed) -> anyhow::R
     Ok(Filter::new(tests))
 }
 
-async fn test(pool: &PgPool, condition: &Condition, column: &Column) -> anyhow::Result<Test> {
+async fn test(pool: &Pool, condition: &Condition, column: &Column) -> anyhow::Result<Test> {
     let wanted = !condition.is_negated;
     match condition.operator {
         Operator::Is if condition.values[0].eq_ignore_ascii_case("null") => Ok(Test::Null(wanted)),
@@ -100,7 +100,7 @@ async fn test(pool: &PgPool, condition: &Condition, column: &Column) -> anyhow::
 }
 
 /// The values as Postgres writes them.
-async fn canonical(pool: &PgPool, values: &[String], sql_type: &str) -> sqlx::Result<Vec<String>> {
+async fn canonical(pool: &Pool, values: &[String], sql_type: &str) -> sqlx::Result<Vec<String>> {
     let question = format!(
         "select format('%s', given.value::{sql_type}) \
          from unnest($1::text[]) with ordinality as given (value, place) order by given.place"

@@ -4,8 +4,8 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use devart_kit::db::{self, OneTrip};
-use sqlx::{FromRow, PgPool};
+use devart_kit::db::{self, OneTrip, Pool};
+use sqlx::FromRow;
 
 use super::Column;
 
@@ -45,7 +45,7 @@ struct Type {
 ///
 /// # Errors
 /// When the database is gone.
-pub async fn ask(pool: &PgPool, ids: &[i64]) -> sqlx::Result<Types> {
+pub async fn ask(pool: &Pool, ids: &[i64]) -> sqlx::Result<Types> {
     let types: Vec<Type> = db::retrying(pool, || {
         sqlx::query_as(include_str!("types.sql"))
             .bind(ids)

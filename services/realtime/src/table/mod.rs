@@ -10,8 +10,7 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use devart_kit::db::{self, OneTrip};
-use sqlx::PgPool;
+use devart_kit::db::{self, OneTrip, Pool};
 use tokio::sync::OnceCell;
 
 pub use kind::{Kind, write_text};
@@ -77,11 +76,11 @@ impl Table {
     ///
     /// # Errors
     /// When the database is gone.
-    pub async fn shape(&self, pool: &PgPool) -> sqlx::Result<&Shape> {
+    pub async fn shape(&self, pool: &Pool) -> sqlx::Result<&Shape> {
         self.shape.get_or_try_init(|| self.ask_shape(pool)).await
     }
 
-    async fn ask_shape(&self, pool: &PgPool) -> sqlx::Result<Shape> {
+    async fn ask_shape(&self, pool: &Pool) -> sqlx::Result<Shape> {
         let ids = self.relation.columns.iter().map(|it| it.type_id);
         let ids: Vec<i64> = ids.map(i64::from).collect();
         let types = kind::ask(pool, &ids).await?;
@@ -101,7 +100,7 @@ impl Table {
     ///
     /// # Errors
     /// When the database is gone.
-    pub async fn view(&self, pool: &PgPool, role: &'static str) -> sqlx::Result<Option<Arc<View>>> {
+    pub async fn view(&self, pool: &Pool, role: &'static str) -> sqlx::Result<Option<Arc<View>>> {
         let known = self.views().get(role).cloned();
         if let Some((_, view)) = known.filter(|(since, _)| since.elapsed() < VIEW_LASTS) {
             return Ok(Some(view));

@@ -3,8 +3,8 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use devart_kit::db::{self, OneTrip};
-use sqlx::{FromRow, PgPool};
+use devart_kit::db::{self, OneTrip, Pool};
+use sqlx::FromRow;
 
 use super::Table;
 
@@ -41,7 +41,7 @@ impl View {
     ///
     /// # Errors
     /// When the database is gone.
-    pub async fn ask(pool: &PgPool, table: &Table, role: &str) -> sqlx::Result<Option<Self>> {
+    pub async fn ask(pool: &Pool, table: &Table, role: &str) -> sqlx::Result<Option<Self>> {
         let answer: Answer = db::retrying(pool, || {
             sqlx::query_as("select * from devart_private.realtime_view($1, $2, $3)")
                 .bind(&table.relation.schema)

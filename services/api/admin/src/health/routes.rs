@@ -73,7 +73,7 @@ async fn metrics(State(state): State<AppState>) -> String {
     metrics::gauge!("devart_waiting_claims").set(state.long_poll.waiting() as f64);
     metrics::gauge!("devart_http_connections").set(state.places.taken() as f64);
     let (open, idle) = state.pools.size();
-    metrics::gauge!("devart_database_connections").set(f64::from(open));
+    metrics::gauge!("devart_database_connections").set(open as f64);
     metrics::gauge!("devart_database_idle_connections").set(idle as f64);
     if let Some(age) = state.maintenance.known_age() {
         metrics::gauge!("devart_maintenance_age_seconds").set(age.as_secs_f64());

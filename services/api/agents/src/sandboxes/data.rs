@@ -1,10 +1,10 @@
 //! Sandboxes.
 
 use devart_api_base::data::page::{Limit, Listed, Page, page};
-use devart_kit::db::OneTrip;
+use devart_kit::db::{OneTrip, Pool};
 use serde_json::Value;
 use sqlx::types::Json;
-use sqlx::{PgConnection, PgPool, Postgres, QueryBuilder};
+use sqlx::{PgConnection, Postgres, QueryBuilder};
 use uuid::Uuid;
 
 use super::model::{NewSandbox, Sandbox, SandboxExchange, SandboxFilter, SandboxStatus};
@@ -157,7 +157,7 @@ pub async fn terminate(
 /// Uses up the token that a sandbox was given; none when it is unknown, used or over. Under the same
 /// `key` it is answered again for a while. Asked as the login role: nobody is known yet.
 pub async fn exchange_token(
-    pool: &PgPool,
+    pool: &Pool,
     token: &str,
     key: Option<&str>,
 ) -> sqlx::Result<Option<SandboxExchange>> {

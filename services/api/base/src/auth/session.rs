@@ -5,10 +5,9 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, header};
 use devart_core::api_key::Holder;
 use devart_kit::auth::{AUDIENCE, Identity, PresentedKey};
-use devart_kit::db::{self, Caller, Role, Transaction};
+use devart_kit::db::{self, Caller, Pool, Role, Transaction};
 use futures::future::BoxFuture;
 use serde_json::json;
-use sqlx::PgPool;
 use tokio::time::timeout;
 
 use super::task_token::{self, LeaseBoundToken};
@@ -27,7 +26,7 @@ pub const ACCESS_TOKEN_PREFIX: &str = "dvb_";
 pub struct Session {
     pub identity: Identity,
     pub caller: Caller,
-    pub pool: PgPool,
+    pub pool: Pool,
     /// Present when the caller authenticated with a key rather than a token.
     key: Option<PresentedKey>,
     /// Of the requests that a person or an agent may have under way; with a token for one task also of
@@ -238,10 +237,7 @@ async fn by_agent_key(key: &str, is_checked_later: bool, state: &AppState) -> Ap
         Some(id) => id,
         None => {
             let pool = &state.pools.agents;
-            let slot = timeout(
-                pool.options().get_acquire_timeout(),
-                state.key_slots.acquire(),
-            );
+            let slot = timeout(pool.acquire_timeout(), state.key_slots.acquire());
             let _slot = slot.await.map_err(|_| ApiError::unavailable())?;
             key.authenticate(pool).await?
         }

@@ -5,8 +5,7 @@ use std::time::Duration;
 use axum::extract::FromRequestParts;
 use axum::http::HeaderMap;
 use axum::http::request::Parts;
-use devart_kit::db::{self, Transaction};
-use sqlx::PgPool;
+use devart_kit::db::{self, Pool, Transaction};
 use uuid::Uuid;
 
 use super::session::{ACCESS_TOKEN_PREFIX, Credential, Session};
@@ -26,7 +25,7 @@ pub struct CheckedToken {
     task_id: Uuid,
     text: String,
     valid_for: Duration,
-    pool: PgPool,
+    pool: Pool,
     _turn: Option<KeyedPermit>,
 }
 

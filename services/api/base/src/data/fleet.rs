@@ -1,8 +1,8 @@
 //! Statements that serve many agents at once. All of them are safe to repeat.
 
-use devart_kit::db::{self, OneTrip};
+use devart_kit::db::{self, OneTrip, Pool};
+use sqlx::FromRow;
 use sqlx::types::Json;
-use sqlx::{FromRow, PgPool};
 use uuid::Uuid;
 
 use crate::model::agent::HeartbeatAnswer;
@@ -51,7 +51,7 @@ pub struct ReadyLane {
 
 /// Each argument is a heartbeat's detail. A heartbeat without an answer must be sent alone.
 pub async fn heartbeats(
-    pool: PgPool,
+    pool: Pool,
     items: Vec<AgentItem<String>>,
 ) -> sqlx::Result<Vec<Option<Json<HeartbeatAnswer>>>> {
     let (agent_ids, claims, details) = columns(items);
@@ -74,7 +74,7 @@ pub async fn heartbeats(
 }
 
 /// Each argument is a claim's key.
-pub async fn claimants(pool: PgPool, items: Vec<AgentItem<Uuid>>) -> sqlx::Result<Vec<Claimant>> {
+pub async fn claimants(pool: Pool, items: Vec<AgentItem<Uuid>>) -> sqlx::Result<Vec<Claimant>> {
     let (agent_ids, claims, keys) = columns(items);
     db::retrying(&pool, || {
         sqlx::query_as(CLAIMANTS)
@@ -87,7 +87,7 @@ pub async fn claimants(pool: PgPool, items: Vec<AgentItem<Uuid>>) -> sqlx::Resul
 }
 
 /// The lanes of all projects in which tasks wait.
-pub async fn ready_lanes(pool: &PgPool) -> sqlx::Result<Vec<ReadyLane>> {
+pub async fn ready_lanes(pool: &Pool) -> sqlx::Result<Vec<ReadyLane>> {
     db::retrying(pool, || {
         sqlx::query_as(LANES).fetch_all(OneTrip::Alone(pool))
     })

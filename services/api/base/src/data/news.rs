@@ -1,7 +1,7 @@
 //! The query that polls for new output and status changes of tasks.
 
-use devart_kit::db::{self, OneTrip};
-use sqlx::{FromRow, PgPool};
+use devart_kit::db::{self, OneTrip, Pool};
+use sqlx::FromRow;
 use uuid::Uuid;
 
 use crate::model::output::TaskOutput;
@@ -37,7 +37,7 @@ impl News {
     }
 }
 
-pub async fn poll(pool: &PgPool, readers: &[&Position]) -> sqlx::Result<Vec<News>> {
+pub async fn poll(pool: &Pool, readers: &[&Position]) -> sqlx::Result<Vec<News>> {
     db::retrying(pool, || {
         sqlx::query_as("select * from devart_private.poll_streams($1, $2, $3, $4)")
             .bind(Vec::from_iter(readers.iter().map(|it| it.task_id)))

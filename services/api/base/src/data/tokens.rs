@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use devart_kit::db::{self, OneTrip};
-use sqlx::{FromRow, PgPool};
+use devart_kit::db::{self, OneTrip, Pool};
+use sqlx::FromRow;
 use uuid::Uuid;
 
 /// How long the token stays valid.
-pub async fn check_token(pool: &PgPool, task_id: Uuid, token: &str) -> sqlx::Result<Duration> {
+pub async fn check_token(pool: &Pool, task_id: Uuid, token: &str) -> sqlx::Result<Duration> {
     let seconds = db::retrying(pool, || {
         sqlx::query_scalar("select devart_private.check_access_token($1, $2)")
             .bind(task_id)
@@ -27,7 +27,7 @@ pub struct Lease {
 
 /// None if the secret is wrong or the lease has ended.
 pub async fn authenticate(
-    pool: &PgPool,
+    pool: &Pool,
     task_id: Uuid,
     key_id: &str,
     secret: &[u8],

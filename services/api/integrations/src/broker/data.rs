@@ -1,11 +1,10 @@
 //! What agents may do at the broker. Asked as the login role, for the broker and not for an agent.
 
-use devart_kit::db::{self, OneTrip};
-use sqlx::PgPool;
+use devart_kit::db::{self, OneTrip, Pool};
 use uuid::Uuid;
 
 /// Whether the agent may be at the broker.
-pub async fn may_listen(pool: &PgPool, agent_id: Uuid) -> sqlx::Result<bool> {
+pub async fn may_listen(pool: &Pool, agent_id: Uuid) -> sqlx::Result<bool> {
     db::retrying(pool, || {
         sqlx::query_scalar("select devart_private.agent_may_listen($1)")
             .bind(agent_id)
@@ -15,7 +14,7 @@ pub async fn may_listen(pool: &PgPool, agent_id: Uuid) -> sqlx::Result<bool> {
 }
 
 /// Whether the agent may take invitations from the queue.
-pub async fn may_take_from(pool: &PgPool, agent_id: Uuid, queue: &str) -> sqlx::Result<bool> {
+pub async fn may_take_from(pool: &Pool, agent_id: Uuid, queue: &str) -> sqlx::Result<bool> {
     db::retrying(pool, || {
         sqlx::query_scalar("select devart_private.agent_may_take_from($1, $2)")
             .bind(agent_id)

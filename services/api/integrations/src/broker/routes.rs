@@ -12,9 +12,9 @@ use devart_api_base::http::url::Key;
 use devart_api_base::intake::body::{self, Bounds};
 use devart_api_base::state::AppState;
 use devart_kit::auth::{AuthError, PresentedKey};
+use devart_kit::db::Pool;
 use secrecy::{ExposeSecret, SecretString};
 use serde::de::DeserializeOwned;
-use sqlx::PgPool;
 use utoipa_axum::router::OpenApiRouter;
 use uuid::Uuid;
 
@@ -59,7 +59,7 @@ async fn user(
     Ok(answer(is_right))
 }
 
-async fn may_log_in(pool: &PgPool, agent_id: Uuid, key: &SecretString) -> ApiResult<bool> {
+async fn may_log_in(pool: &Pool, agent_id: Uuid, key: &SecretString) -> ApiResult<bool> {
     let key = match PresentedKey::parse(key.expose_secret()) {
         Ok(key) => key.authenticate(pool).await,
         Err(error) => Err(error),

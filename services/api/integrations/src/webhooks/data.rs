@@ -1,8 +1,7 @@
 //! Deliveries from outside. Taken as the login role: nobody is calling.
 
-use devart_kit::db::OneTrip;
+use devart_kit::db::{OneTrip, Pool};
 use serde_json::Value;
-use sqlx::PgPool;
 use sqlx::types::Json;
 
 use super::model::DeliveryOutcome;
@@ -10,7 +9,7 @@ use super::model::DeliveryOutcome;
 /// Records a delivery whose signature was checked, and makes its task in the same transaction.
 /// `problem`: why the payload cannot be read, which is then the beginning of the text that came.
 pub async fn receive_github(
-    pool: &PgPool,
+    pool: &Pool,
     delivery_id: &str,
     event: &str,
     payload: &Value,

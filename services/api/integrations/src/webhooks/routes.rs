@@ -13,8 +13,8 @@ use devart_api_base::intake::github_delivery::{
 use devart_api_base::openapi::Problems;
 use devart_api_base::routes;
 use devart_api_base::state::AppState;
+use devart_kit::db::Pool;
 use serde_json::Value;
-use sqlx::PgPool;
 use utoipa_axum::router::OpenApiRouter;
 
 use super::data;
@@ -117,7 +117,7 @@ async fn signed(
 /// Who has signed it shall not send in vain what cannot be understood: it is kept with the reason,
 /// for people, and answered with it.
 async fn receive(
-    pool: &PgPool,
+    pool: &Pool,
     delivery_id: &str,
     event: &str,
     payload: ApiResult<Value>,

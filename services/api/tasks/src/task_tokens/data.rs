@@ -1,12 +1,11 @@
 //! Task tokens that last as long as their lease.
 
-use devart_kit::db::OneTrip;
-use sqlx::PgPool;
+use devart_kit::db::{OneTrip, Pool};
 use uuid::Uuid;
 
 /// The secret of a token; none if the agent does not hold this lease.
 pub async fn issue(
-    pool: &PgPool,
+    pool: &Pool,
     agent_id: Uuid,
     key_id: &str,
     task_id: Uuid,

@@ -1,10 +1,10 @@
 //! Accounts, as their owners see and change them.
 
 use devart_api_base::error::ApiResult;
-use devart_kit::db::{self, OneTrip};
+use devart_kit::db::{self, OneTrip, Pool};
 use serde::Deserialize;
 use serde_json::Value;
-use sqlx::{FromRow, PgPool};
+use sqlx::FromRow;
 use url::Url;
 use uuid::Uuid;
 
@@ -46,7 +46,7 @@ const ACCOUNT: &str = "
 const CHANGE: &str = "select devart_private.change_account($1, $2, $3, $4, $5, $6, $7)";
 
 /// The account with this address of e-mail, as seen from an address of the network.
-pub async fn find(pool: &PgPool, email: &str, address: &str) -> sqlx::Result<Option<Account>> {
+pub async fn find(pool: &Pool, email: &str, address: &str) -> sqlx::Result<Option<Account>> {
     db::retrying(pool, || {
         sqlx::query_as(ACCOUNT)
             .bind(email)
@@ -57,7 +57,7 @@ pub async fn find(pool: &PgPool, email: &str, address: &str) -> sqlx::Result<Opt
 }
 
 /// Whether anybody may make an account.
-pub async fn sign_up_is_open(pool: &PgPool) -> sqlx::Result<bool> {
+pub async fn sign_up_is_open(pool: &Pool) -> sqlx::Result<bool> {
     sqlx::query_scalar("select devart_private.sign_up_is_open()")
         .fetch_one(OneTrip::Alone(pool))
         .await
@@ -67,7 +67,7 @@ pub async fn sign_up_is_open(pool: &PgPool) -> sqlx::Result<bool> {
 ///
 /// # Errors
 /// 403 when session or account are gone.
-pub async fn signed_in(pool: &PgPool, user: Uuid, session: Option<Uuid>) -> ApiResult<User> {
+pub async fn signed_in(pool: &Pool, user: Uuid, session: Option<Uuid>) -> ApiResult<User> {
     let answer: Value = sqlx::query_scalar("select devart_private.signed_in_user($1, $2)")
         .bind(user)
         .bind(session)
@@ -82,7 +82,7 @@ pub async fn signed_in(pool: &PgPool, user: Uuid, session: Option<Uuid>) -> ApiR
 /// # Errors
 /// 400 when the password has to be given, 403 when session or account are gone.
 pub async fn change(
-    pool: &PgPool,
+    pool: &Pool,
     (user, session): (Uuid, Option<Uuid>),
     changes: &Changes,
     place: Option<&Url>,
@@ -101,7 +101,7 @@ pub async fn change(
 }
 
 /// Whether users may sign in with passwords and email links.
-pub async fn passwords_are_on(pool: &PgPool) -> sqlx::Result<bool> {
+pub async fn passwords_are_on(pool: &Pool) -> sqlx::Result<bool> {
     sqlx::query_scalar("select devart_private.passwords_are_on()")
         .fetch_one(OneTrip::Alone(pool))
         .await

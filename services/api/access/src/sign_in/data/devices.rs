@@ -1,10 +1,9 @@
 //! Logins from a terminal, which a signed-in browser confirms.
 
 use devart_api_base::error::{ApiError, ApiResult};
-use devart_kit::db::OneTrip;
+use devart_kit::db::{OneTrip, Pool};
 use devart_kit::secret::Secret;
 use serde_json::Value;
-use sqlx::PgPool;
 use uuid::Uuid;
 
 use super::granted;
@@ -12,7 +11,7 @@ use super::sessions::Session;
 use crate::sign_in::model::DeviceConfirmation;
 
 /// Stores a login and returns the code that the user confirms.
-pub async fn begin(pool: &PgPool, device: &Secret, address: &str) -> sqlx::Result<String> {
+pub async fn begin(pool: &Pool, device: &Secret, address: &str) -> sqlx::Result<String> {
     sqlx::query_scalar("select devart_private.begin_device_login($1, $2)")
         .bind(&device.sha256()[..])
         .bind(address)
@@ -22,7 +21,7 @@ pub async fn begin(pool: &PgPool, device: &Secret, address: &str) -> sqlx::Resul
 
 /// Confirms a login for the user of this session.
 pub async fn confirm(
-    pool: &PgPool,
+    pool: &Pool,
     session_id: Option<Uuid>,
     request: &DeviceConfirmation,
     address: &str,
@@ -38,7 +37,7 @@ pub async fn confirm(
 }
 
 /// Exchanges a confirmed login for a session and its refresh token, once.
-pub async fn sign_in(pool: &PgPool, device: &Secret) -> ApiResult<(Session, Secret)> {
+pub async fn sign_in(pool: &Pool, device: &Secret) -> ApiResult<(Session, Secret)> {
     let refresh = Secret::random();
     let response: Value = sqlx::query_scalar("select devart_private.sign_in_by_device($1, $2)")
         .bind(&device.sha256()[..])

@@ -1,9 +1,9 @@
 //! The way to GitHub and back.
 
 use devart_api_base::error::{ApiError, ApiResult};
-use devart_kit::db::OneTrip;
+use devart_kit::db::{OneTrip, Pool};
 use devart_kit::secret::Secret;
-use sqlx::{FromRow, PgPool};
+use sqlx::FromRow;
 
 use crate::sign_in::account::Visitor;
 
@@ -15,12 +15,7 @@ pub struct Trip {
 }
 
 /// Notes that the browser which keeps `browser` leaves.
-pub async fn leave(
-    pool: &PgPool,
-    state: &Secret,
-    browser: &Secret,
-    trip: &Trip,
-) -> sqlx::Result<()> {
+pub async fn leave(pool: &Pool, state: &Secret, browser: &Secret, trip: &Trip) -> sqlx::Result<()> {
     sqlx::query("select devart_private.leave_for_github($1, $2, $3, $4)")
         .bind(&state.sha256()[..])
         .bind(&browser.sha256()[..])
@@ -33,7 +28,7 @@ pub async fn leave(
 
 /// What a browser wanted that comes back; none for another one, a second time, or too late.
 pub async fn come_back(
-    pool: &PgPool,
+    pool: &Pool,
     state: &Secret,
     browser: &Secret,
 ) -> sqlx::Result<Option<Trip>> {
@@ -51,7 +46,7 @@ pub async fn come_back(
 /// # Errors
 /// 422 when the person may have no account, or GitHub knows no address.
 pub async fn sign_in(
-    pool: &PgPool,
+    pool: &Pool,
     visitor: &Visitor,
     code: &Secret,
     code_challenge: &str,

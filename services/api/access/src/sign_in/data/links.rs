@@ -1,12 +1,12 @@
 //! Mailed links, and codes that are exchanged for a session.
 
 use devart_api_base::error::ApiResult;
-use devart_kit::db::OneTrip;
+use devart_kit::db::{OneTrip, Pool};
 use devart_kit::secret::Secret;
 use serde::Deserialize;
 use serde_json::Value;
+use sqlx::PgExecutor;
 use sqlx::types::Json;
-use sqlx::{PgExecutor, PgPool};
 use url::Url;
 use uuid::Uuid;
 
@@ -62,7 +62,7 @@ pub async fn post_letter(
 }
 
 /// Notes that somebody wants an account, and has the letter mailed that follows.
-pub async fn ask_for_sign_up(pool: &PgPool, user: &NewUser, place: &Url) -> sqlx::Result<()> {
+pub async fn ask_for_sign_up(pool: &Pool, user: &NewUser, place: &Url) -> sqlx::Result<()> {
     sqlx::query("select devart_private.ask_for_sign_up($1, $2, $3, $4, $5, $6)")
         .bind(user.id)
         .bind(&user.email)
@@ -77,11 +77,7 @@ pub async fn ask_for_sign_up(pool: &PgPool, user: &NewUser, place: &Url) -> sqlx
 
 /// What a letter of the outbox says, with a link that has this token; none when there is nothing to
 /// say any more.
-pub async fn write_letter(
-    pool: &PgPool,
-    id: i64,
-    token: &Secret,
-) -> sqlx::Result<Option<DueLetter>> {
+pub async fn write_letter(pool: &Pool, id: i64, token: &Secret) -> sqlx::Result<Option<DueLetter>> {
     let letter: Option<Json<DueLetter>> =
         sqlx::query_scalar("select devart_private.write_letter($1, $2)")
             .bind(id)
@@ -95,7 +91,7 @@ pub async fn write_letter(
 ///
 /// # Errors
 /// 403 when it was used or is too old.
-pub async fn open(pool: &PgPool, token: &Secret, code: &Secret) -> ApiResult<OpenedLink> {
+pub async fn open(pool: &Pool, token: &Secret, code: &Secret) -> ApiResult<OpenedLink> {
     let answer: Value = sqlx::query_scalar("select devart_private.open_link($1, $2)")
         .bind(&token.sha256()[..])
         .bind(&code.sha256()[..])
@@ -110,7 +106,7 @@ pub async fn open(pool: &PgPool, token: &Secret, code: &Secret) -> ApiResult<Ope
 /// # Errors
 /// 403 when it is no such link, was used or is too old.
 pub async fn use_token(
-    pool: &PgPool,
+    pool: &Pool,
     token: &Secret,
     purpose: &str,
     email: Option<&str>,
@@ -136,7 +132,7 @@ pub async fn use_token(
 /// # Errors
 /// 404, 422 or 400 when it is unknown, too old, or another browser's.
 pub async fn use_code(
-    pool: &PgPool,
+    pool: &Pool,
     code: &Secret,
     code_verifier: &str,
     refresh: &Secret,

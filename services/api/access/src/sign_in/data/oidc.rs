@@ -1,9 +1,8 @@
 //! The account of a user of the identity provider.
 
 use devart_api_base::error::{ApiError, ApiResult};
-use devart_kit::db::OneTrip;
+use devart_kit::db::{OneTrip, Pool};
 use devart_kit::secret::Secret;
-use sqlx::PgPool;
 
 use crate::sign_in::account::OidcUser;
 
@@ -11,7 +10,7 @@ use crate::sign_in::account::OidcUser;
 ///
 /// # Errors
 /// When the account is suspended or cannot be linked.
-pub async fn sign_in(pool: &PgPool, user: &OidcUser, code_challenge: &str) -> ApiResult<Secret> {
+pub async fn sign_in(pool: &Pool, user: &OidcUser, code_challenge: &str) -> ApiResult<Secret> {
     let code = Secret::random();
     let refused: Option<String> =
         sqlx::query_scalar("select devart_private.sign_in_by_oidc($1, $2, $3, $4, $5, $6)")

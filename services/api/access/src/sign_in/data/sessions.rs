@@ -1,11 +1,10 @@
 //! Sessions: how they begin, go on and end.
 
 use devart_api_base::error::{ApiError, ApiResult};
-use devart_kit::db::OneTrip;
+use devart_kit::db::{OneTrip, Pool};
 use devart_kit::secret::Secret;
 use serde::Deserialize;
 use serde_json::Value;
-use sqlx::PgPool;
 use uuid::Uuid;
 
 use super::granted;
@@ -31,7 +30,7 @@ pub struct Session {
 /// # Errors
 /// 400 when that is not the account's any more.
 pub async fn begin(
-    pool: &PgPool,
+    pool: &Pool,
     user_id: Uuid,
     encrypted_password: Option<&str>,
     refresh: &Secret,
@@ -52,7 +51,7 @@ pub async fn begin(
 ///
 /// # Errors
 /// 400 when the token is worth nothing (any more).
-pub async fn refresh(pool: &PgPool, token: &Secret) -> ApiResult<(Session, Secret)> {
+pub async fn refresh(pool: &Pool, token: &Secret) -> ApiResult<(Session, Secret)> {
     let next = Secret::random();
     let answer: Value = sqlx::query_scalar("select devart_private.refresh_session($1, $2, $3)")
         .bind(&token.sha256()[..])
@@ -71,7 +70,7 @@ pub async fn refresh(pool: &PgPool, token: &Secret) -> ApiResult<(Session, Secre
 
 /// Ends sessions of a person; `scope` as in the database.
 pub async fn end(
-    pool: &PgPool,
+    pool: &Pool,
     user_id: Uuid,
     session_id: Option<Uuid>,
     scope: &str,

@@ -1,0 +1,219 @@
+//! A pool of connections in which every wait for the server has a timeout.
+//!
+//! sqlx's own pool pings each returned connection without one, so a connection to a silent server
+//! would occupy its place forever. Here a return costs no round trip: the borrower knows whether
+//! the connection is in order, and any other connection is closed.
+
+use std::fmt;
+use std::io::ErrorKind;
+use std::ops::{Deref, DerefMut};
+use std::time::{Duration, Instant};
+
+use deadpool::managed::{self, Metrics, Object, PoolError, RecycleResult, WeakPool};
+use sqlx::postgres::PgConnectOptions;
+use sqlx::{ConnectOptions, Connection, PgConnection};
+use tokio::time::{sleep, timeout};
+
+use super::timeouts::Timeouts;
+use crate::config::PoolArgs;
+
+/// A connection that was idle for longer is pinged before it is lent. Busy ones are not: that would
+/// be one more round trip for every request, and `retrying` and `OneTrip` cope with a dead one.
+const TEST_AFTER_IDLE: Duration = Duration::from_secs(1);
+/// How long a ping, or closing a connection, may take.
+const TEST_TIMEOUT: Duration = Duration::from_secs(2);
+const LONGEST_IDLE: Duration = Duration::from_secs(600);
+/// Frees the caches that a Postgres backend accumulates.
+const LONGEST_LIFE: Duration = Duration::from_secs(1800);
+const FIRST_PAUSE: Duration = Duration::from_millis(10);
+const LONGEST_PAUSE: Duration = Duration::from_secs(1);
+
+/// Connections to Postgres. Use them through `begin`, `begin_as` or `OneTrip`.
+#[derive(Clone)]
+pub struct Pool {
+    slots: managed::Pool<Connector>,
+    pub(super) timeouts: Timeouts,
+    acquire_timeout: Duration,
+}
+
+/// A pool that connects on first use, so that a service starts while Postgres is still down.
+///
+/// # Panics
+/// Outside of a Tokio runtime.
+pub fn lazy_pool(options: PgConnectOptions, args: &PoolArgs) -> Pool {
+    let slots = managed::Pool::builder(Connector(options))
+        .max_size(args.max_connections as usize)
+        .build()
+        .expect("only a pool with timeouts of its own needs a runtime");
+    tokio::spawn(close_unused(slots.weak()));
+    Pool {
+        slots,
+        timeouts: Timeouts::new(args),
+        acquire_timeout: args.acquire_timeout,
+    }
+}
+
+impl Pool {
+    /// How long a caller waits for a connection.
+    pub fn acquire_timeout(&self) -> Duration {
+        self.acquire_timeout
+    }
+
+    /// The number of open connections.
+    pub fn size(&self) -> usize {
+        self.slots.status().size
+    }
+
+    /// The number of open connections that nobody uses.
+    pub fn num_idle(&self) -> usize {
+        self.slots.status().available
+    }
+
+    pub(super) fn max_connections(&self) -> usize {
+        self.slots.status().max_size
+    }
+
+    /// Waits for the borrowed connections as long as a statement may take, and closes the pool.
+    pub async fn close(&self) {
+        let closing = async {
+            while self.size() > 0 {
+                let idle = self.slots.retain(|_, _| false).removed;
+                futures::future::join_all(idle.into_iter().map(Slot::close)).await;
+                sleep(FIRST_PAUSE).await;
+            }
+        };
+        let _closed = timeout(self.timeouts.limit(), closing).await;
+        self.slots.close();
+    }
+
+    /// Closes the idle connections, after one was found dead: the others may have died with it.
+    pub(super) fn close_idle(&self) {
+        close_where(&self.slots, |_| true);
+    }
+
+    pub(super) async fn acquire(&self) -> Result<Borrowed, sqlx::Error> {
+        let acquiring = async {
+            loop {
+                let slot = self.slots.get().await.map_err(|error| match error {
+                    PoolError::Backend(error) => error,
+                    _ => sqlx::Error::PoolClosed,
+                })?;
+                let is_busy = slot.returned_at.elapsed() <= TEST_AFTER_IDLE;
+                let mut borrowed = Borrowed(Some(slot));
+                if is_busy || matches!(timeout(TEST_TIMEOUT, borrowed.ping()).await, Ok(Ok(()))) {
+                    return Ok(borrowed);
+                }
+                self.close_idle();
+            }
+        };
+        let acquired = timeout(self.acquire_timeout, acquiring).await;
+        acquired.unwrap_or(Err(sqlx::Error::PoolTimedOut))
+    }
+}
+
+impl fmt::Debug for Pool {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.slots.status().fmt(formatter)
+    }
+}
+
+async fn close_unused(slots: WeakPool<Connector>) {
+    loop {
+        sleep(LONGEST_IDLE / 10).await;
+        let Some(slots) = slots.upgrade() else {
+            return;
+        };
+        close_where(&slots, |it| it.returned_at.elapsed() > LONGEST_IDLE);
+    }
+}
+
+fn close_where(slots: &managed::Pool<Connector>, condition: impl Fn(&Slot) -> bool) {
+    for slot in slots.retain(|slot, _| !condition(slot)).removed {
+        tokio::spawn(slot.close());
+    }
+}
+
+struct Slot {
+    connection: PgConnection,
+    returned_at: Instant,
+}
+
+impl Slot {
+    async fn close(self) {
+        // The socket is closed in any case.
+        let _closed = timeout(TEST_TIMEOUT, self.connection.close()).await;
+    }
+}
+
+struct Connector(PgConnectOptions);
+
+impl managed::Manager for Connector {
+    type Type = Slot;
+    type Error = sqlx::Error;
+
+    async fn create(&self) -> Result<Slot, sqlx::Error> {
+        let mut pause = FIRST_PAUSE;
+        loop {
+            match self.0.connect().await {
+                Err(error) if may_accept_soon(&error) => sleep(pause).await,
+                connected => {
+                    return connected.map(|connection| Slot {
+                        connection,
+                        returned_at: Instant::now(),
+                    });
+                }
+            }
+            pause = LONGEST_PAUSE.min(pause * 2);
+        }
+    }
+
+    async fn recycle(&self, _: &mut Slot, _: &Metrics) -> RecycleResult<sqlx::Error> {
+        Ok(())
+    }
+}
+
+/// Whether the server is starting, or has no free connection.
+fn may_accept_soon(error: &sqlx::Error) -> bool {
+    match error {
+        sqlx::Error::Io(error) => error.kind() == ErrorKind::ConnectionRefused,
+        sqlx::Error::Database(error) => matches!(error.code().as_deref(), Some("53300" | "57P03")),
+        _ => false,
+    }
+}
+
+/// A connection in an unknown state. It is closed when it is dropped, so that nobody else gets it.
+pub(super) struct Borrowed(Option<Object<Connector>>);
+
+const HELD: &str = "only give_back and drop take the connection, and both consume it";
+
+impl Borrowed {
+    /// Returns a connection that is in no transaction to its pool.
+    pub(super) fn give_back(mut self) {
+        let is_young = |slot: &mut Object<Connector>| Object::metrics(slot).age() < LONGEST_LIFE;
+        if let Some(mut slot) = self.0.take_if(is_young) {
+            slot.returned_at = Instant::now();
+        }
+    }
+}
+
+impl Deref for Borrowed {
+    type Target = PgConnection;
+
+    fn deref(&self) -> &PgConnection {
+        &self.0.as_ref().expect(HELD).connection
+    }
+}
+
+impl DerefMut for Borrowed {
+    fn deref_mut(&mut self) -> &mut PgConnection {
+        &mut self.0.as_mut().expect(HELD).connection
+    }
+}
+
+impl Drop for Borrowed {
+    fn drop(&mut self) {
+        if let Some(slot) = self.0.take() {
+            tokio::spawn(Object::take(slot).close());
+        }
+    }
+}
