@@ -161,6 +161,7 @@ test("a customer's confirmation is no ordinary approval, and the timeline says w
   attempt.complete(`Refunded ${MARKUP}`);
 
   await page.goto(`tasks/${task.id}`);
+  await tab("Timeline");
   const timeline = page.getByRole("list", { name: "Task timeline" });
   for (const text of ["Which order?", "Declined on the customer's behalf", "Confirmed by the customer"]) {
     await timeline.getByText(text).scrollIntoViewIfNeeded();
@@ -171,7 +172,6 @@ test("a customer's confirmation is no ordinary approval, and the timeline says w
 test("a conversation's turns are shown together, oldest first", async () => {
   await post("tasks", asApp, { ...turn, title: "Thank you" });
   await page.goto(`tasks?open=task:${task.id}`);
-  await tab("Conversation");
   const turns = page.getByRole("list", { name: "Conversation" });
   await turns.getByText("Thank you").waitFor();
   claim().complete("You are welcome");
@@ -180,13 +180,30 @@ test("a conversation's turns are shown together, oldest first", async () => {
   await check("conversation");
 });
 
+test("the top search finds a wrong answer, which opens as Markdown with the word marked", async () => {
+  await post("tasks", asApp, { title: "Can I wash it?", customer: "c_9", conversation: "care" });
+  claim().complete("It is **dishwasher safe**: ![label](https://example.org/label.png)");
+  const back = page.url();
+  await page.keyboard.press("Control+k");
+  await page.getByRole("combobox").fill("Dishwasher");
+  await page.getByRole("option", { name: /Can I wash it.*dishwasher/ }).waitFor();
+  await check("palette");
+  await page.getByRole("option", { name: "Can I wash it" }).click();
+  const turns = page.getByRole("list", { name: "Conversation" });
+  await turns.locator("strong mark").getByText("dishwasher").waitFor();
+  assert.equal(await turns.locator("img").count(), 0);
+  assert.ok((await turns.boundingBox()).y < 300);
+  await check("answer");
+  await page.goto(back);
+});
+
 test("tasks, calls and costs are found by customer", async () => {
   await post("tasks", asApp, { title: "Where is my parcel?", customer: "c_7" });
   attempt = claim();
   assert.equal(await attempt.model("mock:tokens=20"), 200);
   attempt.complete("On its way");
   await page.getByRole("link", { name: CUSTOMER }).click();
-  await page.getByRole("row", { name: "Thank you" }).waitFor();
+  await page.getByRole("row", { name: /Thank you.*Bäckerei/ }).waitFor();
   assert.equal(await page.getByText("Where is my parcel?").count(), 0);
   await check("tasks");
 
@@ -195,7 +212,7 @@ test("tasks, calls and costs are found by customer", async () => {
   await button("Filter").click();
   await page.getByRole("textbox", { name: "Customer" }).pressSequentially("c_7");
   await page.getByText("Customer: c_7").waitFor();
-  await page.getByRole("row", { name: "parcel" }).waitFor();
+  await page.getByRole("row", { name: /c_7.*parcel/ }).waitFor();
   assert.equal(await page.getByRole("row", { name: "refund" }).count(), 0);
   await check("calls");
 

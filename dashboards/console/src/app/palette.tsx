@@ -1,15 +1,20 @@
 import { useQuery } from "@tanstack/react-query";
+import { useNavigate } from "@tanstack/react-router";
 import { Search } from "lucide-react";
 import { Dialog } from "radix-ui";
-import { type KeyboardEvent, useDeferredValue, useMemo, useState } from "react";
+import { type KeyboardEvent, useDeferredValue, useEffect, useMemo, useState } from "react";
 import { apiQuery } from "@/api/queries";
 import { useOpen } from "@/routing/open";
 import { detailsOf } from "@/routing/registry";
 import { texts } from "@/texts/app";
+import { Highlight } from "@/ui/highlight";
 import { Keys } from "@/ui/keys";
 import { Mark, taskMark } from "@/ui/mark";
 import { itemClass } from "@/ui/menu-look";
 import { type Command, useAllCommands } from "./commands";
+
+/** A text search is a scan, so it waits for a pause in typing. */
+const PAUSE_MS = 400;
 
 interface PaletteProps {
   open: boolean;
@@ -36,6 +41,7 @@ export function Palette({ open, onOpenChange }: PaletteProps) {
 
 interface Found extends Command {
   mark?: React.ReactNode;
+  excerpt?: string | undefined;
   /** It was found for what was typed before. */
   isOld?: boolean;
 }
@@ -106,6 +112,11 @@ function Finder({ close }: { close: () => void }) {
             >
               {command.mark}
               <span className="truncate">{command.title}</span>
+              {command.excerpt && (
+                <span className="min-w-0 basis-1/2 grow truncate text-muted">
+                  <Highlight text={command.excerpt} phrase={words.trim()} />
+                </span>
+              )}
               {command.keys && (
                 <span className="ml-auto">
                   <Keys keys={command.keys} />
@@ -130,6 +141,8 @@ function useFound(words: string): Found[] {
     enabled: isSearched,
     placeholderData: (before) => before,
   });
+  const inText = useTextMatches(isSearched ? typed : "");
+  const navigate = useNavigate();
   const isId = /^[\da-f]{8}$/i.test(typed);
   const ids = useQuery({ ...apiQuery("/api/ids/{short_id}", { path: { short_id: typed } }), enabled: isId }).data;
   const isOld = wanted !== typed || tasks.isPlaceholderData;
@@ -152,8 +165,36 @@ function useFound(words: string): Found[] {
       group: texts.paletteIds,
       run: () => open(kind, id),
     }));
-    return [...grouped, ...found, ...named];
-  }, [commands, typed, isOld, isSearched, tasks.data, ids, open]);
+    const more = (inText?.items ?? [])
+      .filter(({ id }) => !items.some((it) => it.id === id))
+      .map((task) => ({
+        title: task.title,
+        group: texts.paletteTasks,
+        mark: <Mark state={taskMark(task.status)} />,
+        excerpt: inText?.search?.excerpts[task.id],
+        run: () => void navigate({ to: "/tasks", search: { text: typed, open: `task:${task.id}` } }),
+      }));
+    const searches = Object.entries(isSearched ? texts.paletteSearches : {}).map(([to, title]) => ({
+      title,
+      group: texts.paletteSearch(typed),
+      // Enter must not leave the page just because the tasks have not arrived.
+      isOld: isOld || tasks.isPending,
+      run: () => void navigate({ to, search: { text: typed } }),
+    }));
+    return [...grouped, ...found, ...more, ...named, ...searches];
+  }, [commands, typed, isOld, isSearched, tasks.data, tasks.isPending, inText, ids, open, navigate]);
+}
+
+/** The latest tasks whose description, payload, result or error has the text. */
+function useTextMatches(typed: string) {
+  const [text, setText] = useState("");
+  useEffect(() => {
+    const timer = setTimeout(() => setText(typed), PAUSE_MS);
+    return () => clearTimeout(timer);
+  }, [typed]);
+  const query = { ...apiQuery("/api/tasks", { query: { text, limit: 8 } }), refetchOnWindowFocus: false, retry: false };
+  const { data } = useQuery({ ...query, enabled: text.length > 2 });
+  return text === typed ? data : undefined;
 }
 
 /** Whether each word begins a word of the title. */

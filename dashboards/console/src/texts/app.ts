@@ -10,6 +10,8 @@ export const texts = {
   paletteHint: "Search pages, actions, task titles and IDs",
   paletteNothing: "No results",
   paletteTasks: "Tasks",
+  paletteSearch: (text: string) => `Search for “${text}”`,
+  paletteSearches: { "/tasks": "In all tasks", "/calls": "In prompts and replies" },
   paletteGo: "Go to",
   shortcuts: "Keyboard shortcuts",
   shortcutsAnywhere: "Anywhere",

@@ -1,5 +1,6 @@
 export const texts = {
   match: "Match",
+  customer: "Customer",
   searching: "Searching…",
   stopped: "The search stopped early, so older matches may be missing",
   stoppedAt: (time: string) => `It went back to ${time}. Choose a period or a filter to narrow it.`,

@@ -4,9 +4,13 @@ import { texts } from "@/texts/calls";
 import { Badge } from "./badge";
 import { Button } from "./button";
 import { Code } from "./copy";
+import { Highlight, splitAt, usePhrase } from "./highlight";
+import { Markdown } from "./markdown";
 import type { Message, Part } from "./messages";
 
 const SHOWN_CHARACTERS = 2_000;
+/** Parsing can take quadratic time, so a longer reply is shown as plain text. */
+const MARKDOWN_CHARACTERS = 20_000;
 
 /** Messages as plain text: they are untrusted input. */
 export function MessageList({ messages, label }: { messages: readonly Message[]; label: string }) {
@@ -40,15 +44,29 @@ export function PartView({ part: { kind, name, text } }: { part: Part }) {
   );
 }
 
-/** A text that is cut until the reader asks for the rest. */
-export function LongText({ text, most = SHOWN_CHARACTERS, className }: { text: string; most?: number; className?: string }) {
+interface LongTextProps {
+  text: string;
+  most?: number;
+  isMarkdown?: boolean;
+  className?: string;
+}
+
+/** A text that is cut until the reader asks for the rest, unless the rest has the searched phrase. */
+export function LongText({ text, most = SHOWN_CHARACTERS, isMarkdown = false, className }: LongTextProps) {
   const [showsAll, setShowsAll] = useState(false);
-  const isCut = !showsAll && text.length > most;
+  const phrase = usePhrase();
+  const hasPhrase = (part: string) => splitAt(part, phrase).length > 1;
+  const isCut = !showsAll && text.length > most && (hasPhrase(text.slice(0, most)) || !hasPhrase(text));
+  const shown = isCut ? `${text.slice(0, most)}…` : text;
   return (
     <>
-      <p dir="auto" className={cx("wrap-anywhere whitespace-pre-wrap", className)}>
-        {isCut ? `${text.slice(0, most)}…` : text}
-      </p>
+      {isMarkdown && shown.length <= MARKDOWN_CHARACTERS ? (
+        <Markdown text={shown} phrase={phrase} />
+      ) : (
+        <p dir="auto" className={cx("wrap-anywhere whitespace-pre-wrap", className)}>
+          <Highlight text={shown} phrase={phrase} />
+        </p>
+      )}
       {isCut && (
         <Button kind="quiet" size="sm" className="self-start" onClick={() => setShowsAll(true)}>
           {texts.showAll}

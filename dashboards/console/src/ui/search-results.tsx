@@ -6,7 +6,9 @@ import { fixedList } from "@/live/list";
 import { texts } from "@/texts/search";
 import { Button } from "./button";
 import { Callout } from "./callout";
+import { withCustomer } from "./customer-link";
 import { type Column, DataTable, type DataTableProps } from "./data-table";
+import { Highlight } from "./highlight";
 import { EmptyState, ErrorState } from "./states";
 
 /** How often a search continues by itself after the API stopped it early. */
@@ -27,7 +29,7 @@ interface SearchResultsProps<T extends { id: string }> extends Omit<DataTablePro
 }
 
 /** The matches of a text search. A search is a scan, so it is not repeated to look for new rows. */
-export function SearchResults<T extends { id: string }>(props: SearchResultsProps<T>) {
+export function SearchResults<T extends { id: string; customer?: string | null }>(props: SearchResultsProps<T>) {
   const { resource, query, load, indexed = [], columns, ...table } = props;
   const [allowedStops, setAllowedStops] = useState(STOPS);
   const search = useInfiniteQuery({
@@ -78,7 +80,7 @@ export function SearchResults<T extends { id: string }>(props: SearchResultsProp
       )}
       <DataTable
         {...table}
-        columns={[...columns.slice(0, 1), match, ...columns.slice(1)]}
+        columns={withCustomer([...columns.slice(0, 1), match, ...columns.slice(1)], rows)}
         empty={<EmptyState title={texts.noneYet} />}
         list={{
           ...fixedList(rows, !stoppedAt),
@@ -97,13 +99,9 @@ export function SearchResults<T extends { id: string }>(props: SearchResultsProp
 const timeOf = (id: string) => parseInt(id.replace("-", "").slice(0, 12), 16);
 
 function Excerpt({ text, phrase }: { text: string; phrase: string }) {
-  const at = text.toLowerCase().indexOf(phrase.toLowerCase());
-  const [start, end] = at === -1 ? [0, 0] : [at, at + phrase.length];
   return (
     <span title={text} className="truncate text-muted">
-      {text.slice(0, start)}
-      <mark className="bg-accent-soft font-medium text-accent-ink">{text.slice(start, end)}</mark>
-      {text.slice(end)}
+      <Highlight text={text} phrase={phrase} />
     </span>
   );
 }

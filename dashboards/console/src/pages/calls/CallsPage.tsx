@@ -15,6 +15,7 @@ import {
   Money,
   Time,
 } from "@/ui";
+import { withCustomer } from "@/ui/customer-link";
 import { findAgents } from "@/ui/find-agents";
 import { findTasks } from "@/ui/find-tasks";
 import { callMark, callWord, type ModelCall, modelName, tokensOf } from "@/ui/model-call";
@@ -73,7 +74,7 @@ function CallTable({ query }: { query: Omit<Filters<typeof fields>["values"], "p
     <DataTable
       {...table}
       list={calls}
-      columns={columns}
+      columns={withCustomer(columns, calls.rows)}
       empty={
         <EmptyState
           title={texts.none}

@@ -4,15 +4,17 @@ import { EntityLink, useSearch } from "@/app";
 import { useList } from "@/live";
 import { texts } from "@/texts/tasks";
 import { Button, cx, ErrorState, Json, Mark, Money, Skeleton, Time } from "@/ui";
+import { LongText } from "@/ui/message-list";
 import { waitWord } from "@/ui/waits";
 import { type Task, taskMark, taskWord } from "./task";
 import { Thread } from "./Thread";
 
 const PAGE_TURNS = 20;
-/** The turn's own page has the rest. */
 const SHOWN_CHARACTERS = 4_000;
 
 const { turns: words } = texts;
+
+const reveal = (element: HTMLElement | null) => element?.scrollIntoView({ block: "nearest" });
 
 /** The turns of a conversation, oldest first, at least as far back as this task. */
 export function Conversation({ conversation, taskId }: { conversation: string; taskId: string }) {
@@ -52,7 +54,11 @@ function Turn({ turn, isCurrent }: { turn: Task; isCurrent: boolean }) {
   // Clients cut a long message for the title, and put all of it in the description.
   const message = description?.startsWith(title.slice(0, -3)) ? description : [title, description].join("\n").trim();
   return (
-    <li aria-current={isCurrent} className={cx("flex flex-col gap-2 rounded border p-3", isCurrent && "border-accent")}>
+    <li
+      aria-current={isCurrent}
+      ref={isCurrent && call === undefined ? reveal : undefined}
+      className={cx("flex flex-col gap-2 rounded border p-3 text-sm", isCurrent && "border-accent")}
+    >
       <div className="flex flex-wrap items-center gap-x-3 text-xs text-muted">
         <Mark state={taskMark(turn.status)} label={waitWord(turn) ?? taskWord(turn.status)} />
         <Time at={turn.created_at} className="mr-auto" />
@@ -68,22 +74,14 @@ function Turn({ turn, isCurrent }: { turn: Task; isCurrent: boolean }) {
           </EntityLink>
         )}
       </div>
-      <Text text={message} className="self-end rounded bg-sunken px-3 py-2" />
-      {result != null && (typeof result === "string" ? <Text text={result} /> : <Json value={result} open={1} />)}
+      <LongText text={message} most={SHOWN_CHARACTERS} className="self-end rounded bg-sunken px-3 py-2" />
+      {result != null &&
+        (typeof result === "string" ? <LongText isMarkdown text={result} most={SHOWN_CHARACTERS} /> : <Json value={result} open={1} />)}
       {showsCalls && (
         <div className="border-t pt-3">
-          <Thread taskId={turn.id} />
+          <Thread taskId={turn.id} message={message} />
         </div>
       )}
     </li>
-  );
-}
-
-function Text({ text, className }: { text: string; className?: string }) {
-  return (
-    <p dir="auto" className={cx("text-sm wrap-anywhere whitespace-pre-wrap", className)}>
-      {text.slice(0, SHOWN_CHARACTERS)}
-      {text.length > SHOWN_CHARACTERS && "…"}
-    </p>
   );
 }

@@ -45,43 +45,63 @@ export default function TaskDetails({ id }: DetailsProps) {
           <WhyNotDone task={found} />
           <Errors task={found} />
           {found.trust === "external" && <Callout tone="person" title={texts.marks.external} />}
-          {found.description && (
-            <p className="max-w-prose text-base break-words whitespace-pre-wrap">
-              {found.description}
-            </p>
+          {found.conversation ? (
+            <>
+              <div>
+                <TaskTabs task={found} />
+              </div>
+              <About task={found} />
+            </>
+          ) : (
+            <>
+              {found.description && <p className="max-w-prose text-base break-words whitespace-pre-wrap">{found.description}</p>}
+              <About task={found} />
+              <TaskTabs task={found} />
+            </>
           )}
-          <Facts task={found} />
-          <Files task={found} />
-          <PullRequest task={found} />
-          <Sandboxes taskId={id} />
-          <Tabs
-            param="task"
-            tabs={[
-              { id: "timeline", label: texts.tabs.timeline, content: <Progress key={found.id} task={found} /> },
-              {
-                id: "conversation",
-                label: texts.conversation,
-                content: found.conversation ? (
-                  <Conversation key={id} conversation={found.conversation} taskId={id} />
-                ) : (
-                  <Thread key={id} taskId={id} />
-                ),
-              },
-              { id: "output", label: texts.tabs.output, content: <Output key={found.id} task={found} /> },
-              { id: "logs", label: texts.tabs.logs, content: <Logs key={found.id} task={found} /> },
-              { id: "data", label: texts.tabs.data, content: <Data task={found} /> },
-              { id: "messages", label: texts.tabs.messages, content: <Messages taskId={id} /> },
-              { id: "costs", label: texts.tabs.costs, content: <Costs taskId={id} /> },
-              { id: "history", label: texts.tabs.history, content: <History taskId={id} /> },
-            ]}
-          />
         </>
       )}
     </Details>
   );
 }
 
-/** The first tab: the result, once there is one, and the timeline. */
+function About({ task }: { task: Task }) {
+  return (
+    <>
+      <Facts task={task} />
+      <Files task={task} />
+      <PullRequest task={task} />
+      <Sandboxes taskId={task.id} />
+    </>
+  );
+}
+
+/** A turn opens with its conversation, any other task with its timeline. */
+function TaskTabs({ task }: { task: Task }) {
+  const { id, conversation } = task;
+  const timeline = { id: "timeline", label: texts.tabs.timeline, content: <Progress key={id} task={task} /> };
+  const thread = {
+    id: "conversation",
+    label: texts.conversation,
+    content: conversation ? <Conversation key={id} conversation={conversation} taskId={id} /> : <Thread key={id} taskId={id} />,
+  };
+  return (
+    <Tabs
+      param="task"
+      tabs={[
+        ...(conversation ? [thread, timeline] : [timeline, thread]),
+        { id: "output", label: texts.tabs.output, content: <Output key={id} task={task} /> },
+        { id: "logs", label: texts.tabs.logs, content: <Logs key={id} task={task} /> },
+        { id: "data", label: texts.tabs.data, content: <Data task={task} /> },
+        { id: "messages", label: texts.tabs.messages, content: <Messages taskId={id} /> },
+        { id: "costs", label: texts.tabs.costs, content: <Costs taskId={id} /> },
+        { id: "history", label: texts.tabs.history, content: <History taskId={id} /> },
+      ]}
+    />
+  );
+}
+
+/** The result, once there is one, and the timeline. */
 function Progress({ task: { id, result, replay_of } }: { task: Task }) {
   return (
     <div className="flex flex-col gap-5">

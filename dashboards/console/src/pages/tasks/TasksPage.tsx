@@ -21,6 +21,7 @@ import { useList } from "@/live";
 import { texts as searchTexts } from "@/texts/search";
 import { texts } from "@/texts/tasks";
 import { Button, DataTable, EmptyState, IconButton } from "@/ui";
+import { withCustomer } from "@/ui/customer-link";
 import { findAgents } from "@/ui/find-agents";
 import { findRuns } from "@/ui/find-tasks";
 import { SearchResults } from "@/ui/search-results";
@@ -134,7 +135,7 @@ const table = {
 
 function TaskTable({ query }: { query: TaskQuery }) {
   const tasks = useList("/api/tasks", { query });
-  return <DataTable<Task> {...table} list={tasks} columns={columns} empty={<NoTasks />} />;
+  return <DataTable<Task> {...table} list={tasks} columns={withCustomer(columns, tasks.rows)} empty={<NoTasks />} />;
 }
 
 function FoundTasks({ query }: { query: TaskQuery }) {

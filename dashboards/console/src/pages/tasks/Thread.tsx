@@ -14,8 +14,8 @@ const PAGE_CALLS = 20;
 
 const { thread: words } = texts;
 
-/** A task's messages, tool calls and results in one thread. */
-export function Thread({ taskId }: { taskId: string }) {
+/** A task's messages, tool calls and results in one thread. With a turn's `message`, without the earlier turns. */
+export function Thread({ taskId, message }: { taskId: string; message?: string }) {
   const timeline = useQuery(apiQuery("/api/tasks/{id}/timeline", { path: { id: taskId } }));
   const all = useCalls(taskId, timeline.data?.phases.at(-1));
   const calls = useMemo(() => withoutReplays(all.calls ?? []), [all.calls]);
@@ -39,7 +39,7 @@ export function Thread({ taskId }: { taskId: string }) {
           {texts.earlierCalls}
         </Button>
       )}
-      <Turns key={focus} calls={calls} tools={tools} focus={focus} />
+      <Turns key={focus} calls={calls} tools={tools} focus={focus} message={message} />
     </div>
   );
 }
@@ -49,9 +49,10 @@ interface TurnsProps {
   tools: readonly Schemas["ToolCall"][];
   /** The index of the call that a link led to, or -1. */
   focus: number;
+  message: string | undefined;
 }
 
-function Turns({ calls, tools, focus }: TurnsProps) {
+function Turns({ calls, tools, focus, message }: TurnsProps) {
   const start = focus < PAGE_CALLS ? 0 : focus - PAGE_CALLS / 2;
   const [{ from, to }, setRange] = useState({ from: start, to: start + PAGE_CALLS });
   // The call before the range tells what is new in it, and the one after it has the last tool results.
@@ -65,7 +66,7 @@ function Turns({ calls, tools, focus }: TurnsProps) {
   });
   const rows = useMemo(() => {
     const timeOf = (index: number) => Date.parse(calls[index]?.created_at ?? "") || Infinity;
-    const turns = turnsOf(bodies.map((it) => it ?? {})).map((turn, n) => ({ ...turn, at: timeOf(first + n) }));
+    const turns = turnsOf(bodies.map((it) => it ?? {}), message).map((turn, n) => ({ ...turn, at: timeOf(first + n) }));
     const [since, until] = [from === 0 ? 0 : timeOf(from), timeOf(to)];
     const inRange = tools.filter(({ created_at }) => Date.parse(created_at) >= since && Date.parse(created_at) < until);
     const others = attachRecords(turns, inRange);
@@ -78,7 +79,7 @@ function Turns({ calls, tools, focus }: TurnsProps) {
       }),
       ...others.map((call) => ({ id: call.id, at: Date.parse(call.created_at), view: <RecordedTool call={call} /> })),
     ].sort((one, other) => one.at - other.at);
-  }, [bodies, calls, tools, first, from, to, focus]);
+  }, [bodies, calls, tools, first, from, to, focus, message]);
   // Turns shrink as earlier ones arrive, so the first page appears at once.
   const [isReady, setReady] = useState(false);
   if (!isReady && bodies.every(Boolean)) setReady(true);

@@ -81,6 +81,7 @@ function Sent({ line }: { line: Line }) {
 function LineView({ line }: { line: Line }) {
   const { kind, name = "", text, result, record } = line;
   if (kind === "thinking") return <Folded label={callTexts.parts.thinking} text={text} />;
+  if (kind === "text" && line.role === "assistant") return <LongText isMarkdown text={text} />;
   if (kind !== "tool_call") return <PartView part={line} />;
   const fields = { [toolTexts.arguments]: resultText(text, false), [toolTexts.result]: result ?? record?.error };
   return (

@@ -5,12 +5,12 @@ const roles: Record<string, string> = { s: "system", u: "user", a: "assistant" }
 const message = (content: string) => ({ role: roles[content.charAt(0)], content });
 
 /** Each word is a message, whose first letter is its role. The last one is the reply. */
-function thread(calls: string[], more = {}) {
+function thread(calls: string[], more = {}, turn?: string) {
   const bodies = calls.map((call) => {
     const messages = call.split(" ").map(message);
     return { response: messages.pop(), request: { messages, ...more } };
   });
-  return turnsOf(bodies).map(({ sent, reply }) => [...sent, ...reply].map(({ text }) => text).join(" "));
+  return turnsOf(bodies, turn).map(({ sent, reply }) => [...sent, ...reply].map(({ text }) => text).join(" "));
 }
 
 it.each([
@@ -22,6 +22,12 @@ it.each([
   ["the agent edits a reply", ["u1 a1", "u1 a9 u2 a2"], ["u1 a1", "a9 u2 a2"]],
 ])("each message appears once when %s", (_, calls, expected) => {
   expect(thread(calls)).toEqual(expected);
+});
+
+it("a turn of a conversation does not repeat the earlier turns", () => {
+  expect(thread(["s u1 a1 u2 a2", "s u1 a1 u2 a2 u3 a3"], {}, "u2")).toEqual(["s u2 a2", "u3 a3"]);
+  expect(thread(["s u1 a1 u1 a2"], {}, "u1")).toEqual(["s u1 a2"]);
+  expect(thread(["s u1 a1 u2 a2"], {}, "reworded")).toEqual(["s u1 a1 u2 a2"]);
 });
 
 it("every message is new when the provider keeps the history", () => {

@@ -38,9 +38,10 @@ export function distinctTools(newestFirst: readonly ToolCall[]): ToolCall[] {
 
 /**
  * Reduces requests, which each repeat the history, to what is new in them. It compares content, since clients
- * reformat, trim and interleave their histories.
+ * reformat, trim and interleave their histories. What precedes a conversation turn's own `message` belongs to
+ * earlier turns.
  */
-export function turnsOf(calls: readonly { request?: unknown; response?: unknown }[]): Turn[] {
+export function turnsOf(calls: readonly { request?: unknown; response?: unknown }[], message?: string): Turn[] {
   const root: Branches = new Map();
   const requests = new Set<Branches>();
   const shown = new Set<string>();
@@ -49,6 +50,7 @@ export function turnsOf(calls: readonly { request?: unknown; response?: unknown 
     const lines = linesOf(requestMessages(request, 0).fresh);
     const reply = linesOf(responseMessages(response));
     const lastReply = lines.findLastIndex(({ role }) => role === "assistant");
+    const start = message ? startOfTurn(lines, message) : 0;
     // The provider keeps the history, so the request has only new messages.
     const isStored = isObject(request) && !!(request.previous_response_id ?? request.conversation);
     let place = isStored ? follow(root, String(index)) : root;
@@ -63,7 +65,7 @@ export function turnsOf(calls: readonly { request?: unknown; response?: unknown 
         asked.result = line.text;
         unanswered.delete(line.id);
       }
-      return !isKnown && !asked;
+      return !isKnown && !asked && (at >= start || isInstruction(line));
     });
     const isRepeat = lines.length > 0 && requests.has(place);
     requests.add(place);
@@ -71,6 +73,13 @@ export function turnsOf(calls: readonly { request?: unknown; response?: unknown 
     for (const key of [...keys, ...reply.map(keyOf)]) shown.add(key);
     return { sent, reply, isRepeat };
   });
+}
+
+/** Where the customer's message begins, with its attachments. Zero if the agent sent it in other words. */
+function startOfTurn(lines: readonly Line[], message: string): number {
+  const isUsers = ({ role, kind }: Line) => role === "user" && kind !== "tool_result";
+  const found = lines.findLastIndex((line) => isUsers(line) && line.text.includes(message.slice(0, 200)));
+  return lines.findLastIndex((line, at) => at < found && !(isUsers(line) && line.kind !== "text")) + 1;
 }
 
 /** Gives each record to the latest earlier request for its tool and arguments. Returns the other records. */
