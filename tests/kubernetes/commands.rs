@@ -49,6 +49,10 @@ async fn long_input_and_output_come_whole() -> Result<()> {
     let outcome = bridge.api.post(&path, wish).await?.expect(200);
     assert_eq!(outcome["exit_code"], 0);
     assert!(outcome["stdout"] == json!(text), "something was lost");
+    let wish = json!({"command": ["head", "-n1"], "stdin": text, "timeout_seconds": 60});
+    let outcome = bridge.api.post(&path, wish).await?.expect(200);
+    assert_eq!(outcome["exit_code"], 0, "{outcome}");
+    assert_eq!(outcome["stdout"], "a line of it\n");
     Ok(())
 }
 
@@ -58,7 +62,7 @@ async fn a_command_whose_time_is_up_ends_with_all_that_it_began() -> Result<()> 
     let world = World::create().await?;
     let bridge = world.bridge().await?;
     let id = world.running(json!({})).await?;
-    let script = "sleep 4321 & setsid sleep 4321 & wait";
+    let script = "sleep 4321 & setsid sleep 4321 & env -i sleep 4321 & wait";
     let wish = json!({"command": ["sh", "-c", script], "stdin": null, "timeout_seconds": 1});
     let path = format!("/sandboxes/{id}/exec");
     let outcome = bridge.api.post(&path, wish).await?.expect(200);
@@ -99,6 +103,8 @@ async fn files_go_in_and_come_out() -> Result<()> {
     let request = bridge.api.request(Method::PUT, &to);
     request.body(archive).send().await?.error_for_status()?;
     assert_eq!(bridge.sh(id, "cat /work/copy/a/b").await?, "one");
+    let missing = format!("/sandboxes/{id}/files?path=/work/nothing");
+    assert_eq!(bridge.api.get(&missing).await?.problem(404), "not_found");
     Ok(())
 }
 

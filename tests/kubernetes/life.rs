@@ -2,6 +2,7 @@
 
 use anyhow::{Context, Result};
 use devart_test_kubernetes::agent_sandbox::UNMADE_IMAGE;
+use devart_test_kubernetes::node::{DIGEST, UNCREATED_IMAGE};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -154,6 +155,20 @@ async fn why_a_pod_ended_is_told_in_words() -> Result<()> {
     assert_eq!(row["phase_reason"], "it exceeded its memory limit");
     assert_eq!(row["exit_code"], 137);
     world.until_nothing_is_left().await;
+    Ok(())
+}
+
+#[tokio::test]
+async fn why_a_node_cannot_create_a_pod_is_told() -> Result<()> {
+    let world = World::create().await?;
+    let _bridge = world.bridge().await?;
+    // For a tag, it is the pod that resolves the digest.
+    for suffix in [format!("@{DIGEST}"), ":1".to_owned()] {
+        let image = format!("{UNCREATED_IMAGE}{suffix}");
+        let id = world.request(json!({"image": image})).await?;
+        let reason = "its node cannot create it (FailedCreatePodSandBox): no such runtime";
+        world.says(id, reason).await;
+    }
     Ok(())
 }
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
+use devart_test_kubernetes::node::{DIGEST, UNCREATED_IMAGE};
 use k8s_openapi::api::core::v1::Service;
 use k8s_openapi::api::rbac::v1::{
     ClusterRole, ClusterRoleBinding, PolicyRule, Role, RoleBinding, RoleRef, Subject,
@@ -150,6 +151,10 @@ async fn the_bridge_may_do_what_it_does_and_nothing_else() -> Result<()> {
     ];
     let bridge = world.bridge_with(&settings).await?;
     world.until_policies_are_tried().await;
+    let image = format!("{UNCREATED_IMAGE}@{DIGEST}");
+    let uncreated = world.request(json!({"image": image})).await?;
+    world.says(uncreated, "no such runtime").await;
+    world.terminate(uncreated).await?;
     let egress = json!([format!("{name}.{HOME}.svc:80")]);
     let id = world.running(json!({"egress": egress})).await?;
     bridge.sh(id, "true").await?;

@@ -29,6 +29,10 @@ rules:
   - apiGroups: [""]
     resources: [pods/log]
     verbs: [get]
+  # Why a node cannot create a pod.
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [list]
   # Whether what guards them is there.
   - apiGroups: [""]
     resources: [namespaces]

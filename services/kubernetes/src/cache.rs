@@ -16,6 +16,7 @@ use uuid::Uuid;
 use crate::agent_sandbox::{Keeper, SeenKeeper};
 use crate::cluster::{Cluster, Kind, generation};
 use crate::pod::SeenPod;
+use crate::warnings::Warnings;
 use crate::watched::Watched;
 
 /// What is there of sandboxes.
@@ -24,6 +25,7 @@ pub struct Cache {
     pub keepers: Arc<Watched<SeenKeeper>>,
     pub claims: Arc<Watched<Rest>>,
     pub policies: Arc<Watched<Rest>>,
+    pub warnings: Arc<Warnings>,
     news: Arc<Notify>,
 }
 
@@ -65,13 +67,18 @@ impl Cache {
             keepers: Arc::new(Watched::of_some_clusters(Arc::clone(&news))),
             claims: Arc::new(Watched::new(Arc::clone(&news))),
             policies: Arc::new(Watched::new(Arc::clone(&news))),
+            warnings: Arc::default(),
             news,
         }
     }
 
     /// Looks until the handles are dropped.
-    pub fn watch(&self, cluster: &Cluster) -> [AbortOnDropHandle<()>; 4] {
+    pub fn watch(&self, cluster: &Cluster) -> [AbortOnDropHandle<()>; 5] {
+        let (warnings, pods) = (Arc::clone(&self.warnings), Arc::clone(&self.pods));
+        let events = cluster.all();
+        let explaining = tokio::spawn(async move { warnings.follow(&pods, events).await });
         [
+            AbortOnDropHandle::new(explaining),
             follow::<_, Pod>(&self.pods, cluster),
             follow::<_, Keeper>(&self.keepers, cluster),
             follow::<_, PersistentVolumeClaim>(&self.claims, cluster),
@@ -118,6 +125,7 @@ impl Cache {
         let mut all: HashMap<Uuid, Observed> = HashMap::new();
         for (id, pod) in self.pods.seen().iter() {
             if !pod.looks_at_image {
+                let pod = self.warnings.explain(pod.clone());
                 all.insert(*id, pod.observed(*id, namespace, now));
             }
         }

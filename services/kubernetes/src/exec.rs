@@ -1,10 +1,11 @@
 //! Commands in a sandbox.
 //!
 //! A cluster does not end a command whose caller hangs up. So each has a mark in its environment,
-//! and so have all processes that it begins: by that they are found and ended.
+//! and so have all processes that it begins: by that and by their session they are found and ended.
 
 use std::io;
 use std::pin::Pin;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker, ready};
 
 use devart_kit::sandbox::inside::{DELIVER, TOKEN_FILE};
@@ -27,7 +28,7 @@ use crate::refusal::in_words;
 const RUN: &str = include_str!("inside/run.sh");
 
 /// The same without a log: for archives.
-const RUN_SILENTLY: &str = "export DEVART_COMMAND=\"$1\"; shift; exec \"$@\"";
+const RUN_SILENTLY: &str = include_str!("inside/run_silently.sh");
 
 /// Ends a command by its mark.
 const END: &str = include_str!("inside/end.sh");
@@ -49,6 +50,9 @@ pub async fn run(pods: &Api<Pod>, id: Uuid, command: &Command) -> Result<Running
     let words = command.command.iter().map(String::as_str);
     let words = [&*name].into_iter().chain(words);
     let mut running = begin(pods, id, script, words).await?;
+    if command.writes_archive {
+        close_input_when_read(&mut running);
+    }
     let leash = Leash {
         pods: pods.clone(),
         sandbox: id,
@@ -57,6 +61,18 @@ pub async fn run(pods: &Api<Pod>, id: Uuid, command: &Command) -> Result<Running
     };
     running.exit = Box::pin(leash.hold(running.exit));
     Ok(running)
+}
+
+/// An archive goes either in or out, and the script waits for the end of its input in both cases.
+fn close_input_when_read(running: &mut Running) {
+    let stdin = std::mem::replace(&mut running.stdin, Box::new(tokio::io::sink()));
+    let stdout = std::mem::replace(&mut running.stdout, Box::new(tokio::io::empty()));
+    let stdin = Ending::new(stdin);
+    running.stdout = Box::new(Closing {
+        stdout,
+        stdin: Some(Arc::clone(&stdin.0)),
+    });
+    running.stdin = Box::new(stdin);
 }
 
 /// Gives the program in a sandbox the means to say who it is.
@@ -114,7 +130,7 @@ fn attach(mut process: AttachedProcess) -> Option<Running> {
         exit_code(status.ok_or_else(broken)?)
     };
     Some(Running {
-        stdin: Box::new(Ending(stdin)),
+        stdin: Box::new(Ending::new(stdin)),
         stdout: Box::new(Ended::new(stdout, &over)),
         stderr: Box::new(Ended::new(stderr, &over)),
         exit: Box::pin(exit),
@@ -172,31 +188,58 @@ impl Drop for Leash {
 }
 
 /// What a command reads: its end, once nobody writes any more.
-struct Ending<W: AsyncWrite + Unpin>(W);
+struct Ending<W: AsyncWrite + Unpin>(Arc<Mutex<W>>);
+
+impl<W: AsyncWrite + Unpin> Ending<W> {
+    fn new(stdin: W) -> Self {
+        Self(Arc::new(Mutex::new(stdin)))
+    }
+
+    fn stdin(&self) -> MutexGuard<'_, W> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
 
 impl<W: AsyncWrite + Unpin> Drop for Ending<W> {
     fn drop(&mut self) {
         let mut nobody = Context::from_waker(Waker::noop());
         // It is a buffer of this process: there is nothing to wait for.
-        let _ = Pin::new(&mut self.0).poll_shutdown(&mut nobody);
+        let _ = Pin::new(&mut *self.stdin()).poll_shutdown(&mut nobody);
     }
 }
 
 impl<W: AsyncWrite + Unpin> AsyncWrite for Ending<W> {
     fn poll_write(
-        mut self: Pin<&mut Self>,
+        self: Pin<&mut Self>,
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.0).poll_write(context, bytes)
+        Pin::new(&mut *self.stdin()).poll_write(context, bytes)
     }
 
-    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_flush(context)
+    fn poll_flush(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut *self.stdin()).poll_flush(context)
     }
 
-    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_shutdown(context)
+    fn poll_shutdown(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut *self.stdin()).poll_shutdown(context)
+    }
+}
+
+/// An output whose first read closes the command's input.
+struct Closing<R, W> {
+    stdout: R,
+    stdin: Option<Arc<Mutex<W>>>,
+}
+
+impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> AsyncRead for Closing<R, W> {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        drop(self.stdin.take().map(Ending));
+        Pin::new(&mut self.stdout).poll_read(context, buffer)
     }
 }
 
@@ -273,7 +316,7 @@ mod tests {
     #[tokio::test]
     async fn a_command_reads_its_end_once_nobody_writes() {
         let (mut read, writer) = tokio::io::simplex(BUFFER);
-        drop(Ending(writer));
+        drop(Ending::new(writer));
         let mut all = Vec::new();
         read.read_to_end(&mut all).await.expect("read");
         assert!(all.is_empty());

@@ -37,6 +37,7 @@ mod probe_pod;
 mod refusal;
 mod runner;
 mod user_namespaces;
+mod warnings;
 mod watched;
 
 use std::sync::Arc;

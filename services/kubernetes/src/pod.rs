@@ -73,6 +73,17 @@ impl SeenPod {
         self.phase == Phase::Suspended
     }
 
+    /// Whether it has not started, and its status does not say why.
+    pub fn waits_without_reason(&self) -> bool {
+        self.phase == Phase::Provisioning && self.reason.is_none() && self.ending.is_none()
+    }
+
+    /// The same with a reason.
+    pub fn because(mut self, reason: &str) -> Self {
+        self.reason = Some(reason.into());
+        self
+    }
+
     /// Whether it waits for an image that is not about to come.
     pub fn waits_in_vain(&self, now: OffsetDateTime) -> bool {
         self.has_no_image_since
@@ -279,7 +290,8 @@ fn has_no_image(state: Option<&ContainerState>) -> bool {
     }
 }
 
-fn with(words: &str, message: &str) -> String {
+/// A reason, followed by the message of the cluster if there is one.
+pub fn with(words: &str, message: &str) -> String {
     match message.trim() {
         "" => words.to_owned(),
         // The runtime's error when a kernel or a file system cannot map user ids.

@@ -46,6 +46,16 @@ const POD_SECURITY: &str = "pod-security.kubernetes.io/enforce";
 /// What says that a class of volumes is the default.
 const DEFAULT_CLASS: &str = "storageclass.kubernetes.io/is-default-class";
 
+/// Provisioners that ignore the size of a claim: static volumes, and those of kind, k3s, minikube,
+/// Docker Desktop and MicroK8s.
+const WITHOUT_SIZE: [&str; 5] = [
+    "kubernetes.io/no-provisioner",
+    "rancher.io/local-path",
+    "k8s.io/minikube-hostpath",
+    "docker.io/hostpath",
+    "microk8s.io/hostpath",
+];
+
 /// Looks after it.
 pub struct Prerequisites {
     cluster: Cluster,
@@ -65,6 +75,8 @@ pub struct Found {
     /// The sandboxes of this namespace are this database's.
     pub is_ours: bool,
     pub volumes: Volumes,
+    /// The provisioner of those volumes, if it is known.
+    pub provisioner: Option<String>,
     /// The nodes can give each pod users of its own.
     pub has_own_users: bool,
     /// Whether the cluster enforces network policies.
@@ -157,10 +169,12 @@ impl Prerequisites {
             Some(_) => None,
         };
         let foreign = notes.as_ref().and_then(|it| it.foreign.clone());
+        let (volumes, provisioner) = self.volumes().await?;
         Ok(Found {
             is_ours: foreign.is_none() && (notes.is_some() || self.found().is_ours),
             trouble: missing.or(foreign),
-            volumes: self.volumes().await?,
+            volumes,
+            provisioner,
             has_own_users: self.user_namespaces.are_used_on(&nodes.unwrap_or_default()),
             policies: notes.map(|it| it.policies).unwrap_or_default(),
             openings: policies::openings(&policies),
@@ -199,24 +213,29 @@ impl Prerequisites {
         found.map(|it| it.items).map_err(in_words)
     }
 
-    async fn volumes(&self) -> Result<Volumes, RunnerError> {
-        match self.storage_class.as_deref() {
-            Some("none") => return Ok(Volumes::None),
-            Some(class) => return Ok(Volumes::Of(Some(class.to_owned()))),
-            None => {}
+    /// Where files are kept, and the provisioner of those volumes if it is known.
+    async fn volumes(&self) -> Result<(Volumes, Option<String>), RunnerError> {
+        let chosen = self.storage_class.as_deref();
+        if chosen == Some("none") {
+            return Ok((Volumes::None, None));
         }
         let classes: Api<StorageClass> = Api::all(self.cluster.client());
         let classes = if_allowed(classes.list(&ListParams::default()).await)?;
-        let is_default = |class: &StorageClass| {
-            let notes = class.metadata.annotations.as_ref();
-            notes.is_some_and(|it| it.get(DEFAULT_CLASS).is_some_and(|it| it == "true"))
+        let is_used = |class: &StorageClass| match chosen {
+            Some(_) => class.metadata.name.as_deref() == chosen,
+            None => {
+                let notes = class.metadata.annotations.as_ref();
+                notes.is_some_and(|it| it.get(DEFAULT_CLASS).is_some_and(|it| it == "true"))
+            }
         };
-        let has_default = classes.is_some_and(|it| it.iter().any(is_default));
-        Ok(if has_default {
-            Volumes::Of(None)
-        } else {
-            Volumes::None
-        })
+        // Of several default classes, the cluster uses the newest.
+        let class = classes.into_iter().flatten().filter(is_used);
+        let class = class.max_by_key(|it| it.metadata.creation_timestamp.as_ref().map(|it| it.0));
+        let volumes = match chosen.is_some() || class.is_some() {
+            true => Volumes::Of(chosen.map(str::to_owned)),
+            false => Volumes::None,
+        };
+        Ok((volumes, class.map(|it| it.provisioner)))
     }
 
     /// All of the cluster; none when the bridge may not list them.
@@ -277,6 +296,7 @@ impl Default for Found {
             trouble: Some("the cluster has not responded yet".to_owned()),
             is_ours: false,
             volumes: Volumes::None,
+            provisioner: None,
             has_own_users: false,
             policies: Enforcement::Untried,
             openings: Vec::new(),
@@ -300,9 +320,28 @@ impl Found {
             ),
         };
         format!(
-            "an unprivileged pod{users}; runtime class isolation was not verified. {}{openings}",
+            "an unprivileged pod{users}; runtime class isolation was not verified. {}. {}{openings}",
+            self.disk(),
             self.network()
         )
+    }
+
+    fn disk(&self) -> String {
+        match (&self.volumes, self.provisioner.as_deref()) {
+            (Volumes::None, _) => {
+                "The disk limit is checked periodically, and a pod that exceeds it is evicted"
+                    .to_owned()
+            }
+            (_, Some(name)) if WITHOUT_SIZE.contains(&name) => format!(
+                "The disk limit is not enforced in /work: volumes of {name} ignore the requested \
+                 size"
+            ),
+            (_, name) => format!(
+                "The disk limit was not verified for /work: it is the size requested from {}, \
+                 which may round it up or ignore it",
+                name.unwrap_or("the storage class")
+            ),
+        }
     }
 
     fn network(&self) -> String {
@@ -330,6 +369,27 @@ impl Found {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_disk_limit_is_claimed_only_where_it_holds() {
+        let enforced = |volumes, provisioner: Option<&str>| {
+            let found = Found {
+                volumes,
+                provisioner: provisioner.map(str::to_owned),
+                ..Found::default()
+            };
+            found.enforced()
+        };
+        assert!(enforced(Volumes::None, None).contains("is evicted"));
+        for (provisioner, words) in [
+            (Some("rancher.io/local-path"), "limit is not enforced"),
+            (Some("ebs.csi.aws.com"), "limit was not verified"),
+            (None, "limit was not verified"),
+        ] {
+            let enforced = enforced(Volumes::Of(None), provisioner);
+            assert!(enforced.contains(words), "{enforced}");
+        }
+    }
 
     #[test]
     fn what_was_not_tried_is_not_claimed() {

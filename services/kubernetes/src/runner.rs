@@ -132,7 +132,7 @@ impl Kubernetes {
         if seen.is_none() {
             self.cluster.apply::<Pod>(id, pod).await?;
         }
-        Ok(seen)
+        Ok(seen.map(|it| self.sight.warnings.explain(it)))
     }
 
     /// Has looks at images go that are of no use any more.
@@ -206,6 +206,7 @@ impl Kubernetes {
     }
 
     fn observed(&self, id: Uuid, pod: &SeenPod) -> Observed {
+        let pod = self.sight.warnings.explain(pod.clone());
         pod.observed(id, self.cluster.namespace(), OffsetDateTime::now_utc())
     }
 

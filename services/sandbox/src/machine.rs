@@ -166,7 +166,8 @@ impl Runner for Machine {
             "Runs on this machine under bubblewrap and shares its kernel, so isolation is weaker \
              than a cluster's. The sandbox cannot modify the host or see other processes, and \
              reaches only its egress destinations, through an HTTP proxy. {processors}, the \
-             number of processes is limited, and memory is checked twice a second."
+             number of processes is limited, and memory is checked twice a second. The disk limit \
+             is enforced."
         )
     }
 

@@ -132,8 +132,8 @@ impl Container {
         })
     }
 
-    /// A command beside its first process, as the runtimes of containers begin one: who hangs up
-    /// does not end it.
+    /// A command beside its first process, as the runtimes of containers begin one: it has its
+    /// own session, and who hangs up does not end it.
     pub fn exec(&self, command: &[String]) -> Result<Child> {
         let target = self.first.to_string();
         let mut entering = Command::new("nsenter");
@@ -142,7 +142,7 @@ impl Container {
             // Not all: only root may enter those that it shares with this machine.
             .args(["--user", "--mount", "--ipc", "--pid", "--uts"])
             .args((!self.reaches).then_some("--net"))
-            .args(["--wdns=/work", "--"])
+            .args(["--wdns=/work", "--", "setsid"])
             .args(command)
             .env_clear()
             .env("PATH", "/usr/bin:/bin")

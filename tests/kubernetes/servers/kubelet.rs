@@ -1,6 +1,6 @@
 //! What a node answers to the API server: commands in containers, by WebSocket, and their logs.
 
-use std::io::SeekFrom;
+use std::io::{self, SeekFrom};
 use std::net::Ipv4Addr;
 use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
@@ -18,6 +18,7 @@ use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncSeekExt, AsyncWri
 use tokio::net::{TcpListener, TcpStream};
 use tokio::process::ChildStdin;
 use tokio::sync::mpsc;
+use tokio::task::JoinHandle;
 use tokio::time::sleep;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
@@ -135,7 +136,8 @@ async fn run(
 ) -> Result<()> {
     let mut child = container.exec(command)?;
     let (mut to_caller, mut from_caller) = socket.split();
-    let mut stdin = Some(feed(child.stdin.take().context("its input")?));
+    let (stdin, fed) = feed(child.stdin.take().context("its input")?);
+    let mut stdin = Some(stdin);
     let (pieces, mut written) = mpsc::channel(16);
     let stdout = child.stdout.take().context("its output")?;
     let stderr = child.stderr.take().context("its errors")?;
@@ -154,6 +156,9 @@ async fn run(
             }
         }
     }
+    drop(stdin);
+    // containerd never reports the end of a command that has left much of its input unread.
+    fed.await?.context("its input was not read")?;
     let mut status = vec![STATUS];
     status.extend(told(child.wait().await?).to_string().into_bytes());
     to_caller.send(Message::binary(status)).await?;
@@ -179,16 +184,15 @@ fn hear(message: &Message, stdin: &mut Option<mpsc::UnboundedSender<Vec<u8>>>) -
 }
 
 /// Who waits for a command to read must not keep it from writing.
-fn feed(mut stdin: ChildStdin) -> mpsc::UnboundedSender<Vec<u8>> {
+fn feed(mut stdin: ChildStdin) -> (mpsc::UnboundedSender<Vec<u8>>, JoinHandle<io::Result<()>>) {
     let (sender, mut pieces) = mpsc::unbounded_channel::<Vec<u8>>();
-    tokio::spawn(async move {
+    let fed = tokio::spawn(async move {
         while let Some(piece) = pieces.recv().await {
-            if stdin.write_all(&piece).await.is_err() {
-                return;
-            }
+            stdin.write_all(&piece).await?;
         }
+        Ok(())
     });
-    sender
+    (sender, fed)
 }
 
 async fn read(channel: u8, mut written: impl AsyncRead + Unpin, pieces: mpsc::Sender<Message>) {

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use futures::TryStreamExt;
-use k8s_openapi::api::core::v1::{Node as NodeObject, Pod};
+use k8s_openapi::api::core::v1::{Event, Node as NodeObject, Pod};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::api::{
     DeleteParams, ListParams, Patch, PatchParams, PostParams, Preconditions, WatchEvent,
@@ -27,6 +27,9 @@ const NAME: &str = "node";
 
 /// A pod whose image has this name never starts: the image cannot be pulled.
 pub const MISSING_IMAGE: &str = "tests/missing";
+
+/// The node cannot create a pod whose image begins like this, and says why only in an event.
+pub const UNCREATED_IMAGE: &str = "tests/uncreated";
 
 /// An image that is in the node's cache and in no registry.
 pub const CACHED_IMAGE: &str = "tests/cached:1";
@@ -223,9 +226,28 @@ impl Inner {
                 let waiting = json!({"reason": "ImagePullBackOff", "message": "not found"});
                 status("Pending", json!({"waiting": waiting}))
             }
+            Some(name) if name.starts_with(UNCREATED_IMAGE) => {
+                self.warn(&namespace, pod).await?;
+                let waiting = json!({"reason": "ContainerCreating"});
+                status("Pending", json!({"waiting": waiting}))
+            }
             _ => status("Running", json!({"running": {"startedAt": now()}})),
         };
         self.say(&namespace, &name, status).await
+    }
+
+    async fn warn(&self, namespace: &str, pod: &Pod) -> Result<()> {
+        let (name, uid) = (&pod.metadata.name, &pod.metadata.uid);
+        let event = serde_json::from_value(json!({
+            "metadata": {"name": uid},
+            "involvedObject": {"kind": "Pod", "namespace": namespace, "name": name, "uid": uid},
+            "type": "Warning", "reason": "FailedCreatePodSandBox", "message": "no such runtime",
+        }))?;
+        let events: Api<Event> = Api::namespaced(self.client.clone(), namespace);
+        match events.create(&PostParams::default(), &event).await {
+            Err(kube::Error::Api(status)) if status.is_already_exists() => Ok(()),
+            made => made.map(drop).map_err(Into::into),
+        }
     }
 
     async fn end(&self, pod: &Pod) -> Result<()> {

@@ -3,6 +3,7 @@
 //!
 //! Where nobody may make namespaces (most containers), these tests say so and pass.
 
+mod contract;
 mod egress;
 mod files;
 mod life;

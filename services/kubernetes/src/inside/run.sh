@@ -6,8 +6,14 @@ out=/run/devart/$1.out
 err=/run/devart/$1.err
 log=/proc/1/fd/1
 shift
+# containerd reports the exit code only when all input has been read.
+finish() {
+    cat >/dev/null 2>&1
+    exit "$1"
+}
 if ! { printf '$ %s\n' "$*" >>$log && mkfifo "$out" "$err"; } 2>/dev/null; then
-    exec "$@"
+    (exec "$@")
+    finish $?
 fi
 # All in a sandbox are asked to end at once. What the command then still writes counts.
 trap : TERM
@@ -32,4 +38,4 @@ rm -f "$out" "$err"
 patience=$!
 wait "$copy_of_out" "$copy_of_err"
 kill "$patience"
-exit "$exit_code"
+finish "$exit_code"

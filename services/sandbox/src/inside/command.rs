@@ -9,8 +9,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 use std::thread::Builder;
 
-use rustix::process::{Pid, Signal, kill_process_group};
+use rustix::process::{Pid, setsid};
+use uuid::Uuid;
 
+use super::descendants::{self, MARK};
 use crate::wire::Order;
 
 /// As a shell tells of a program that is not there, and of one that cannot be run.
@@ -22,8 +24,9 @@ pub fn run(streams: [OwnedFd; 3], mut runner: UnixStream) {
     let Ok(order) = read(&mut runner) else {
         return;
     };
-    let exit_code = match begin(&order, streams) {
-        Ok(child) => wait(child, &runner),
+    let mark = Uuid::new_v4().to_string();
+    let exit_code = match begin(&order, &mark, streams) {
+        Ok(child) => wait(child, mark, &runner),
         Err(exit_code) => exit_code,
     };
     // A runner that is gone needs no answer.
@@ -39,14 +42,17 @@ fn read(runner: &mut UnixStream) -> io::Result<Order> {
 }
 
 /// Gives the exit code of a command that cannot be begun, which says why on its standard error.
-fn begin(order: &Order, [stdin, stdout, stderr]: [OwnedFd; 3]) -> Result<Child, i32> {
+fn begin(order: &Order, mark: &str, [stdin, stdout, stderr]: [OwnedFd; 3]) -> Result<Child, i32> {
     let (program, arguments) = order.command.split_first().ok_or(NOT_RUN)?;
     let complaints = stderr.try_clone();
-    let begun = Command::new(program)
+    let mut command = Command::new(program);
+    // SAFETY: setsid is a system call that is safe between fork and exec.
+    unsafe { command.pre_exec(|| Ok(setsid().map(drop)?)) };
+    let begun = command
         .args(arguments)
         .env_clear()
         .envs(order.environment.iter().map(|(name, value)| (name, value)))
-        .process_group(0)
+        .env(MARK, mark)
         .stdin(stdin)
         .stdout(stdout)
         .stderr(stderr)
@@ -63,11 +69,11 @@ fn begin(order: &Order, [stdin, stdout, stderr]: [OwnedFd; 3]) -> Result<Child, 
     })
 }
 
-fn wait(mut child: Child, runner: &UnixStream) -> i32 {
+fn wait(mut child: Child, mark: String, runner: &UnixStream) -> i32 {
     let is_over = Arc::new(AtomicBool::new(false));
     let watch = runner.try_clone().and_then(|runner| {
-        let (group, is_over) = (child.id(), Arc::clone(&is_over));
-        Builder::new().spawn(move || kill_without(runner, group, &is_over))
+        let (leader, is_over) = (Pid::from_child(&child), Arc::clone(&is_over));
+        Builder::new().spawn(move || kill_without(runner, leader, &mark, &is_over))
     });
     if watch.is_err() {
         // Nobody could end it.
@@ -80,12 +86,11 @@ fn wait(mut child: Child, runner: &UnixStream) -> i32 {
 
 /// Kills a command and what it has begun as soon as the runner hangs up. What a command that is
 /// over has left behind goes on.
-fn kill_without(mut runner: UnixStream, group: u32, is_over: &AtomicBool) {
+fn kill_without(mut runner: UnixStream, leader: Pid, mark: &str, is_over: &AtomicBool) {
     // It says nothing more.
     let _ = runner.read(&mut [0]);
-    let group = i32::try_from(group).ok().and_then(Pid::from_raw);
-    if let Some(group) = group.filter(|_| !is_over.load(SeqCst)) {
-        let _ = kill_process_group(group, Signal::KILL);
+    if !is_over.load(SeqCst) {
+        descendants::kill(leader, mark);
     }
 }
 

@@ -4,6 +4,7 @@
 //! It is no wall: what is in the sandbox may take it over, and has then no more than before.
 
 mod command;
+mod descendants;
 mod limits;
 mod seccomp;
 

@@ -208,7 +208,11 @@ class Sandbox:
         if not target.name:
             raise ValueError("path must include a file name")
         patience = Patience(answer_seconds=_ARCHIVE_SECONDS)
-        self._call("PUT", self._files(target.parent), _packed(target.name, content), patience)
+        folder, entries = target.parent, {target.name: content}
+        if not folder.name and isinstance(content, Path) and content.is_dir():
+            # /work and /tmp are mounts. In a pod they belong to root, so tar cannot set their times.
+            folder, entries = target, {it.name: it for it in sorted(content.iterdir())}
+        self._call("PUT", self._files(folder), _packed(entries), patience)
 
     def extend(self, seconds: float) -> datetime | None:
         """Extend the sandbox's lifetime by `seconds` and return its new expiry.
@@ -300,21 +304,22 @@ def _absolute(path: str | PurePosixPath) -> PurePosixPath:
     return found
 
 
-def _packed(name: str, content: object) -> bytes:
-    """Return an archive with one file or folder."""
+def _packed(entries: Mapping[str, object]) -> bytes:
+    """Return an archive with these files and folders."""
     packed = io.BytesIO()
     with tarfile.open(fileobj=packed, mode="w") as archive:
-        if isinstance(content, Path):
-            archive.add(content, arcname=name)
-        elif isinstance(content, (str, bytes)):
-            data = content.encode() if isinstance(content, str) else content
-            file = tarfile.TarInfo(name)
-            file.size, file.mtime = len(data), int(time.time())
-            archive.addfile(file, io.BytesIO(data))
-        else:
-            raise TypeError(
-                f"content must be a str, bytes or a Path, not a {type(content).__name__}"
-            )
+        for name, content in entries.items():
+            if isinstance(content, Path):
+                archive.add(content, arcname=name)
+            elif isinstance(content, (str, bytes)):
+                data = content.encode() if isinstance(content, str) else content
+                file = tarfile.TarInfo(name)
+                file.size, file.mtime = len(data), int(time.time())
+                archive.addfile(file, io.BytesIO(data))
+            else:
+                raise TypeError(
+                    f"content must be a str, bytes or a Path, not a {type(content).__name__}"
+                )
     return packed.getvalue()
 
 

@@ -1,0 +1,119 @@
+"""Usage: contract.py [IMAGE]. What an agent can expect of a sandbox, local or in a pod.
+
+It needs DEVART_API_URL and DEVART_API_KEY, and an image with GNU or BusyBox tools.
+"""
+
+import os
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+import httpx
+
+from devart import AgentSDK, CommandResult, InvalidArgument, NotFound
+from devart.sandbox import Sandbox
+
+DISK_MIB = 16
+
+
+def sh(box: Sandbox, script: str, timeout: float = 60) -> CommandResult:
+    """Run a script."""
+    return box.run(["sh", "-c", script], timeout=timeout)
+
+
+def sleepers(box: Sandbox, seconds: int) -> int:
+    """Count the processes that sleep for so long."""
+    listed = sh(box, "cat /proc/[0-9]*/cmdline 2>/dev/null").stdout
+    return listed.count(f"sleep\0{seconds}\0")
+
+
+def commands(box: Sandbox) -> None:
+    """Exit codes and both outputs arrive, and only /work and /tmp are writable."""
+    assert sh(box, "pwd; echo oh >&2; exit 3") == CommandResult(3, "/work\n", "oh\n")
+    assert box.run(["no-such-program"]).exit_code == 127
+    assert sh(box, "kill -TERM $$").exit_code == 143
+    assert box.run(["touch", "/work/a", "/tmp/a"]).ok
+    assert "Read-only" in box.run(["touch", "/bin/mine"]).stderr
+    long = sh(box, "head -c 3000000 /dev/zero")
+    assert (long.exit_code, len(long.stdout), long.truncated) == (0, 1 << 20, True)
+
+
+def standard_input(box: Sandbox) -> None:
+    """A command may read all of its input, a part of it, or nothing."""
+    text = "line\n" * 100_000
+    assert box.run(["cat"]) == CommandResult(0)
+    assert box.run(["cat"], stdin=text) == CommandResult(0, text)
+    assert box.run(["head", "-n1"], stdin=text) == CommandResult(0, "line\n")
+    assert box.run(["false"], stdin=text) == CommandResult(1)
+    assert box.run(["no-such-program"], stdin=text).exit_code == 127
+
+
+def timeouts(box: Sandbox) -> None:
+    """A timeout kills what its command has started, and nothing of another command."""
+    assert sh(box, "sleep 900 >/dev/null 2>&1 & echo begun") == CommandResult(0, "begun\n")
+    assert box.run(["env", "-i", "sleep", "303"], timeout=2).exit_code is None
+    script = "sleep 303 & setsid sleep 303 & (env -i sleep 303 &); env -i timeout 999 sleep 303"
+    assert sh(box, f"echo begun; {script}", timeout=5) == CommandResult(None, "begun\n")
+    deadline = time.monotonic() + 60
+    while left := sleepers(box, 303):
+        assert time.monotonic() < deadline, f"{left} processes outlived their timeout"
+        time.sleep(0.2)
+    assert sleepers(box, 900) == 1
+
+
+def files(box: Sandbox) -> None:
+    """Files and folders arrive whole, also in place of /work."""
+    data = bytes(range(256)) * 8192
+    box.write("/work/new/data", data)
+    assert box.read("/work/new/data") == data
+    with tempfile.TemporaryDirectory() as name:
+        folder = Path(name)
+        box.write("/work", folder)
+        (folder / "src").mkdir()
+        (folder / "src/.hidden").write_text("a")
+        for path in ("/work", "/tmp", "/work/project"):
+            box.write(path, folder)
+            assert box.read(f"{path}/src/.hidden") == b"a", path
+    assert box.read("/work/new/data") == data
+
+
+def refused_files(box: Sandbox) -> None:
+    """A failed transfer names its cause, however much was left to send."""
+    for size in (1, 2_000_000, 30_000_000):
+        try:
+            box.write("/bin/new/file", b"x" * size)
+        except InvalidArgument as error:
+            assert "Read-only" in str(error), error
+        else:
+            raise AssertionError("wrote to a read-only folder")
+    try:
+        box.read("/work/nothing")
+    except NotFound:
+        return
+    raise AssertionError("read a missing file")
+
+
+def disk(box: Sandbox, enforced: str) -> None:
+    """The disk limit holds where `enforced` says so, and only there."""
+    fits = sh(box, f"head -c {2 * DISK_MIB << 20} /dev/zero >big").ok
+    if "The disk limit was not verified" not in enforced:
+        claim = "The disk limit is not enforced" if fits else "The disk limit is enforced"
+        assert claim in enforced, enforced
+
+
+def main(image: str | None = None) -> None:
+    """Run every case in one sandbox."""
+    api, key = os.environ["DEVART_API_URL"], os.environ["DEVART_API_KEY"]
+    with (
+        AgentSDK(api, key) as sdk,
+        sdk.sandbox(image, cpu=0.3, memory_mib=128, disk_mib=DISK_MIB) as box,
+    ):
+        for case in (commands, standard_input, timeouts, files, refused_files):
+            case(box)
+        url, headers = f"{api}/api/sandboxes/{box.id}", {"x-agent-key": key}
+        disk(box, httpx.get(url, headers=headers, trust_env=False, timeout=60).json()["enforced"])
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
