@@ -1,8 +1,11 @@
 //! `devart backup` and `devart restore`, onto a server that has never seen devart.
 
-use anyhow::Result;
+use std::process::Command;
+
+use anyhow::{Result, ensure};
 use devart_common::database::connect;
 use devart_stack::cluster::ClusterOptions;
+use devart_stack::postgres::Postgres;
 use devart_tests::cluster::Guarded;
 use serde_json::{Value, json};
 
@@ -98,6 +101,31 @@ async fn a_backup_is_restored_on_a_new_server_with_its_logins_and_leases() -> Re
         state(&new.url(kept.trim_end_matches([';', '\n']))).await?,
         later
     );
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_dump_without_roles_is_restored_on_a_new_server_and_its_work_is_paused() -> Result<()> {
+    let (old, new) = (cluster::own(options())?, Guarded::empty(options())?);
+    let (old_url, new_url) = (old.url("devart"), new.url("devart"));
+    create(&mut connect(&old_url).await?, json!({"title": "open"})).await?;
+    let folder = Folder::new()?;
+    let dump = |database: &str| {
+        let file = folder.path(&format!("{database}.dump"));
+        let mut pg_dump = Command::new(Postgres::require()?.bin("pg_dump"));
+        pg_dump.args(["-Fc", "-f", &file, &old.url(database)]);
+        ensure!(pg_dump.status()?.success());
+        Ok(file)
+    };
+
+    devart(&new_url, &["restore", &dump("template1")?])?.refused("dump of a devart database");
+    let restored = devart(&new_url, &["restore", &dump("devart")?])?.ok();
+    assert!(restored.stdout.contains("1 pause(s)"), "{restored:?}");
+    let (before, after) = (state(&old_url).await?, state(&new_url).await?);
+    for part in ["projects", "policies", "tables", "functions"] {
+        assert_eq!(after[part], before[part], "{part}");
+    }
+    assert_eq!(after["tasks"][0]["id"], before["tasks"][0]["id"]);
     Ok(())
 }
 

@@ -35,10 +35,7 @@ pub async fn run(it: Backup) -> Result<()> {
         has_devart(&mut db).await?,
         "devart is not installed in {database}"
     );
-    let roles: String = sqlx::query_scalar(include_str!("backup.sql"))
-        .fetch_one(&mut db)
-        .await
-        .context("reading the roles, which needs a superuser")?;
+    let roles = roles(&mut db).await?;
     let pg_dump = Tool::for_server("pg_dump", &mut db).await?;
     db.close().await.context("closing the connection")?;
 
@@ -58,6 +55,14 @@ pub async fn run(it: Backup) -> Result<()> {
     say!("Backed up {database} to {folder}");
     say!("To restore it: devart restore {folder}");
     Ok(())
+}
+
+/// The content of [`ROLES_FILE`] for this database.
+pub(super) async fn roles(db: &mut PgConnection) -> Result<String> {
+    let script = sqlx::query_scalar(include_str!("backup.sql")).fetch_one(db);
+    script
+        .await
+        .context("reading the roles, which needs a superuser")
 }
 
 fn write(folder: &Path, pg_dump: &Tool, url: &str, roles: &str) -> Result<()> {

@@ -13,7 +13,7 @@ use devart_common::{database, random};
 use devart_core::libpq_url;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 
-use super::backup::{DUMP_FILE, ROLES_FILE};
+use super::backup::{self, DUMP_FILE, ROLES_FILE};
 use super::recovery;
 use crate::postgres_tools::Tool;
 use crate::target::Target;
@@ -21,7 +21,7 @@ use crate::target::Target;
 /// What is restored, and where.
 #[derive(Debug, Args)]
 pub struct Restore {
-    /// A folder that `devart backup` wrote
+    /// A folder that `devart backup` wrote, or a file that `pg_dump --format=custom` wrote
     folder: PathBuf,
     /// Replace a database that has tables; it is disconnected and kept under another name
     #[arg(long)]
@@ -40,10 +40,11 @@ pub async fn run(it: Restore) -> Result<()> {
     let is_backup = [ROLES_FILE, DUMP_FILE]
         .iter()
         .all(|file| it.folder.join(file).is_file());
+    let is_dump = it.folder.is_file();
     ensure!(
-        is_backup,
+        is_backup || is_dump,
         "{folder} is not a complete backup: expected a folder with {ROLES_FILE} and {DUMP_FILE}, \
-         as `devart backup` writes it"
+         as `devart backup` writes it, or a file from `pg_dump --format=custom`"
     );
     let target = Target::given_or_found(it.database_url)?;
     target.announce()?;
@@ -70,12 +71,21 @@ pub async fn run(it: Restore) -> Result<()> {
         format!("devart_replaced_{suffix}"),
     );
     let create = format!("create database {staged} template template0 encoding 'UTF8'");
-    execute(&mut server, create)
+    execute(&mut server, create.clone())
         .await
         .context("creating a database")?;
     let restored = async {
         let url = with_database(&target.url, &staged)?;
-        fill(&url, &it.folder).await?;
+        if is_dump {
+            let roles = standard_roles(&url).await?;
+            execute(&mut server, format!("drop database {staged} with (force)")).await?;
+            execute(&mut server, create).await?;
+            fill(&url, roles, &it.folder).await?;
+        } else {
+            let roles = std::fs::read_to_string(it.folder.join(ROLES_FILE));
+            let roles = roles.with_context(|| format!("reading {ROLES_FILE}"))?;
+            fill(&url, roles, &it.folder.join(DUMP_FILE)).await?;
+        }
         let old = match has_tables && !it.nothing_happened {
             true => Some(target.connect().await?),
             false => None,
@@ -99,6 +109,9 @@ pub async fn run(it: Restore) -> Result<()> {
             say!("{line}");
         }
         status.print();
+    }
+    if is_dump {
+        say!("A dump has no passwords. On a new server, set those of the logins with devart init.");
     }
     if exists {
         say!("The previous database is kept. To delete it: DROP DATABASE {kept};");
@@ -128,16 +141,22 @@ async fn recover(url: &str, old: Option<PgConnection>) -> Result<(recovery::Stat
     Ok((status, lines))
 }
 
-async fn fill(url: &str, folder: &Path) -> Result<()> {
-    let roles = std::fs::read_to_string(folder.join(ROLES_FILE));
-    let roles = roles.with_context(|| format!("reading {ROLES_FILE}"))?;
+/// A dump has no roles. Installs devart in an empty database, and returns the script for its roles.
+async fn standard_roles(url: &str) -> Result<String> {
+    devart_migrate::migrate(url).await?;
+    let mut db = database::connect(url).await?;
+    let roles = backup::roles(&mut db).await?;
+    db.close().await.context("closing the connection")?;
+    Ok(roles)
+}
+
+async fn fill(url: &str, roles: String, dump: &Path) -> Result<()> {
     let mut db = database::connect(url).await?;
     execute(&mut db, roles)
         .await
         .context("creating the roles and the extension pg_devart")?;
     let pg_restore = Tool::for_server("pg_restore", &mut db).await?;
-    let dump = std::path::absolute(folder.join(DUMP_FILE))?;
-    restore_dump(&pg_restore, url, &dump)?;
+    restore_dump(&pg_restore, url, &std::path::absolute(dump)?)?;
     devart_migrate::migrate(url).await?;
     // A dump has no statistics, and plans made without them read whole tables.
     execute(&mut db, "analyze".to_owned())
@@ -149,6 +168,12 @@ async fn fill(url: &str, folder: &Path) -> Result<()> {
 /// Restores everything but the schema `devart`, which came with the extension.
 fn restore_dump(pg_restore: &Tool, url: &str, dump: &Path) -> Result<()> {
     let contents = pg_restore.run(url, &["--list".as_ref(), dump.as_ref()])?;
+    // Otherwise the dump of any other database would become an empty installation.
+    ensure!(
+        contents.contains(" TABLE DATA devart_private migrations "),
+        "{} is not a complete dump of a devart database",
+        dump.display()
+    );
     let entries = contents.split_inclusive('\n');
     let entries: String = entries
         .filter(|it| !it.contains(" SCHEMA - devart "))
