@@ -5,6 +5,11 @@ use std::path::Path;
 
 const LIST: &str = ".devart/tools/lacking";
 const NAMES: [&str; 5] = ["kubernetes", "model", "namespaces", "pgbouncer", "root"];
+/// What tests use only if a variable names it.
+const GIVEN: [(&str, &str); 2] = [
+    ("docker", "DEVART_TEST_DOCKER_HOST"),
+    ("cluster", "DEVART_TEST_KUBECONFIG"),
+];
 
 fn main() {
     let is_root = |folder: &&Path| folder.join("Cargo.lock").exists();
@@ -13,6 +18,13 @@ fn main() {
     println!("cargo::rerun-if-changed={}", list.display());
     println!("cargo::rerun-if-env-changed=DEVART_KUBERNETES");
     let lacking = std::fs::read_to_string(list).unwrap_or_default();
+    for (name, variable) in GIVEN {
+        println!("cargo::rustc-check-cfg=cfg(no_{name})");
+        println!("cargo::rerun-if-env-changed={variable}");
+        if std::env::var(variable).unwrap_or_default().is_empty() {
+            println!("cargo::rustc-cfg=no_{name}");
+        }
+    }
     let kubernetes = std::env::var("DEVART_KUBERNETES").unwrap_or_default();
     for name in NAMES {
         println!("cargo::rustc-check-cfg=cfg(no_{name})");

@@ -35,7 +35,7 @@ jobs:
   # From the sources, as a user runs it.
   compose:
     runs-on: ubuntu-latest
-    timeout-minutes: 150
+    timeout-minutes: 180
     defaults:
       run:
         working-directory: services/deploy/compose
@@ -62,11 +62,19 @@ jobs:
           done
       - if: failure()
         run: docker compose logs
+      - name: Follow the guide, with `up --build`
+        env:
+          DEVART_TEST_DOCKER_HOST: unix:///var/run/docker.sock
+        run: |
+          docker compose down --volumes
+          python3 -m venv "$RUNNER_TEMP/venv"
+          "$RUNNER_TEMP/venv/bin/pip" install "$GITHUB_WORKSPACE/agents/sdk"
+          "$RUNNER_TEMP/venv/bin/python" "$GITHUB_WORKSPACE/tests/real/deploy/compose_guide.py"
 
   kind:
     needs: packages
     runs-on: ubuntu-latest
-    timeout-minutes: 45
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
       - uses: actions/download-artifact@v5
@@ -82,11 +90,19 @@ jobs:
           node_image: kindest/node:v1.35.0
       - name: Build and load the images
         run: |
-          for name in services extension; do
-            docker build -f "services/deploy/images/$name.Containerfile" --build-context packages=dist \
-              -t "localhost/devart-$name:test" services/deploy/images
-            kind load docker-image "localhost/devart-$name:test"
+          version=$(sed -n 's/^version = "\(.*\)"$/\1/p' Cargo.toml)
+          for image in "services:$version" "postgres:$version-pg17" extension:test; do
+            docker build -f "services/deploy/images/${image%:*}.Containerfile" --build-context packages=dist \
+              -t "localhost/devart/$image" services/deploy/images
+            kind load docker-image "localhost/devart/$image"
           done
+      - name: Follow the guide, with sandboxes
+        env:
+          DEVART_TEST_REGISTRY: localhost/devart
+        run: |
+          python3 -m venv "$RUNNER_TEMP/venv"
+          "$RUNNER_TEMP/venv/bin/pip" install ./agents/sdk pytest
+          DEVART_TEST_KUBECONFIG=$HOME/.kube/config "$RUNNER_TEMP/venv/bin/python" tests/real/deploy/chart_guide.py
       - name: Install CloudNativePG
         run: |
           helm install cnpg cloudnative-pg --repo https://cloudnative-pg.github.io/charts \
@@ -95,10 +111,10 @@ jobs:
         run: |
           kubectl create namespace devart
           kubectl label namespace devart pod-security.kubernetes.io/enforce=restricted
-          helm install devart services/deploy/helm/devart --namespace devart --wait --timeout 20m \
-            --set image.repository=localhost/devart-services,image.tag=test \
+          helm install devart services/deploy/helm/devart --namespace devart --wait --wait-for-jobs --timeout 20m \
+            --set image.repository=localhost/devart/services \
             --set database.cloudnativepg.enabled=true,database.cloudnativepg.resources.requests.cpu=100m \
-            --set database.cloudnativepg.extensionImage=localhost/devart-extension:test
+            --set database.cloudnativepg.extensionImage=localhost/devart/extension:test
       - name: Complete a task, and read it through PostgREST
         run: |
           kubectl -n devart port-forward service/devart-api 8080 &

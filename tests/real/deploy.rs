@@ -7,12 +7,22 @@ use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Result, ensure};
 
+use crate::support::python::python;
+
 fn script(name: &str) -> Result<()> {
+    run(&mut Command::new("python3"), name)
+}
+
+fn script_with_sdk(name: &str) -> Result<()> {
+    run(python("sdk")?.as_std_mut(), name)
+}
+
+fn run(python: &mut Command, name: &str) -> Result<()> {
     // They share their downloads, and some need several gigabytes of disk.
     static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
     let _turn = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("real/deploy");
-    let output = Command::new("python3").arg(path.join(name)).output()?;
+    let output = python.arg(path.join(name)).output()?;
     let errors = String::from_utf8_lossy(&output.stderr);
     ensure!(output.status.success(), "{errors}");
     Ok(())
@@ -36,6 +46,18 @@ fn compose_gives_each_service_only_its_own_secrets() -> Result<()> {
 #[test]
 fn the_chart_installs_under_restricted_pod_security() -> Result<()> {
     script("chart.py")
+}
+
+#[test]
+#[cfg_attr(no_docker, ignore = "needs a Docker engine in DEVART_TEST_DOCKER_HOST")]
+fn the_compose_guide_works_on_a_docker_engine() -> Result<()> {
+    script_with_sdk("compose_guide.py")
+}
+
+#[test]
+#[cfg_attr(no_cluster, ignore = "needs a cluster in DEVART_TEST_KUBECONFIG")]
+fn the_chart_runs_sandboxes_on_a_cluster() -> Result<()> {
+    script_with_sdk("chart_guide.py")
 }
 
 #[test]

@@ -10,6 +10,7 @@ import time
 from pathlib import Path
 
 import httpx
+import pytest
 
 from devart import AgentSDK, CommandResult, InvalidArgument, NotFound
 from devart.sandbox import Sandbox
@@ -40,7 +41,7 @@ def commands(box: Sandbox) -> None:
 
 
 def standard_input(box: Sandbox) -> None:
-    """A command may read all of its input, a part of it, or nothing."""
+    """Check that a command may read all of its input, a part of it, or nothing."""
     text = "line\n" * 100_000
     assert box.run(["cat"]) == CommandResult(0)
     assert box.run(["cat"], stdin=text) == CommandResult(0, text)
@@ -50,7 +51,7 @@ def standard_input(box: Sandbox) -> None:
 
 
 def timeouts(box: Sandbox) -> None:
-    """A timeout kills what its command has started, and nothing of another command."""
+    """Check that a timeout kills what its command has started, and nothing of another command."""
     assert sh(box, "sleep 900 >/dev/null 2>&1 & echo begun") == CommandResult(0, "begun\n")
     assert box.run(["env", "-i", "sleep", "303"], timeout=2).exit_code is None
     script = "sleep 303 & setsid sleep 303 & (env -i sleep 303 &); env -i timeout 999 sleep 303"
@@ -79,23 +80,16 @@ def files(box: Sandbox) -> None:
 
 
 def refused_files(box: Sandbox) -> None:
-    """A failed transfer names its cause, however much was left to send."""
+    """Check that a failed transfer names its cause, however much was left to send."""
     for size in (1, 2_000_000, 30_000_000):
-        try:
+        with pytest.raises(InvalidArgument, match="Read-only"):
             box.write("/bin/new/file", b"x" * size)
-        except InvalidArgument as error:
-            assert "Read-only" in str(error), error
-        else:
-            raise AssertionError("wrote to a read-only folder")
-    try:
+    with pytest.raises(NotFound):
         box.read("/work/nothing")
-    except NotFound:
-        return
-    raise AssertionError("read a missing file")
 
 
 def disk(box: Sandbox, enforced: str) -> None:
-    """The disk limit holds where `enforced` says so, and only there."""
+    """Check that the disk limit holds where `enforced` says so, and only there."""
     fits = sh(box, f"head -c {2 * DISK_MIB << 20} /dev/zero >big").ok
     if "The disk limit was not verified" not in enforced:
         claim = "The disk limit is not enforced" if fits else "The disk limit is enforced"

@@ -9,9 +9,10 @@ name: devart
 x-network: &network {path: network.env, required: false}
 x-certificates: &certificates ["./certificates:/etc/devart/certificates:ro"]
 
+x-image: &image {file: images.yaml, service: "services${DEVART_REGISTRY:+-prebuilt}"}
+
 x-service: &service
-  image: localhost/devart-services
-  pull_policy: never
+  extends: *image
   restart: unless-stopped
   read_only: true
   tmpfs: [/tmp]
@@ -25,7 +26,8 @@ x-service: &service
 x-health: &health
   interval: 5s
   timeout: 5s
-  start_period: 60s
+  # RabbitMQ takes over a minute on a busy machine.
+  start_period: 180s
 
 x-bridge: &bridge
   <<: *service
@@ -41,19 +43,10 @@ services:
   # Compiles devart once for both images. It never runs.
   packages:
     scale: 0
-    build:
-      context: ../../..
-      dockerfile: services/deploy/images/packages.Containerfile
-      args:
-        PG_MAJOR: ${PG_MAJOR:-17}
+    extends: {file: images.yaml, service: "packages${DEVART_REGISTRY:+-prebuilt}"}
 
   postgres:
-    build:
-      context: ../images
-      dockerfile: postgres.Containerfile
-      additional_contexts: {packages: "service:packages"}
-      args:
-        PG_MAJOR: ${PG_MAJOR:-17}
+    extends: {file: images.yaml, service: "postgres${DEVART_REGISTRY:+-prebuilt}"}
     restart: unless-stopped
     command: [postgres, -c, max_connections=200]
     environment:
@@ -61,6 +54,19 @@ services:
       # The base image's default differs between major versions.
       PGDATA: /var/lib/postgresql/cluster
     volumes: ["postgres:/var/lib/postgresql"]
+    # The image sets the password only when it creates the cluster.
+    post_start:
+      - command:
+          - sh
+          - -ec
+          - |
+            until pg_isready -q -h 127.0.0.1 -U postgres; do sleep 1; done
+            psql -Xq -U postgres -v ON_ERROR_STOP=1 <<'END'
+            \getenv password POSTGRES_PASSWORD
+            set log_min_error_statement = panic;
+            set log_statement = none;
+            alter role postgres password :'password';
+            END
     shm_size: 1gb
     stop_grace_period: 60s
     healthcheck:
@@ -69,14 +75,11 @@ services:
       test: [CMD, pg_isready, -h, 127.0.0.1, -U, postgres]
 
   init:
-    image: localhost/devart-services
-    build:
-      context: ../images
-      dockerfile: services.Containerfile
-      additional_contexts: {packages: "service:packages"}
+    extends: {file: images.yaml, service: "init${DEVART_REGISTRY:+-prebuilt}"}
     command: [devart, init, --no-env-files]
     depends_on:
-      postgres: {condition: service_healthy}
+      # Without `restart`, `docker compose restart` runs this while Postgres is down.
+      postgres: {condition: service_healthy, restart: true}
     environment:
       DATABASE_URL: *owner-url
       ADMIN_EMAIL: ${ADMIN_EMAIL:-admin@devart.local}
@@ -95,8 +98,7 @@ services:
   # docker compose run --rm cli COMMAND
   cli:
     profiles: [cli]
-    image: localhost/devart-services
-    pull_policy: never
+    extends: *image
     entrypoint: [devart]
     volumes: *certificates
     # Invitations use the API's mail settings.
@@ -225,14 +227,13 @@ services:
       test: [CMD, bash, -c, "</dev/tcp/127.0.0.1/5672"]
 
   postgrest-keys:
-    image: localhost/devart-services
-    pull_policy: never
+    extends: *image
     # A new volume belongs to root.
     user: "0"
     read_only: true
     command: [sh, /postgrest-keys, /keys/jwt]
     depends_on:
-      api: {condition: service_healthy}
+      api: {condition: service_healthy, restart: true}
     environment:
       API_URL: http://api:8080
       SUPABASE_JWT_SECRET: ${SUPABASE_JWT_SECRET}
@@ -244,7 +245,7 @@ services:
     depends_on:
       # New keys recreate the API, and PostgREST reads its file when it starts.
       api: {condition: service_healthy, restart: true}
-      postgrest-keys: {condition: service_completed_successfully}
+      postgrest-keys: {condition: service_completed_successfully, restart: true}
     volumes: ["postgrest-keys:/keys:ro"]
     environment:
       PGRST_DB_URI: postgresql://authenticator:${DEVART_PASSWORD_AUTHENTICATOR}@postgres:5432/devart

@@ -3,7 +3,7 @@
 # mypy: allow-untyped-defs, allow-untyped-calls
 import json
 
-from support import Scratch, run, tool
+from support import VERSION, Scratch, run, tool
 
 with Scratch() as scratch:
     project = scratch.compose()
@@ -40,6 +40,19 @@ with Scratch() as scratch:
 
     assert services["postgrest"]["depends_on"]["api"]["restart"]
     assert services["realtime"]["environment"]["SUPABASE_JWKS_URL"].startswith("http://api:8080/")
+
+    assert services["packages"]["build"]["args"]["DIST_PROFILE"] == "release"
+    file.write_text(f"{first}DIST_PROFILE=dev\n")
+    packages = json.loads(run(*config, cwd=project))["services"]["packages"]
+    assert packages["build"]["args"]["DIST_PROFILE"] == "dev"
+
+    file.write_text(f"{first}DEVART_REGISTRY=registry.test/devart\n")
+    prebuilt = json.loads(run(*config, cwd=project))["services"].values()
+    assert not [it for it in prebuilt if "build" in it or "pull_policy" in it]
+    assert {it["image"] for it in prebuilt if "devart" in it["image"]} == {
+        f"registry.test/devart/services:{VERSION}",
+        f"registry.test/devart/postgres:{VERSION}-pg17",
+    }
 
     file.write_text(f"{first}GATEWAY_MCP_CONFIG=./mcp.json\n")
     (project / "realtime.env").write_text("SUPABASE_JWKS_URL=https://keys.example.org\n")

@@ -102,5 +102,5 @@ class Scratch(contextlib.ExitStack):
 
     def compose(self):
         """Copy the Compose project, without anyone's secrets, and return its directory."""
-        ignore = shutil.ignore_patterns("*.env", "kubeconfig", "mcp.json")
+        ignore = shutil.ignore_patterns("*.env", "kubeconfig", "mcp.json", "backups", "*.dump")
         return shutil.copytree(DEPLOY / "compose", self.path / "a/b/compose", ignore=ignore)

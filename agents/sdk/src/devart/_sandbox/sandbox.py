@@ -210,7 +210,7 @@ class Sandbox:
         patience = Patience(answer_seconds=_ARCHIVE_SECONDS)
         folder, entries = target.parent, {target.name: content}
         if not folder.name and isinstance(content, Path) and content.is_dir():
-            # /work and /tmp are mounts. In a pod they belong to root, so tar cannot set their times.
+            # In a pod, /work and /tmp belong to root, so tar cannot set their times.
             folder, entries = target, {it.name: it for it in sorted(content.iterdir())}
         self._call("PUT", self._files(folder), _packed(entries), patience)
 
