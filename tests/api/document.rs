@@ -61,6 +61,8 @@ fn the_document_describes_every_endpoint_of_this_version() {
         ("/api/tasks/{id}/files/{file_id}", "get"),
         ("/api/tasks/{id}/access-token", "post"),
         ("/api/tasks/{id}/history", "post"),
+        ("/api/tasks/{id}/transcripts", "post"),
+        ("/api/transcripts", "get"),
         ("/api/tasks/{id}/questions", "post"),
         ("/api/tasks/{id}/questions/{question_id}/answer", "post"),
         ("/api/files", "post"),

@@ -30,7 +30,7 @@ async fn a_task_with_a_bad_field_is_refused_by_name_and_not_written() -> Result<
         (json!({"title": "t", "max_retries": 101}), "max_retries"),
         (json!({"title": "t", "colour": "red"}), "colour"),
         (
-            json!({"title": "t", "description": "x".repeat(70_000)}),
+            json!({"title": "t", "description": "x".repeat((1 << 20) + 1)}),
             "description",
         ),
         (
@@ -55,7 +55,7 @@ async fn a_task_with_a_bad_field_is_refused_by_name_and_not_written() -> Result<
     let too_big = http
         .post(
             "/api/tasks",
-            json!({"title": "t", "payload": "x".repeat(1_100_000)}),
+            json!({"title": "t", "payload": "x".repeat(4_300_000)}),
         )
         .await?;
     assert_eq!(too_big.status, 413);

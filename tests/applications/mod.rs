@@ -9,4 +9,5 @@ mod reader;
 mod restarts;
 mod streams;
 mod tokens;
+mod transcripts;
 mod world;

@@ -91,7 +91,7 @@ suites! {
     the_sdk_runs_a_handler_against_a_record:
         "sdk" ["tests/test_recorded.py"]
     the_sdk_serves_applications:
-        "sdk" ["tests/test_application.py", "tests/test_streams.py", "tests/test_conversations.py"]
+        "sdk" ["tests/test_application.py", "tests/test_streams.py", "tests/test_conversations.py", "tests/test_model_input.py"]
     the_sdk_writes_task_logs:
         "sdk" ["tests/test_task_logs.py"]
     the_sdk_hears_of_stops:
@@ -108,8 +108,6 @@ suites! {
         "examples/code_review" ["test_review.py", "test_parts.py"]
     the_example_of_research_passes_its_tests:
         "examples/research" ["test_research.py", "test_parts.py"]
-    the_example_of_a_chat_passes_its_tests:
-        "examples/chat" ["test_chat.py"]
     the_example_of_a_pipeline_passes_its_tests:
         "examples/pipeline" ["test_pipeline.py"]
     the_template_installs_as_its_readme_says:

@@ -24,13 +24,38 @@ begin
             perform devart_private.refuse_argument('conversation',
                 'belongs to another customer: all its turns must name the same customer');
         end if;
-        insert into devart_private.conversation_turns (task_id, key_id, turn)
-        values (p_task.id, v_key_id, coalesce(v_last.turn, 0) + 1)
+        insert into devart_private.conversation_turns (task_id, key_id, turn, has_ended)
+        values (p_task.id, v_key_id, coalesce(v_last.turn, 0) + 1,
+            p_task.status in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED'))
         on conflict (key_id, turn) where not is_copy do nothing;
         exit when found;
     end loop;
 end
 $$;
+
+-- Keeps has_ended current, and shortens the lease of a turn that has lease_seconds.
+create or replace function devart_private.track_turn()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_has_ended constant boolean := new.status in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED');
+begin
+    if new.status <> old.status then
+        update devart_private.conversation_turns c set has_ended = v_has_ended
+        where c.task_id = new.id and c.has_ended <> v_has_ended;
+    end if;
+    if new.lease_expires_at is not null then
+        new.lease_expires_at := least(new.lease_expires_at, (
+            select clock_timestamp() + make_interval(secs => c.lease_seconds)
+            from devart_private.conversation_turns c where c.task_id = new.id));
+    end if;
+    return new;
+end
+$$;
+-- By its name it runs after the triggers that can change the status.
+create or replace trigger tasks_track_turn before update of status, lease_expires_at on devart.tasks
+    for each row when (new.conversation is not null) execute function devart_private.track_turn();
 
 -- The first unfinished turn. Null if there is none, or if the key is not a conversation's.
 create or replace function devart_private.current_turn(p_key_id uuid)
@@ -39,7 +64,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     return (
         select c.task_id from devart_private.conversation_turns c
-        where c.key_id = p_key_id and not c.is_copy
+        where c.key_id = p_key_id and not c.is_copy and not c.has_ended
           and (select t.status from devart.tasks t where t.id = c.task_id)
               not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
         order by c.turn limit 1);
@@ -116,6 +141,7 @@ begin
     cross join lateral (select k.* from devart.tasks k where k.id = c.task_id offset 0) t
     where c.key_id = v_own.key_id and not c.is_copy and c.turn < least(v_own.turn, p_before)
       and t.status = 'DONE' and t.finished_at <= v_own.history_at
+      and (c.replaced_by is null or c.replaced_by > v_own.turn)
     order by c.turn desc limit p_rows;
 end
 $$;

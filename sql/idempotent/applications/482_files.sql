@@ -34,6 +34,29 @@ begin
 end
 $$;
 
+-- Cuts a name to 255 bytes. It keeps its extension, and a hash keeps different names apart.
+create or replace function devart_private.shortened_name(p_name text)
+returns text language sql stable strict
+set search_path = pg_catalog, pg_temp as $$
+    select case when octet_length(p_name) <= 255 then p_name else (
+        select left(p_name, max(n)) || e.ending
+        from concat('-', left(encode(sha256(convert_to(p_name, 'UTF8')), 'hex'), 8),
+                substring(p_name from '[.][0-9A-Za-z]{1,16}$')) e (ending),
+            generate_series(1, 255) n
+        where octet_length(left(p_name, n) || e.ending) <= 255 group by e.ending) end
+$$;
+
+-- The declared type. If there is none, the extension gives that of a common image or document.
+create or replace function devart_private.type_of_file(p_name text, p_type text)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(nullif(p_type, 'application/octet-stream'), '{
+        "png": "image/png", "jpg": "image/jpeg", "jpeg": "image/jpeg", "gif": "image/gif",
+        "webp": "image/webp", "avif": "image/avif", "heic": "image/heic", "pdf": "application/pdf",
+        "txt": "text/plain", "md": "text/markdown", "csv": "text/csv", "json": "application/json"
+    }'::jsonb ->> lower(substring(p_name from '[.]([^.]*)$')), 'application/octet-stream')
+$$;
+
 -- An empty upload: an output of this task, or without a task an input. Errors: 22023, 53400.
 create or replace function devart_private.begin_upload(p_task_id uuid, p_name text, p_type text)
 returns uuid language plpgsql
@@ -43,7 +66,9 @@ declare
     v_kind text := case when p_task_id is null then 'input' else 'output' end;
     v_upload_id uuid;
 begin
-    if coalesce(octet_length(p_name), 0) not between 1 and 255 then
+    if v_kind = 'input' and coalesce(char_length(p_name), 0) not between 1 and 255 then
+        perform devart_private.refuse_argument('name', 'must be 1 to 255 characters long');
+    elsif v_kind = 'output' and coalesce(octet_length(p_name), 0) not between 1 and 255 then
         perform devart_private.refuse_argument('name', 'must be 1 to 255 bytes long');
     elsif p_name ~ '[[:cntrl:]]|(^|/)[.]{0,2}(/|$)' or strpos(p_name, chr(92)) > 0 then
         perform devart_private.refuse_argument('name',
@@ -51,6 +76,8 @@ begin
     elsif v_kind = 'input' and strpos(p_name, '/') > 0 then
         perform devart_private.refuse_argument('name', 'of an input file must not contain a slash');
     end if;
+    p_name := devart_private.shortened_name(p_name);
+    p_type := devart_private.type_of_file(p_name, p_type);
     perform devart_private.check_length('content_type', p_type, 255);
     perform devart_private.refuse_argument('name', 'You have 4 GiB of uploads that are unfinished '
         'or belong to no task. They are deleted after an hour.', '53400')
@@ -88,8 +115,7 @@ begin
     if content is null then
         perform devart_private.refuse_argument('content', 'must be given');
     end if;
-    upload_id := coalesce(upload_id, devart_private.begin_upload(
-        task_id, name, coalesce(content_type, 'application/octet-stream')));
+    upload_id := coalesce(upload_id, devart_private.begin_upload(task_id, name, content_type));
     update devart_private.files f
     set size = f.size + octet_length(content), is_complete = more is not true,
         id = left(encode(sha256(uuid_send(f.id) || sha256(content)), 'hex'), 32)::uuid

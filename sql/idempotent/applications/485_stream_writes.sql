@@ -187,6 +187,7 @@ end
 $$;
 
 -- Deletes the streams of tasks that ended a day ago, up to about p_chunks chunks. Returns how many.
+-- A turn keeps its transcript.
 create or replace function devart_private.forget_old_streams(p_chunks int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -205,6 +206,7 @@ begin
             update devart_private.streams s set check_at = v_stream.due
             where s.task_id = v_stream.task_id;
         else
+            perform devart_private.save_transcript(v_stream.task_id);
             perform devart_private.delete_stream(v_stream.task_id);
             v_count := v_count + 1;
             p_chunks := p_chunks - v_stream.shown_chunks;

@@ -1,5 +1,23 @@
 -- What a task shows its customer: its status, question, result, output files and stream.
 
+-- Whether the task has lost its agent, and no new attempt has caught up with its stream.
+create or replace function devart_private.is_recovering(p_task_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return exists (
+        select from devart.tasks t
+        where t.id = p_task_id and case t.status
+            when 'TODO' then t.last_error = format('lease of attempt %s expired', t.attempt)
+            when 'IN_PROGRESS'
+                then t.last_error = format('lease of attempt %s expired', t.attempt - 1)
+                and not exists (
+                    select from devart_private.streams s
+                    where s.task_id = t.id and s.shown_attempt = t.attempt) end);
+end
+$$;
+
 create or replace function devart_private.output_of(p_task_id uuid)
 returns json language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -14,7 +32,11 @@ begin
                 when t.status = 'IN_PROGRESS'
                     and (devart_private.open_change_request(t)).id is not null then 'people' end,
             'result', case when t.status = 'DONE' then devart.readable_json(t.result) end,
-            'files', devart_private.files_of(t.id, 'output'))
+            'files', devart_private.files_of(t.id, 'output'),
+            'recovering', case when t.rescue_count > 0
+                then nullif(devart_private.is_recovering(t.id), false) end,
+            'tool_outcomes', case when t.status in ('SKIPPED', 'FAILED', 'CANCELLED')
+                then devart_private.streamed_outcomes(t.id) end)
         from devart.tasks t, devart_private.open_question(t.id) q (question)
         where t.id = p_task_id);
 end
@@ -53,7 +75,8 @@ begin
         left join lateral (
             select k.status, k.attempt, k.retry_count, concat(k.status, k.attempt, ' ', (
                 select a.id from devart.approvals a
-                where a.subject = 'command' and a.subject_id = k.id and a.status = 'PENDING')
+                where a.subject = 'command' and a.subject_id = k.id and a.status = 'PENDING'),
+                case when k.rescue_count > 0 then devart_private.is_recovering(k.id) end
             ) as state
             from devart.tasks k where k.id = r.task_id offset 0) t on true
         left join lateral (

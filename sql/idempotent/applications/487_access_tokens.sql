@@ -83,16 +83,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.check_access_token(p_task_id, p_token);
     perform devart_private.lock_with_dependents(array[p_task_id], false);
-    if exists (
-        select from devart.tasks t
-        join devart.task_steps s on s.task_id = t.id and s.attempt = t.attempt
-        where t.id = p_task_id and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
-          and s.status = 'RUNNING' and s.effect = 'once'
-    ) then
-        perform devart_private.refuse_argument('task_id',
-            'The task is in the middle of an action that cannot be interrupted. Try again later.',
-            '55000');
-    end if;
+    perform devart_private.require_interruptible(array[p_task_id], 'task_id');
     update devart.tasks t
     set status = 'CANCELLED', finished_at = now(), lease_token = null, lease_expires_at = null,
         last_error = 'Cancelled by the customer.'

@@ -1,7 +1,11 @@
 -- What this folder adds to creating, copying and deleting a task.
 
--- The part of create_task that needs the owner's rights. Errors: 22023, 42501.
-create or replace function devart.equip_new_task(task_id uuid, budget_usd numeric, files uuid[])
+-- The part of create_task that needs the owner's rights. Errors: 22023, 55000, 42501.
+drop function if exists devart.equip_new_task(uuid, numeric, uuid[]);
+create or replace function devart.equip_new_task(
+    task_id uuid, budget_usd numeric, files uuid[], replaces uuid default null,
+    on_question text default null, lease_seconds int default null
+)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
@@ -12,6 +16,9 @@ begin
     ) then
         raise exception 'only the transaction that creates a task may do this'
             using errcode = '42501';
+    end if;
+    if num_nonnulls(replaces, on_question, lease_seconds) > 0 then
+        perform devart_private.equip_new_turn(task_id, replaces, on_question, lease_seconds);
     end if;
     if budget_usd is not null then
         perform devart_private.give_task_budget(task_id, budget_usd);

@@ -16,6 +16,12 @@ comment on function devart.answer_question is
 comment on function devart.conversation_history is
     'Returns the earlier successful turns of a running task''s conversation, newest first. They '
     'are the same in every attempt.';
+comment on function devart.conversation_transcripts is
+    'Returns a page of a conversation''s turns as the customer saw them, newest first, without '
+    'those that were replaced. With customer, the conversation of another customer is empty.';
+comment on function devart.earlier_transcripts is
+    'Returns a page of the turns before a running task, newest first, with their tool calls. It '
+    'includes failed and cancelled turns, but not replaced ones.';
 comment on function devart.upload_file is
     'Stores a file of up to 25 MiB: an output of a running task, or without task_id an input for '
     'create_task. With more, it returns an upload_id to pass with the next part.';
@@ -23,7 +29,7 @@ comment on function devart.task_files is 'Lists the input and output files of a 
 comment on function devart.read_task_file is
     'Returns the next bytes of a file from the offset start, and none at its end.';
 comment on function devart.equip_new_task is
-    'Used by create_task to give a task its budget and input files in the same transaction.';
+    'Used by create_task to apply a task''s budget, input files and options as a turn.';
 
 comment on column devart.tasks.customer is
     'The application''s own id of the customer. Children and copies inherit it.';

@@ -93,7 +93,7 @@ grant delete on devart.budgets to authenticated;
 grant execute on function
     devart.create_task(
         text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric,
-        uuid[], boolean, text, text, int, text, int, text, text, numeric, uuid[]),
+        uuid[], boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int),
     devart.create_tasks(jsonb),
     devart.task_request_digest(
         text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric,
@@ -395,6 +395,8 @@ grant execute on function
 grant execute on function devart.create_access_token, devart.answer_question to authenticated;
 grant execute on function devart.write_streams, devart.ask_question, devart.conversation_history
     to devart_agent;
+grant execute on function devart.conversation_transcripts to authenticated;
+grant execute on function devart.earlier_transcripts to devart_agent;
 grant execute on function
     devart_private.poll_streams, devart_private.has_streamed, devart_private.check_access_token,
     devart_private.output_by_token, devart_private.read_file_by_token,

@@ -103,7 +103,7 @@ set search_path = pg_catalog, pg_temp as $$
             when 'failed' then 'An earlier call of %s failed, but may have taken effect.'
             when 'restarted' then 'The conversation started over after a call of %s.'
             when 'renamed' then 'This may repeat a call of %s under a new name.'
-            when 'earlier_turn' then 'An earlier turn that did not finish called %s.'
+            when 'earlier_turn' then 'An unfinished or replaced turn called %s.'
             else 'This may repeat an earlier call of %s.' end, devart_private.tool_name(p_run)),
         'Approve to run this one too, or reject',
         case when p_detail ? 'reason' and p_run.outcome <> 'succeeded'
@@ -119,7 +119,7 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- The request for a call, with what the same tool has already done in this task, and in turns of
--- its conversation that did not finish.
+-- its conversation that did not finish or were replaced.
 create or replace function devart_private.described_tool_request(
     p_call devart.tool_calls, p_decision jsonb
 )

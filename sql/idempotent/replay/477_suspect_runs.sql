@@ -110,7 +110,8 @@ begin
 end
 $$;
 
--- Runs of this tool in the conversation's failed and cancelled turns since its last finished one.
+-- Runs of this tool in the conversation's failed and cancelled turns since its last finished one,
+-- and in its replaced turns, of which no model is told.
 create or replace function devart_private.runs_of_earlier_turns(p_call devart.tool_calls)
 returns setof uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -118,22 +119,26 @@ declare
     v_own devart_private.conversation_turns := (
         select t from devart_private.conversation_turns t where t.task_id = p_call.task_id);
     v_turn record;
+    v_ids uuid[] := array(
+        select e.task_id from devart_private.conversation_turns e
+        where e.key_id = v_own.key_id and e.replaced_by <= v_own.turn and not v_own.is_copy);
 begin
     for v_turn in
         select e.task_id, (select t.status from devart.tasks t where t.id = e.task_id)
         from devart_private.conversation_turns e
         where e.key_id = v_own.key_id and not e.is_copy and not v_own.is_copy
-          and e.turn < v_own.turn
+          and e.turn < v_own.turn and (e.replaced_by is null or e.replaced_by > v_own.turn)
         order by e.turn desc
     loop
         exit when v_turn.status = 'DONE';
-        return query
-        select c.id from devart.tool_calls c
-        where c.task_id = v_turn.task_id and c.tool = p_call.tool
-          and c.server is not distinct from p_call.server and c.effect = 'once'
-          and c.outcome in ('running', 'succeeded', 'failed', 'unknown') and c.replay_of is null
-          and c.had_no_effect is not true;
+        v_ids := v_ids || v_turn.task_id;
     end loop;
+    return query
+    select c.id from devart.tool_calls c
+    where c.task_id = any (v_ids) and c.tool = p_call.tool
+      and c.server is not distinct from p_call.server and c.effect = 'once'
+      and c.outcome in ('running', 'succeeded', 'failed', 'unknown') and c.replay_of is null
+      and c.had_no_effect is not true;
 end
 $$;
 

@@ -19,6 +19,9 @@ drop function if exists devart_private.create_task_as(
 drop function if exists devart_private.create_task_as(
     text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
     boolean, text, text, int, text, int);
+drop function if exists devart_private.create_task_as(
+    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int, text, int, text, text, numeric, uuid[]);
 create or replace function devart_private.create_task_as(
     caller_role text, caller_claims text, title text, description text, priority text,
     payload jsonb, parent_task_id uuid, service_id uuid, required_capabilities text[],
@@ -27,7 +30,8 @@ create or replace function devart_private.create_task_as(
     traceparent text, idempotency_key text, timeout_seconds int,
     concurrency_key text default null, concurrency_limit int default null,
     customer text default null, conversation text default null, budget_usd numeric default null,
-    files uuid[] default null
+    files uuid[] default null, replaces uuid default null, on_question text default null,
+    lease_seconds int default null
 )
 returns devart.tasks language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -43,7 +47,8 @@ begin
         idempotency_key => idempotency_key, timeout_seconds => timeout_seconds,
         concurrency_key => concurrency_key, concurrency_limit => concurrency_limit,
         customer => customer, conversation => conversation, budget_usd => budget_usd,
-        files => files);
+        files => files, replaces => replaces, on_question => on_question,
+        lease_seconds => lease_seconds);
 end
 $$;
 

@@ -14,11 +14,15 @@ drop function if exists devart.create_task(
 drop function if exists devart.create_task(
     text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
     boolean, text, text, int, text, int);
+drop function if exists devart.create_task(
+    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int, text, int, text, text, numeric, uuid[]);
 
 -- Creates one task. priority null: the parent's, else MEDIUM. Times are instants, money US dollars.
 -- traceparent: the trace that the task belongs to, as W3C Trace Context writes it.
 -- timeout_seconds: how long an attempt may run, whatever its heartbeats say; null for no limit.
 -- concurrency_key: at most concurrency_limit tasks with this key run at once, by default one.
+-- replaces, on_question and lease_seconds are for a turn of a conversation (equip_new_turn).
 -- The same idempotency_key from the same caller gives the task that it made the first time, for as
 -- long as there is that task. Of a child that an agent makes, also to another agent in a later
 -- attempt at its parent. With a token for one task, keys are the task's, and stored behind its id.
@@ -48,7 +52,10 @@ create or replace function devart.create_task(
     customer text default null,
     conversation text default null,
     budget_usd numeric default null,
-    files uuid[] default null
+    files uuid[] default null,
+    replaces uuid default null,
+    on_question text default null,
+    lease_seconds int default null
 )
 returns devart.tasks language plpgsql as $$
 #variable_conflict use_column
@@ -76,6 +83,13 @@ begin
                     create_task.customer, create_task.conversation,
                     pg_catalog.trim_scale(create_task.budget_usd),
                     coalesce(create_task.files, '{}'))::text, 'UTF8'));
+        end if;
+        if create_task.replaces is not null or create_task.on_question is not null
+           or create_task.lease_seconds is not null then
+            v_digest := pg_catalog.sha256(v_digest operator(pg_catalog.||) pg_catalog.convert_to(
+                pg_catalog.jsonb_build_array(
+                    create_task.replaces, create_task.on_question, create_task.lease_seconds)::text,
+                'UTF8'));
         end if;
         -- With a token for one task a program takes none of its agent's keys.
         v_key := coalesce(
@@ -159,9 +173,12 @@ begin
         end if;
         return v_task;
     end if;
-    if create_task.budget_usd is not null or create_task.files is not null then
+    if create_task.budget_usd is not null or create_task.files is not null
+       or create_task.replaces is not null or create_task.on_question is not null
+       or create_task.lease_seconds is not null then
         perform devart.equip_new_task(
-            (v_created.task).id, create_task.budget_usd, create_task.files);
+            (v_created.task).id, create_task.budget_usd, create_task.files, create_task.replaces,
+            create_task.on_question, create_task.lease_seconds);
     end if;
     if pg_catalog.cardinality(create_task.depends_on) operator(pg_catalog.>) 0 then
         -- By id, as whoever ends several of them locks them.
@@ -253,7 +270,7 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- Creates many tasks in one statement; each element has the arguments of create_task but
--- depends_on, needs_approval, budget_usd and files. Returns their ids in the order given; for an
+-- depends_on, needs_approval, and budget_usd and those after it. Returns their ids in order; for an
 -- idempotency_key that is known already, also from the same batch, that of its task.
 -- Errors: as create_task; 22023 when tasks is not an array of objects, or one has another member.
 create or replace function devart.create_tasks(tasks jsonb)

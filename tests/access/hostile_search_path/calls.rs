@@ -384,6 +384,8 @@ pub const CALLS: &[(&str, &str)] = &[
     ("devart_agent", "select devart.write_streams('[{\"task_id\": \"{message}\", \"lease_token\": \"{token}\", \"offset\": 0, \"items\": [{\"chunk\": \"1\"}]}]')"),
     ("devart_agent", "select devart.upload_file('a', 'x', null, '{message}', '{token}'), devart.conversation_history('{message}', '{token}')"),
     ("authenticator", "select devart_private.has_streamed('{message}', 's'), devart_private.poll_streams('{{message}}', '{0}', '{0}', '{a}')"),
+    ("devart_agent", "select devart.earlier_transcripts('{message}', '{token}')"),
+    ("authenticated", "select devart.conversation_transcripts('c')"),
     ("authenticated", "select devart.task_output('{message}'), devart.task_files('{message}')"),
     ("devart_owner", "select devart.read_task_file(f.task_id, f.id), devart_private.read_file_by_token(f.task_id, f.id, 0, a.token),
         devart_private.check_access_token(f.task_id, a.token), devart_private.output_by_token(f.task_id, a.token)

@@ -68,6 +68,11 @@ pub const MAY: &[(&str, &str)] = &[
     ),
     ("select devart.upload_file('a', 'x')", "--+++--+++-"),
     ("select devart.write_streams('[]')", "----++-+---"),
+    (
+        "select devart.earlier_transcripts('{own}', '{token}')",
+        "----+--+---",
+    ),
+    ("select devart.conversation_transcripts('c')", "-+++----++-"),
     ("select devart.task_output('{own}')", "-++++--+++-"),
     ("select devart.task_files('{own}')", "-++++--+++-"),
     (

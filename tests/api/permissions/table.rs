@@ -20,6 +20,13 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
     ("GET", "/api/tasks/{own}/files/{file}", "", "-++++--+++-"),
     ("GET", "/api/tasks?customer=ada", "", "-+++++++++-"),
     ("GET", "/api/tasks?conversation=c", "", "-+++++++++-"),
+    ("GET", "/api/transcripts?conversation=c", "", "-+++----++-"),
+    (
+        "POST",
+        "/api/tasks/{own}/transcripts",
+        r#"{"lease_token": "{token}"}"#,
+        "----+--+---",
+    ),
     ("POST", "/api/tasks/{own}/access-token", "{}", "--++----++-"),
     ("POST", "/api/files?name=a", "", "--+++--+++-"),
     ("POST", "/api/streams", r#"{"writes": []}"#, "----++-+---"),

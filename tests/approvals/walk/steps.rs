@@ -295,6 +295,7 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
             "agent_heartbeat",
             "conversation_history",
             "create_access_token",
+            "earlier_transcripts",
             "equip_new_task",
             "upload_file",
             "write_streams",

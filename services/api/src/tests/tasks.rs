@@ -36,7 +36,7 @@ fn oversized_payloads_and_descriptions_are_named() {
     let payload = json!({"title": "t", "payload": {"x": "y".repeat(256 * 1024)}});
     let refused = new_task(payload).expect_err("too long");
     assert!(refused.contains("256 KiB"), "{refused}");
-    let description = json!({"title": "t", "description": "y".repeat(64 * 1024 + 1)});
+    let description = json!({"title": "t", "description": "y".repeat((1 << 20) + 1)});
     assert_eq!(
         new_task(description).err().as_deref(),
         Some("\"description\"")

@@ -27,7 +27,7 @@ pub struct Bounds {
 }
 
 impl Bounds {
-    /// Only tool calls take more; a task's payload is smaller still.
+    /// Only tasks, streams and tool calls take more.
     pub const USUAL: Self = Self::mebibytes(1);
     /// Names and passwords.
     pub const SIGN_IN: Self = Self {

@@ -16,7 +16,7 @@ pub struct TaskFile {
     /// `input` or `output`.
     pub kind: String,
     pub name: String,
-    /// As its uploader declared it.
+    /// As its uploader declared it, or else from its extension.
     pub content_type: String,
     /// In bytes.
     pub size: i64,

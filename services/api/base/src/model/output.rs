@@ -1,5 +1,7 @@
 //! Task output types that several areas use.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use utoipa::ToSchema;
@@ -22,4 +24,11 @@ pub struct TaskOutput {
     pub result: Option<Box<RawValue>>,
     /// Its output files.
     pub files: Vec<TaskFile>,
+    /// True from the loss of its agent until a new attempt has caught up with its stream.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub recovering: Option<bool>,
+    /// For a task that ended without a result, the outcome of each recorded tool call that it
+    /// streamed, by `toolCallId`: `succeeded`, `failed`, `unknown` or `not_run`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tool_outcomes: Option<BTreeMap<String, String>>,
 }

@@ -1,9 +1,10 @@
 //! The history of a conversation.
 
 use sqlx::PgConnection;
+use sqlx::types::Json;
 use uuid::Uuid;
 
-use super::model::{Turn, Turns};
+use super::model::{TranscriptFilter, Transcripts, Turn, Turns};
 
 const PAGE: usize = 50;
 
@@ -23,4 +24,33 @@ pub async fn history(
             .await?;
     let next_cursor = items.get(PAGE - 1).map(|last| last.turn.to_string());
     Ok(Turns { items, next_cursor })
+}
+
+pub async fn transcripts(
+    db: &mut PgConnection,
+    filter: &TranscriptFilter,
+    before: Option<i64>,
+) -> sqlx::Result<Transcripts> {
+    let Json(page) = sqlx::query_scalar("select devart.conversation_transcripts($1, $2, $3)")
+        .bind(&filter.conversation)
+        .bind(&filter.customer)
+        .bind(before)
+        .fetch_one(db)
+        .await?;
+    Ok(page)
+}
+
+pub async fn earlier_transcripts(
+    db: &mut PgConnection,
+    task_id: Uuid,
+    lease_token: Uuid,
+    before: Option<i64>,
+) -> sqlx::Result<Transcripts> {
+    let Json(page) = sqlx::query_scalar("select devart.earlier_transcripts($1, $2, $3)")
+        .bind(task_id)
+        .bind(lease_token)
+        .bind(before)
+        .fetch_one(db)
+        .await?;
+    Ok(page)
 }

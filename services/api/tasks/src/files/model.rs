@@ -15,6 +15,7 @@ pub struct TaskFiles {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct FileName {
-    /// At most 255 bytes. Only the name of an output file may contain slashes.
+    /// At most 255 bytes. An input file's name can have 255 characters, and is shortened to fit. Only
+    /// the name of an output file may contain slashes.
     pub name: String,
 }

@@ -22,7 +22,7 @@ pub fn router() -> OpenApiRouter<AppState> {
 /// Ask a question
 ///
 /// Suspends the task and commits its earlier model calls. When the next attempt repeats the request,
-/// it receives the outcome, whose `reason` is `answer` or `expired`.
+/// it receives the outcome, whose `reason` is `answer`, `expired` or `declined`.
 #[utoipa::path(
     post, path = "/api/tasks/{id}/questions", tag = "agent work", params(("id" = Uuid, Path)),
     request_body = NewQuestion, responses((status = 200, body = Wait), Problems),

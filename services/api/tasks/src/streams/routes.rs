@@ -141,7 +141,10 @@ impl Reader {
         (self.position.version, self.position.seq) = (version, Some(seq));
         if let Some(output) = news.output().ok()? {
             self.position.state.clone_from(state);
-            let status = json!({"status": output.status, "waits_for": output.waits_for});
+            let mut status = json!({"status": output.status, "waits_for": output.waits_for});
+            if let Some(recovering) = output.recovering {
+                status["recovering"] = recovering.into();
+            }
             text += &event("status", &status.to_string());
             if let Some(question) = &output.question {
                 text += &event("question", &serde_json::to_string(question).ok()?);

@@ -50,7 +50,8 @@ pub const CREATE: &str = concat!(
         max_retries => $11, estimated_cost_usd => $12, depends_on => $13, needs_approval => $14,
         traceparent => $15, idempotency_key => $16, timeout_seconds => $17,
         concurrency_key => $18, concurrency_limit => $19, customer => $20, conversation => $21,
-        budget_usd => $22, files => $23)"
+        budget_usd => $22, files => $23, replaces => $24, on_question => $25,
+        lease_seconds => $26)"
 );
 
 pub const UPDATE: &str = concat!(
@@ -140,6 +141,9 @@ pub async fn create(db: AsCaller<'_>, task: &NewTask) -> sqlx::Result<Task> {
         .bind(&task.conversation)
         .bind(task.budget_usd)
         .bind(&task.files)
+        .bind(task.replaces)
+        .bind(&task.on_question)
+        .bind(task.lease_seconds)
         .fetch_one(db.connection)
         .await
 }

@@ -13,7 +13,9 @@ use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
 const TITLE_MAX_CHARS: usize = 500;
-const DESCRIPTION_MAX_BYTES: usize = 64 * 1024;
+const DESCRIPTION_MAX_BYTES: usize = 1 << 20;
+/// Room for the longest description with its escapes.
+const BODY_MEBIBYTES: usize = 4;
 
 /// A piece of work.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
@@ -77,7 +79,7 @@ pub struct Task {
 pub struct NewTask {
     #[schema(min_length = 1, max_length = 500)]
     pub title: String,
-    /// At most 64 KiB.
+    /// At most 1 MiB.
     pub description: Option<String>,
     /// The parent's when left out, else MEDIUM.
     pub priority: Option<TaskPriority>,
@@ -128,6 +130,15 @@ pub struct NewTask {
     pub budget_usd: Option<Usd>,
     /// Input files: ids from `POST /api/files`.
     pub files: Option<Vec<Uuid>>,
+    /// An earlier turn of the conversation. This turn replaces it and those after it, and cancels
+    /// the unfinished ones.
+    pub replaces: Option<Uuid>,
+    /// If an earlier turn has an open question: `wait` for its answer (the default), or `decline`
+    /// it. Requires `conversation`.
+    pub on_question: Option<String>,
+    /// Shortens the lease, so that a crashed agent is noticed sooner. Requires `conversation`.
+    #[schema(minimum = 5, maximum = 86400)]
+    pub lease_seconds: Option<i32>,
     /// From the request's header.
     #[serde(skip)]
     pub idempotency_key: Option<String>,
@@ -280,6 +291,8 @@ impl TaskFilter {
 }
 
 impl Validate for NewTask {
+    const BODY_MEBIBYTES: usize = BODY_MEBIBYTES;
+
     fn validate(&self) -> ApiResult<()> {
         check_title(&self.title)?;
         check_description(self.description.as_deref())?;
@@ -288,6 +301,8 @@ impl Validate for NewTask {
 }
 
 impl Validate for TaskChanges {
+    const BODY_MEBIBYTES: usize = BODY_MEBIBYTES;
+
     fn validate(&self) -> ApiResult<()> {
         self.title.as_deref().map_or(Ok(()), check_title)?;
         check_description(self.description.as_ref().and_then(Option::as_deref))
@@ -310,7 +325,7 @@ fn check_description(description: Option<&str>) -> ApiResult<()> {
     if description.is_some_and(|text| text.len() > DESCRIPTION_MAX_BYTES) {
         return Err(ApiError::invalid(
             "description",
-            "description must be at most 64 KiB",
+            "description must be at most 1 MiB",
         ));
     }
     Ok(())

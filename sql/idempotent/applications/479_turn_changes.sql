@@ -1,0 +1,114 @@
+-- What a new turn does to the turns before it: it replaces them, or declines their question.
+
+-- Errors: 55000 a cancellation could leave an effect half done.
+create or replace function devart_private.require_interruptible(p_task_ids uuid[], p_field text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    if exists (
+        select from devart.tasks t
+        join devart.task_steps s on s.task_id = t.id and s.attempt = t.attempt
+        where t.id = any (p_task_ids) and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+          and s.status = 'RUNNING' and s.effect = 'once'
+    ) then
+        perform devart_private.refuse_argument(p_field,
+            'The task is in the middle of an action that cannot be interrupted. Try again later.',
+            '55000');
+    end if;
+end
+$$;
+
+-- Replaces a turn and those after it, and cancels the unfinished ones. The new turn's number keeps
+-- other new turns of the conversation waiting. Errors: 22023, 55000.
+create or replace function devart_private.replace_turns(
+    p_new devart_private.conversation_turns, p_replaces uuid
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_first devart_private.conversation_turns;
+    v_ids uuid[];
+begin
+    select c.* into v_first from devart_private.conversation_turns c
+    where c.task_id = p_replaces and c.key_id = p_new.key_id and not c.is_copy
+      and c.turn < p_new.turn;
+    if not found then
+        perform devart_private.refuse_argument(
+            'replaces', 'must be an earlier turn of the same conversation');
+    elsif v_first.replaced_by is not null then
+        perform devart_private.refuse_argument('replaces',
+            'The turn has already been replaced. Load the conversation again.', '55000');
+    end if;
+    v_ids := array(
+        select c.task_id from devart_private.conversation_turns c
+        where c.key_id = p_new.key_id and not c.is_copy and c.turn >= v_first.turn
+          and c.turn < p_new.turn and c.replaced_by is null);
+    perform devart_private.lock_with_dependents(v_ids, false);
+    perform devart_private.require_interruptible(v_ids, 'replaces');
+    update devart.tasks t
+    set status = 'CANCELLED', finished_at = now(), lease_token = null, lease_expires_at = null,
+        last_error = 'Replaced by a later turn.'
+    where t.id = any (v_ids) and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED');
+    update devart_private.conversation_turns c set replaced_by = p_new.turn
+    where c.task_id = any (v_ids);
+    perform devart_private.offer_slots(p_new.key_id);
+end
+$$;
+
+-- Rejects the task's open confirmation, or ends its open question without an answer.
+create or replace function devart_private.decline_question(p_task_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_approval_id uuid;
+begin
+    perform from devart.tasks t where t.id = p_task_id for no key update;
+    select a.id into v_approval_id from devart.approvals a
+    where a.subject = 'command' and a.subject_id = p_task_id and a.status = 'PENDING'
+      and a.detail ? 'approver' and devart_private.approval_is_current_action(a)
+    for update;
+    if found then
+        perform devart_private.decide_as_customer(v_approval_id, 'false', devart_private.actor());
+    else
+        perform devart_private.wake_task(p_task_id, jsonb_build_object(
+            'reason', 'declined', 'question_id', w.question_id, 'text', w.question,
+            'by', devart_private.actor(), 'at', clock_timestamp()))
+        from devart.task_waits w where w.task_id = p_task_id and w.question_id is not null;
+    end if;
+end
+$$;
+
+-- Errors: those of replace_turns, 42501.
+create or replace function devart_private.equip_new_turn(
+    p_task_id uuid, p_replaces uuid, p_on_question text, p_lease_seconds int
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_turn devart_private.conversation_turns;
+begin
+    if p_on_question not in ('wait', 'decline') then
+        perform devart_private.refuse_argument('on_question', 'must be wait or decline');
+    elsif p_lease_seconds not between 5 and 86400 then
+        perform devart_private.refuse_argument('lease_seconds', 'must be from 5 to 86400');
+    end if;
+    update devart_private.conversation_turns c set lease_seconds = p_lease_seconds
+    where c.task_id = p_task_id and not c.is_copy returning c.* into v_turn;
+    if not found then
+        perform devart_private.refuse_argument(case when p_replaces is not null then 'replaces'
+            when p_on_question is not null then 'on_question' else 'lease_seconds' end,
+            'requires conversation');
+    end if;
+    perform devart_private.require_supervisor('tasks');
+    if p_replaces is not null then
+        perform devart_private.replace_turns(v_turn, p_replaces);
+    end if;
+    if p_on_question = 'decline' then
+        perform devart_private.decline_question(devart_private.current_turn(v_turn.key_id));
+    end if;
+end
+$$;
