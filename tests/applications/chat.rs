@@ -26,7 +26,6 @@ async fn a_customer_is_refunded_once_despite_a_reload_and_a_crash() -> Result<()
         .env("GATEWAY_URL", &gateway.url)
         .env("PROVIDER_URL", &provider.url)
         .env("DATABASE_URL", db.url())
-        .env("PSQL", db.cluster().postgres().bin("psql"))
         .env("DEVART", program::path("devart")?);
     browser::passes(script).await
 }

@@ -196,9 +196,9 @@ async fn a_short_lease_stays_short_and_its_loss_is_reported() -> Result<()> {
 async fn a_long_conversation_has_pages_and_does_not_slow_down_a_turn() -> Result<()> {
     let world = World::start().await?;
     let earlier = "
-        insert into devart.tasks (title, customer, conversation)
-        select n, 'ada', 'chat' from generate_series(1, 300) n;
-        update devart.tasks set status = 'CANCELLED', finished_at = now(), trust = 'external'";
+        insert into devart.tasks (title, customer, conversation, trust)
+        select n, 'ada', 'chat', 'external' from generate_series(1, 300) n;
+        update devart.tasks set status = 'CANCELLED', finished_at = now()";
     world.sql(earlier).await?;
     let task = begin(&world, "last", json!({})).await?;
     let page = task.ok("/transcripts", json!({})).await?;

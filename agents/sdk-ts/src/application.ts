@@ -1,4 +1,5 @@
 import type { AgentOptions } from "./agent.js";
+import { type ChatRouteOptions, serveChat } from "./chat-route.js";
 import { ApiError } from "./errors.js";
 import { upload } from "./files.js";
 import { taskPath } from "./remote-task.js";
@@ -6,6 +7,7 @@ import { required, variable } from "./runtime.js";
 import type { Api } from "./schema.js";
 import { TaskHandle } from "./task-handle.js";
 import type { TaskRecord } from "./task.js";
+import { readTranscripts, type Transcript } from "./transcripts.js";
 import { Transport } from "./transport.js";
 
 export interface DevartOptions extends Omit<AgentOptions, "apiKey" | "logger"> {
@@ -44,6 +46,7 @@ export class Devart {
   readonly tasks: Tasks;
   readonly workflows: Workflows;
   readonly #api: Transport;
+  readonly #url: string;
 
   constructor(options: DevartOptions = {}) {
     const url = options.apiUrl ?? required("DEVART_API_URL", "apiUrl", "Devart");
@@ -54,8 +57,14 @@ export class Devart {
     }
     const project = options.project ?? variable("DEVART_PROJECT");
     this.#api = new Transport(url, key, options.retrySeconds ?? 30, options.fetch ?? fetch, project);
+    this.#url = url;
     this.tasks = new Tasks(this.#api);
     this.workflows = new Workflows(this.#api);
+  }
+
+  /** Handles all requests of `openChat` for one conversation: its turns, files, tokens and new messages. */
+  serveChat(request: Request, options: ChatRouteOptions): Promise<Response> {
+    return serveChat(this.tasks, request, { ...options, apiUrl: options.apiUrl ?? this.#url });
   }
 
   /** Emits an event. Returns whether it is the first with its name and key; later ones are ignored. */
@@ -92,14 +101,21 @@ class Tasks {
     return new TaskHandle(this.api, await this.api.request("GET", taskPath(id)));
   }
 
+  /** Returns a conversation's turns as its customer saw them, or the last `limit`, oldest first. */
+  async transcripts({
+    limit = Infinity,
+    ...filter
+  }: { conversation: string; customer?: string; limit?: number }): Promise<Transcript[]> {
+    const query = queryOf(filter);
+    return readTranscripts(limit, (cursor) => {
+      if (cursor) query.set("cursor", cursor);
+      return this.api.request("GET", `/api/transcripts?${String(query)}`);
+    });
+  }
+
   /** Lists tasks, newest first. */
   async list({ limit = 50, ...filter }: TaskFilter = {}): Promise<TaskHandle[]> {
-    const query = new URLSearchParams();
-    for (const [name, value] of Object.entries<string | undefined>(filter)) {
-      // Ignoring a missing id would list the tasks of all customers.
-      if (value) query.set(name, value);
-      else if (name !== "status") throw new TypeError(`the filter ${name} has no value`);
-    }
+    const query = queryOf(filter);
     const tasks: TaskHandle[] = [];
     for (;;) {
       query.set("limit", String(Math.min(limit - tasks.length, MAX_PAGE)));
@@ -109,6 +125,16 @@ class Tasks {
       query.set("cursor", page.next_cursor);
     }
   }
+}
+
+function queryOf(filter: Record<string, string | undefined>): URLSearchParams {
+  const query = new URLSearchParams();
+  for (const [name, value] of Object.entries(filter)) {
+    // Ignoring a missing id would list the tasks of all customers.
+    if (value) query.set(name, value);
+    else if (name !== "status") throw new TypeError(`the filter ${name} has no value`);
+  }
+  return query;
 }
 
 class Workflows {

@@ -45,9 +45,15 @@ export async function readFile(
     file = found;
   }
   const path = `${route(file.task_id ?? taskId)}/${encodeURIComponent(file.id)}`;
-  // With its own type, an HTML or SVG file could run scripts from an object URL.
-  const type = "application/octet-stream";
+  const type = inertType(file.content_type);
   return new File([new Uint8Array(await api.download(path, TRANSFER))], file.name, { type });
+}
+
+/** With its own type, an HTML or SVG file could run scripts from an object URL. */
+function inertType(declared: string): string {
+  const type = /^([\w.+-]+\/[\w.+-]+)\s*(;[^,]*)?$/.exec(declared)?.[1]?.toLowerCase();
+  const isInert = type && !/html|[/+]xml$|xsl|script|^multipart|unknown/.test(type);
+  return isInert ? type : "application/octet-stream";
 }
 
 function route(taskId: string): string {

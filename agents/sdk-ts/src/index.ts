@@ -5,6 +5,7 @@ export {
   type DevartOptions,
   type TaskFilter,
 } from "./application.js";
+export type { ChatRouteOptions } from "./chat-route.js";
 export {
   ApiError,
   NoEffect,
@@ -35,4 +36,5 @@ export type {
 export { type TaskHandle, TaskNotDone } from "./task-handle.js";
 export type { TaskLog } from "./task-log.js";
 export type { ToolOptions } from "./tools.js";
+export type { Transcript } from "./transcripts.js";
 export type { Handler, RunOptions } from "./worker.js";

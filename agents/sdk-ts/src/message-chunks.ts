@@ -5,10 +5,19 @@ import type { StreamEvent, TaskOutput } from "./remote-task.js";
 export const TASK_PART = "data-devart";
 const PLAIN_TEXT = "devart";
 
+/** The error of a tool call that has no result. */
+export const OUTCOMES = {
+  failed: "The call failed.",
+  not_run: "The call did not run.",
+  unknown: "The turn ended before the call had a result. It may have taken effect.",
+};
+
 export class MessageChunks {
   #output: TaskOutput;
   /** The chunks that would end the open text and reasoning parts. */
   readonly #open = new Map<string, UIMessageChunk>();
+  /** The ids of the tool calls that have no result yet. */
+  readonly #calls = new Set<string>();
   /** The agent's chunks so far, and how many of them precede its current step. */
   #written: unknown[] = [];
   #stepStart = 0;
@@ -20,7 +29,7 @@ export class MessageChunks {
 
   *of({ type, data }: StreamEvent): Generator<UIMessageChunk> {
     if (type === "chunk") yield* this.#chunk(data);
-    if (type === "status") yield this.#update({ ...data, question: null });
+    if (type === "status") yield this.#update({ recovering: undefined, ...data, question: null });
     if (type === "question") yield this.#update({ question: data });
     if (type === "end") yield* this.#end(data);
     if (type === "reset") yield* this.#rebuild([]);
@@ -29,6 +38,7 @@ export class MessageChunks {
   /** `reset-step` retracts only the last step, so `useChat` gets the whole message as one step. */
   *#rebuild(kept: unknown[]): Generator<UIMessageChunk> {
     this.#open.clear();
+    this.#calls.clear();
     [this.#written, this.#stepStart, this.#error] = [[], 0, undefined];
     yield { type: "reset-step" };
     yield this.#update({});
@@ -61,8 +71,16 @@ export class MessageChunks {
       case "finish-step":
         break;
       default:
+        this.#trackCall(chunk);
         yield* this.#inPart(chunk);
     }
+  }
+
+  #trackCall(chunk: UIMessageChunk): void {
+    if (!("toolCallId" in chunk)) return;
+    if (/^tool-input-(start|available)$/.test(chunk.type)) this.#calls.add(chunk.toolCallId);
+    const isResult = /^tool-(output-|input-error)/.test(chunk.type) && !("preliminary" in chunk && chunk.preliminary);
+    if (isResult) this.#calls.delete(chunk.toolCallId);
   }
 
   /** Starts a text or reasoning part where needed. `useChat` throws for one that is not open. */
@@ -84,6 +102,13 @@ export class MessageChunks {
     // The handler did not stream, or its chunks have expired.
     if (this.#written.length === 0 && typeof output.result === "string") yield* this.#chunk(output.result);
     yield* this.#open.values();
+    for (const toolCallId of output.status === "DONE" ? [] : this.#calls) {
+      const outcome = (output.tool_outcomes?.[toolCallId] ?? "unknown") as keyof typeof OUTCOMES | "succeeded";
+      // The handler decides which results the customer sees, so the record's is not shown.
+      yield outcome === "succeeded"
+        ? { type: "tool-output-available", toolCallId, output: null }
+        : { type: "tool-output-error", toolCallId, errorText: OUTCOMES[outcome] };
+    }
     yield this.#update(output);
     const errorText = output.status === "FAILED" ? "The agent could not answer." : this.#error;
     const isError = errorText !== undefined && output.status !== "CANCELLED";

@@ -13,7 +13,7 @@ export type TaskOutput = Api["TaskOutput"];
 export type StreamEvent =
   | { type: "chunk"; data: unknown }
   | { type: "reset"; data: object }
-  | { type: "status"; data: Pick<TaskOutput, "status" | "waits_for"> }
+  | { type: "status"; data: Pick<TaskOutput, "status" | "waits_for" | "recovering"> }
   | { type: "question"; data: Question }
   | { type: "end"; data: TaskOutput };
 

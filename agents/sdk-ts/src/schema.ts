@@ -323,11 +323,16 @@ export interface components {
             customer?: string | null;
             /** @description Tasks that must be DONE or SKIPPED first. */
             depends_on?: string[];
-            /** @description At most 64 KiB. */
+            /** @description At most 1 MiB. */
             description?: string | null;
             estimated_cost_usd?: components["schemas"]["Usd"] | null;
             /** @description Input files: ids from `POST /api/files`. */
             files?: string[] | null;
+            /**
+             * Format: int32
+             * @description Shortens the lease, so that a crashed agent is noticed sooner. Requires `conversation`.
+             */
+            lease_seconds?: number | null;
             /**
              * Format: int32
              * @default 3
@@ -335,6 +340,11 @@ export interface components {
             max_retries?: number;
             /** @description A user must approve it before an agent may take it. */
             needs_approval?: boolean;
+            /**
+             * @description If an earlier turn has an open question: `wait` for its answer (the default), or `decline`
+             *     it. Requires `conversation`.
+             */
+            on_question?: string | null;
             /** Format: uuid */
             parent_task_id?: string | null;
             /**
@@ -344,6 +354,12 @@ export interface components {
              */
             payload?: unknown;
             priority?: components["schemas"]["TaskPriority"] | null;
+            /**
+             * Format: uuid
+             * @description An earlier turn of the conversation. This turn replaces it and those after it, and cancels
+             *     the unfinished ones.
+             */
+            replaces?: string | null;
             /** @description Only agents with all of these may take it. */
             required_capabilities?: string[];
             run_at?: components["schemas"]["Timestamp"] | null;
@@ -686,7 +702,7 @@ export interface components {
         };
         /** @description A file of a task. */
         TaskFile: {
-            /** @description As its uploader declared it. */
+            /** @description As its uploader declared it, or else from its extension. */
             content_type: string;
             created_at: components["schemas"]["Timestamp"];
             /**
@@ -717,11 +733,20 @@ export interface components {
             /** @description Its output files. */
             files: components["schemas"]["TaskFile"][];
             question?: components["schemas"]["Question"] | null;
+            /** @description True from the loss of its agent until a new attempt has caught up with its stream. */
+            recovering?: boolean | null;
             /** @description Null until the task is DONE. */
             result?: unknown;
             status: components["schemas"]["TaskStatus"];
             /** Format: uuid */
             task_id: string;
+            /**
+             * @description For a task that ended without a result, the outcome of each recorded tool call that it
+             *     streamed, by `toolCallId`: `succeeded`, `failed`, `unknown` or `not_run`.
+             */
+            tool_outcomes?: {
+                [key: string]: string;
+            } | null;
             /** @description `question`, `people`, `money`, `event`, `time` or `children`. */
             waits_for?: string | null;
         };
@@ -779,6 +804,40 @@ export interface components {
              *     the lease has ended, and the task awaits approval or has failed with `error`.
              */
             verdict: string;
+        };
+        /** @description A turn as its customer saw it. */
+        Transcript: {
+            /** @description The chunks of its stream, with each run of text or of deltas joined into one. */
+            chunks: unknown[];
+            /** @description Its input files. */
+            files: components["schemas"]["TaskFile"][];
+            /** @description The description, or else the title. */
+            message: string;
+            /** @description Only for an agent: tells a model that the turn did not finish, and which files it sent. */
+            note?: string | null;
+            output: components["schemas"]["TaskOutput"];
+            /** Format: uuid */
+            task_id: string;
+            /** @description Only for an agent: the recorded tool calls, oldest first. */
+            tool_calls?: components["schemas"]["TranscriptCall"][] | null;
+        };
+        /** @description A tool call of an earlier turn. */
+        TranscriptCall: {
+            /** @description JSON text. */
+            arguments: string;
+            /** @description The `toolCallId` under which the turn streamed the call, if it did. */
+            call_id?: string | null;
+            error?: string | null;
+            /** @description `succeeded`, `failed`, `unknown` or `not_run`. */
+            outcome: string;
+            /** @description JSON text. */
+            result?: string | null;
+            tool: string;
+        };
+        /** @description A page of transcripts, newest first. */
+        Transcripts: {
+            items: components["schemas"]["Transcript"][];
+            next_cursor?: string | null;
         };
         /**
          * @description Whether a task's content is trusted or comes from untrusted input.

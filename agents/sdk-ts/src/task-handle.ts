@@ -1,6 +1,7 @@
 import { RemoteTask } from "./remote-task.js";
 import type { Api } from "./schema.js";
 import type { TaskRecord } from "./task.js";
+import { hasEnded } from "./transcripts.js";
 import type { Transport } from "./transport.js";
 
 const MAX_WAIT_SECONDS = 30;
@@ -55,8 +56,4 @@ export class TaskHandle extends RemoteTask {
     const [path, body] = [`${this.path}/access-token`, { expires_in_seconds: expiresInSeconds }];
     return (await this.api.request<Api["TaskAccessToken"]>("POST", path, body)).token;
   }
-}
-
-function hasEnded({ status }: TaskRecord): boolean {
-  return ["DONE", "SKIPPED", "FAILED", "CANCELLED"].includes(status);
 }

@@ -8,6 +8,7 @@ import { unwatched } from "./members.js";
 import type { Api } from "./schema.js";
 import { type StepOptions, Steps } from "./steps.js";
 import type { TaskLog } from "./task-log.js";
+import { readTranscripts, type Transcript } from "./transcripts.js";
 
 /** A task as the API returns it. */
 export type TaskRecord = Api["Task"];
@@ -143,7 +144,7 @@ export class Task<Payload = unknown> {
     this.#lease.stream.write(chunk);
   }
 
-  /** Asks the customer a question and waits for the answer. Returns null on timeout. */
+  /** Asks the customer a question and waits for the answer. Returns null on timeout, or if declined. */
   async ask<Answer = string>(text: string, options: AskOptions = {}): Promise<Answer | null> {
     const { key, schema, timeoutSeconds = DAY_SECONDS } = options;
     if (key !== undefined && (typeof key !== "string" || !key)) {
@@ -180,6 +181,14 @@ export class Task<Payload = unknown> {
       turns.push(...page.items.map((it) => ({ ...it, message: it.description || it.title })));
     } while (page.next_cursor && turns.length < limit);
     return turns.slice(0, limit).reverse();
+  }
+
+  /**
+   * Returns the last `limit` earlier turns with their chunks and tool calls, oldest first, also those
+   * that were stopped or failed. `modelMessages` of `devart/ai-sdk` makes a prompt of them.
+   */
+  transcripts({ limit = 50 }: { limit?: number } = {}): Promise<Transcript[]> {
+    return readTranscripts(limit, (cursor) => this.#lease.send("transcripts", { cursor }));
   }
 
   /** Lists the task's input files. */

@@ -1,8 +1,9 @@
-import type { UIMessage } from "ai";
+import { isToolUIPart, type UIMessage } from "ai";
 import { taskOutput } from "devart/ai-sdk";
 import type { RemoteTask } from "devart/browser";
 import { useState } from "react";
 import { QuestionForm } from "./QuestionForm.js";
+import { ToolCard } from "./ToolCard.js";
 
 const ENDINGS: Record<string, string> = {
   DONE: "",
@@ -16,16 +17,24 @@ const WAITS: Record<string, string> = {
   money: "Waiting for our team",
 };
 
-export function Answer({ message, task }: { message: UIMessage; task: RemoteTask }) {
+interface Props {
+  message: UIMessage;
+  task: RemoteTask;
+  onRegenerate: () => void;
+}
+
+export function Answer({ message, task, onRegenerate }: Props) {
   const [problem, setProblem] = useState("");
   const attempt = (action: Promise<void>) =>
     action.then(() => setProblem(""), (error: Error) => setProblem(error.message));
-  const { status, waits_for, question, files } = taskOutput(message) ?? {};
-  const text = message.parts.map((it) => (it.type === "text" ? it.text : "")).join("").trim();
+  const { status, waits_for, recovering, question, files } = taskOutput(message) ?? {};
   const ending = status && ENDINGS[status];
   return (
     <article aria-label="Answer">
-      {text && <p className="text">{text}</p>}
+      {message.parts.map((part, index) => {
+        if (isToolUIPart(part)) return <ToolCard key={index} part={part} />;
+        return part.type === "text" && part.text.trim() && <p key={index} className="text">{part.text.trim()}</p>;
+      })}
       {question && (
         <QuestionForm
           key={question.id}
@@ -39,11 +48,15 @@ export function Answer({ message, task }: { message: UIMessage; task: RemoteTask
         </button>
       ))}
       {problem && <p role="alert">{problem}</p>}
-      {ending && <p className="status">{ending}</p>}
-      {ending === undefined && (
+      {ending === undefined ? (
         <p className="status running">
-          {WAITS[waits_for ?? ""] ?? "Working"}
+          {recovering ? "Reconnecting to the agent" : (WAITS[waits_for ?? ""] ?? "Working")}
           <button onClick={() => attempt(task.cancel())}>Stop</button>
+        </p>
+      ) : (
+        <p className="status">
+          {ending && <span>{ending}</span>}
+          <button onClick={onRegenerate}>Regenerate</button>
         </p>
       )}
     </article>

@@ -1,13 +1,13 @@
 import { useChat } from "@ai-sdk/react";
-import type { UIMessage } from "ai";
+import type { openChat } from "devart/ai-sdk";
 import { Answer } from "./Answer.js";
 import { Composer } from "./Composer.js";
-import type { loadChat } from "./backend.js";
+import { Sent } from "./Sent.js";
 
-const SUGGESTIONS = ["I would like a refund", "What can you do?"];
+const SUGGESTIONS = ["I would like a refund", "Where is order A-1001?"];
 
-export function Chat(options: Awaited<ReturnType<typeof loadChat>>) {
-  const { messages, sendMessage, status, error } = useChat({ ...options, resume: true });
+export function Chat(options: Awaited<ReturnType<typeof openChat>>) {
+  const { messages, sendMessage, regenerate, status, error } = useChat(options);
   return (
     <main>
       <header>
@@ -28,26 +28,20 @@ export function Chat(options: Awaited<ReturnType<typeof loadChat>>) {
           )}
           {messages.map((it) =>
             it.role === "user" ? (
-              <Sent key={it.id} message={it} />
+              <Sent key={it.id} message={it} onEdit={sendMessage} />
             ) : (
-              <Answer key={it.id} message={it} task={options.transport.task(it.id)} />
+              <Answer
+                key={it.id}
+                message={it}
+                task={options.transport.task(it.id)}
+                onRegenerate={() => regenerate({ messageId: it.id })}
+              />
             ),
           )}
           {error && <p role="alert">{error.message}</p>}
         </div>
       </div>
-      <Composer isBusy={status === "submitted" || status === "streaming"} onSend={sendMessage} />
+      <Composer isBusy={status === "submitted"} onSend={sendMessage} />
     </main>
-  );
-}
-
-function Sent({ message }: { message: UIMessage }) {
-  return (
-    <article className="sent" aria-label="Your message">
-      {message.parts.map((part, index) => {
-        if (part.type === "file") return <span key={index} className="file">{part.filename}</span>;
-        return part.type === "text" && <p key={index} className="text">{part.text}</p>;
-      })}
-    </article>
   );
 }

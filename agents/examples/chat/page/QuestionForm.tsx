@@ -13,7 +13,9 @@ export function QuestionForm({ question, onAnswer }: Props) {
   if (question.kind === "approval") {
     return (
       <section className="question">
-        <h2>Please confirm: {question.tool}</h2>
+        <h2>Please confirm</h2>
+        {/* The text also says if the tool has run before. */}
+        <p>{question.text}</p>
         <dl>
           {Object.entries(question.arguments ?? {}).map(([name, value]) => (
             <Fragment key={name}>

@@ -240,6 +240,7 @@ class AsyncAgentSDK(Tools):
     resume = _in_thread(AgentSDK.resume)
     ask = _in_thread(AgentSDK.ask)
     history = _in_thread(AgentSDK.history)
+    model_input = _in_thread(AgentSDK.model_input)
     customer = _in_thread(AgentSDK.customer)
     files = _in_thread(AgentSDK.files)
     read_file = _in_thread(AgentSDK.read_file)

@@ -417,7 +417,7 @@ class Client(
         Args:
             title: 1 to 500 characters.
             parent: the running task.
-            description: up to 64 KiB.
+            description: up to 1 MiB.
             priority: CRITICAL, HIGH, MEDIUM or LOW; None inherits the parent's.
             payload: the task's input, up to 256 KiB of JSON.
             required_capabilities: only an agent with all of these can claim it.

@@ -81,6 +81,7 @@ class AsyncTasks:
 
     create = _converted(Tasks.create, AsyncTaskHandle)
     get = _converted(Tasks.get, AsyncTaskHandle)
+    transcripts = _awaited(Tasks.transcripts)
     list = _converted(Tasks.list, _handles)
 
 

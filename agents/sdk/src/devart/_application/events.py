@@ -58,8 +58,8 @@ class StreamEvent:
 
     Attributes:
         type: `chunk`, `reset` (discard all chunks so far), `status`, `question` or `end`.
-        data: the chunk; a dict with `status` and `waits_for`; a `Question`; or at the end a dict
-            with `status`, `result` and `files`.
+        data: the chunk; a dict with `status`, `waits_for` and, after a crash, `recovering`; a
+            `Question`; or at the end a dict with `status`, `result` and `files`.
         cursor: pass it as `after` to resume behind the chunks so far.
     """
 

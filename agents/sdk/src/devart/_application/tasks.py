@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import json
 import math
-from collections.abc import Generator, Iterable
+from collections.abc import Generator, Iterable, Sequence
 from datetime import datetime
 from decimal import Decimal
 from typing import Any
@@ -137,6 +138,9 @@ class Tasks:
         concurrency_key: str | None = None,
         concurrency_limit: int | None = None,
         key: str | None = None,
+        replaces: str | None = None,
+        on_question: str | None = None,
+        lease_seconds: int | None = None,
     ) -> TaskHandle:
         """Create a task. It continues the current OpenTelemetry trace.
 
@@ -158,9 +162,13 @@ class Tasks:
             concurrency_key: tasks with the same key share a limit. Not with `conversation`.
             concurrency_limit: the most tasks of that key that run at once.
             key: an idempotency key: another call with it returns the same task.
+            replaces: the id of an earlier turn. This one replaces it and those after it.
+            on_question: `wait` for the answer to an earlier turn's open question, which is the
+                default, or `decline` it.
+            lease_seconds: a shorter lease for this turn, so that a crash is noticed sooner.
 
         Raises:
-            Conflict: the key was used with other arguments.
+            Conflict: the key was used with other arguments, or a turn cannot be replaced now.
             InvalidArgument: for example, the conversation belongs to another customer.
         """
         arguments.text("title", title)
@@ -181,6 +189,9 @@ class Tasks:
             "timeout_seconds": timeout_seconds,
             "concurrency_key": concurrency_key,
             "concurrency_limit": concurrency_limit,
+            "replaces": replaces,
+            "on_question": on_question,
+            "lease_seconds": lease_seconds,
             "files": list(self._api.files.upload_inputs(files)) or None,
         }
         trace = traceparent_for_child(None)
@@ -189,6 +200,23 @@ class Tasks:
     def get(self, task_id: str) -> TaskHandle:
         """Return a task by its id, or raise `NotFound`."""
         return self._api.get(f"/api/tasks/{segment('task_id', task_id)}", self._handle)
+
+    def transcripts(
+        self, conversation: str, *, customer: str = _UNFILTERED, limit: int | None = None
+    ) -> Sequence[dict[str, Any]]:
+        """Return a conversation's turns as its customer saw them, oldest first.
+
+        They are plain JSON, which `uiMessages` of `devart/ai-sdk` takes in the browser.
+
+        Args:
+            conversation: your id of the conversation.
+            customer: with it, the conversation of another customer is empty.
+            limit: how many of the latest turns to return; None for all.
+        """
+        filters = {"conversation": arguments.identifier("conversation", conversation)}
+        if customer is not _UNFILTERED:
+            filters["customer"] = arguments.identifier("customer", customer)
+        return self._api.pages("/api/transcripts", filters, _with_floats, limit)[::-1]
 
     def list(
         self,
@@ -219,6 +247,11 @@ class Tasks:
 
     def _handle(self, row: Any) -> TaskHandle:
         return TaskHandle(self._api, row)
+
+
+def _with_floats(row: Any) -> dict[str, Any]:
+    """Replace each Decimal, which `json.dumps` refuses."""
+    return dict(json.loads(json.dumps(row, default=float)))
 
 
 def _open_question(output: Any) -> Question | None:

@@ -29,7 +29,7 @@ from typing import Any, NoReturn
 from uuid import UUID
 
 from devart._core.exact_decimal import millionths
-from devart._core.text import first_not_storable, storable
+from devart._core.text import first_not_storable, storable, with_pairs_joined
 
 Hook = Callable[[Any], Any]
 """Takes a value that has no JSON form of its own, and returns one that has. Raises `TypeError` when
@@ -161,6 +161,9 @@ class _Form:
 
 
 def _text(value: str, place: str) -> str:
+    if first_not_storable(value) is None:
+        return str(value)
+    value = with_pairs_joined(value)
     if (wrong := first_not_storable(value)) is not None:
         raise ValueError(f"{place} contains the character {wrong}, which cannot be stored")
     return str(value)

@@ -6,10 +6,16 @@ import re
 
 _MAX_LINE_CHARACTERS = 500
 _NOT_STORABLE = re.compile("[\0\ud800-\udfff]")
+_PAIR = re.compile("[\ud800-\udbff][\udc00-\udfff]")
 # Line ends of every kind, what moves a terminal's cursor, and what turns the direction of reading.
 _NOT_PRINTED = re.compile(
     "[\0-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ud800-\udfff]"
 )
+
+
+def with_pairs_joined(text: str) -> str:
+    """Return the text with each surrogate pair as one character, as JSON and JavaScript read it."""
+    return _PAIR.sub(lambda it: it[0].encode("utf-16", "surrogatepass").decode("utf-16"), text)
 
 
 def storable(text: str) -> str:
@@ -17,7 +23,7 @@ def storable(text: str) -> str:
 
     Postgres can store neither, and an error text is worth more than its exact form.
     """
-    return _NOT_STORABLE.sub(_escaped, text)
+    return _NOT_STORABLE.sub(_escaped, with_pairs_joined(text))
 
 
 def first_not_storable(text: str) -> str | None:

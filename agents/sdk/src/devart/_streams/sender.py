@@ -13,6 +13,7 @@ from devart._core.json_form import marked
 from devart._core.logs import get_logger
 from devart._core.models import Task
 from devart._streams.part_ids import PartIds
+from devart._streams.split_pairs import SplitPairs
 from devart._transport.calls import Calls
 from devart._transport.transport import Patience
 
@@ -38,6 +39,7 @@ class Output:
         self.task = task
         self.sender = sender
         self.ids = PartIds(task.id)
+        self.pairs = SplitPairs()
         self.unsent: deque[tuple[Any, int]] = deque()
         self.offset = 0
         self.error: DevartError | None = None

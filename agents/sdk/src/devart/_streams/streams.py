@@ -39,7 +39,8 @@ class Streams(Calls):
         that the work is not left half done. The error is raised afterwards.
 
         Args:
-            chunk: up to 256 KiB; see `json_form`. NUL and lone surrogates are escaped.
+            chunk: up to 256 KiB; see `json_form`. NUL and lone surrogates are escaped. A surrogate
+                pair that is split between two texts or deltas is joined.
             task: None for the running handler's task.
 
         Raises:
@@ -53,6 +54,10 @@ class Streams(Calls):
         # Also beside `once` work: a framework cancels its tools when its reader raises.
         if not any(work.is_once for work in task.attempt_state.running.copy()):
             _check_open(task, output)
+        for ready in output.pairs.joined(chunk):
+            self._write(task, output, ready)
+
+    def _write(self, task: Task[Any], output: Output, chunk: object) -> None:
         form = self.json_form(chunk, "chunk", escape=True)
         if (size := len(exact_json.encode(marked(form)))) > _MAX_CHUNK_BYTES:
             raise ValueError(f"chunk is {size} bytes, over the limit of 256 KiB: use write_file")
@@ -84,6 +89,9 @@ def flush_stream_before(path: str, body: object, patience: Patience) -> None:
         return
     if (output := _outputs.get((os.getpid(), str(body.get("lease_token"))))) is None:
         return
+    if path.endswith("/status"):
+        for chunk in output.pairs.rest():
+            output.sender.add(output, {"chunk": output.ids.stable(chunk, ())})
     output.sender.flush(output, patience.answer_seconds + patience.retry_seconds)
     continues = path.endswith(_CONTINUE_THE_TASK) or body.get("status") == "DONE"
     if continues and output.error and not isinstance(output.error, LeaseLost):

@@ -25,6 +25,8 @@ Uploads = Mapping[str, Content] | Iterable[str | os.PathLike[str]]
 
 _MAX_BYTES = 25 * 1024 * 1024
 _TRANSFER_SECONDS = 300.0
+# `mimetypes` knows them only since Python 3.13.
+_NEWER_TYPES = {".webp": "image/webp", ".md": "text/markdown"}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -33,7 +35,7 @@ class TaskFile:
 
     Attributes:
         kind: `input` or `output`.
-        content_type: the uploader's claim, which devart does not check.
+        content_type: the uploader's claim, or else from the extension. It is not checked.
         size: in bytes.
     """
 
@@ -87,8 +89,7 @@ class Files:
     def upload(self, path: str, name: str, content: Content, headers: dict[str, str]) -> TaskFile:
         """Send a file. Its type is guessed from its name, unless the headers have one."""
         path = f"{path}?{urlencode({'name': arguments.text('name', name)})}"
-        guess, encoding = mimetypes.guess_type(f"file{Path(name).suffix}")
-        headers = {"Content-Type": guess if guess and not encoding else BINARY, **headers}
+        headers = {"Content-Type": guessed_type(name), **headers}
         body, read = _as_bytes(name, content), TaskFile.from_json
         return cast(TaskFile, self._call("POST", path, body, self._patience, headers, read=read))
 
@@ -107,6 +108,13 @@ class Files:
             file = self.upload("/api/files", name, data, {})
             digests[file.id] = f"{name} {hashlib.sha256(data).hexdigest()}"
         return digests
+
+
+def guessed_type(name: str) -> str:
+    """Return the content type for a file's extension."""
+    suffix = Path(name).suffix.lower()
+    guess, encoding = mimetypes.guess_type(f"file{suffix}")
+    return _NEWER_TYPES.get(suffix) or (guess if guess and not encoding else BINARY)
 
 
 def _as_bytes(name: str, content: object) -> bytes:

@@ -16,6 +16,7 @@ from devart._steps.durable import Durable, _given_or_in_hand, _wait_key, _whole_
 from devart._transport.pages import read_pages
 from devart._transport.transport import Patience
 from devart._turns.files import Content, Files, TaskFile
+from devart._turns.model_input import ModelInput
 
 
 @dataclass(frozen=True)
@@ -61,7 +62,7 @@ class Turns(Durable):
         timeout: float = 86_400,
         task: Task[Any] | None = None,
     ) -> Any:
-        """Ask the customer a question and return the answer, or None on timeout.
+        """Ask the customer a question and return the answer, or None if it expires or is declined.
 
         This is a wait, and raises as `wait_for_event` does. It also works inside a tool, unless
         the tool has `approval` or `effect="once"`.
@@ -107,6 +108,22 @@ class Turns(Durable):
         path, body = f"/api/tasks/{task.id}/history", {"lease_token": task.lease_token}
         turns = read_pages(lambda at: self._call("POST", path, body | at), Turn.from_json, limit)
         return turns[::-1]
+
+    def model_input(self, limit: int | None = 50, *, task: Task[Any] | None = None) -> list[Any]:
+        """Return the conversation as the `input` of the Responses API, ending with this message.
+
+        Earlier turns have their text, tool calls, results and files. Those that were stopped or
+        failed are included, and replaced ones are not.
+
+        Args:
+            limit: how many of the latest earlier turns to include; None for all.
+            task: None for the running handler's task.
+        """
+        task = _given_or_in_hand(task)
+        path, body = f"/api/tasks/{task.id}/transcripts", {"lease_token": task.lease_token}
+        turns = read_pages(lambda at: self._call("POST", path, body | at), dict, limit)
+        builder = ModelInput(self._file_routes().download)
+        return builder.of(turns, task.message, self.files(task=task))
 
     def customer(self, *, task: Task[Any] | None = None) -> str | None:
         """Return the application's id of the task's customer, if it has one."""

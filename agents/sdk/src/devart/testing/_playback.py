@@ -70,7 +70,8 @@ class Playback:
         input_files: Mapping[str, bytes | str],
     ) -> None:
         self._task = record["task"]
-        self._turn = RehearsedTurn((record["history"] or [])[::-1], input_files)
+        transcripts = (record["transcripts"] or {}).get("items")
+        self._turn = RehearsedTurn((record["history"] or [])[::-1], input_files, transcripts)
         self.unused = list(_entries(record))
         self.failure: Exception | None = None
         self._comparison = comparison

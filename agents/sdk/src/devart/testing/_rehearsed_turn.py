@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 import hashlib
-import mimetypes
 import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 from urllib.parse import parse_qs, urlsplit
 
 from devart._core.errors import error_from_problem
-from devart._transport.transport import BINARY
+from devart._core.json_form import json_form
+from devart._turns.files import guessed_type
 
-ROUTES = re.compile(r"/api/(files\?.*|tasks/[^/]+/(history|files.*))")
+ROUTES = re.compile(r"/api/(files\?.*|tasks/[^/]+/(history|transcripts|files.*))")
 
 
 class RehearsedStream:
@@ -33,9 +33,15 @@ class RehearsedStream:
 class RehearsedTurn:
     """Responds to `ROUTES` as the API does."""
 
-    def __init__(self, history: Sequence[object], inputs: Mapping[str, bytes | str]) -> None:
+    def __init__(
+        self,
+        history: Sequence[object],
+        inputs: Mapping[str, bytes | str],
+        transcripts: Sequence[object] | None = None,
+    ) -> None:
         self.outputs: dict[str, bytes] = {}
         self._history = history
+        self._transcripts = transcripts
         self._contents: dict[str, bytes] = {}
         self._inputs = [
             self._store("input", name, content.encode() if isinstance(content, str) else content)
@@ -52,6 +58,9 @@ class RehearsedTurn:
         match url.path.split("/")[4:]:
             case ["history"]:
                 return {"items": self._history[::-1]}
+            case ["transcripts"]:
+                turns = json_form(self._transcripts, escape=True)
+                return {"items": turns or [_transcript(it) for it in self._history[::-1]]}
             case ["files"]:
                 return {"items": self._inputs}
             case ["files", file_id] if file_id in self._contents:
@@ -61,8 +70,10 @@ class RehearsedTurn:
     def _store(self, kind: str, name: str, content: bytes) -> dict[str, Any]:
         parts = name.split("/")
         is_path = {"", ".", ".."} & set(parts) or (kind == "input" and len(parts) > 1)
-        if is_path or re.search(r"[\\\0-\x1f\x7f]", name) or len(name.encode()) > 255:
+        length = len(name if kind == "input" else name.encode())
+        if is_path or re.search(r"[\\\0-\x1f\x7f]", name) or length > 255:
             raise error_from_problem(422, {"detail": f"invalid name {name!r}", "field": "name"})
+        name = _shortened(name)
         file_id = hashlib.sha256(f"{kind} {name}".encode()).hexdigest()
         self._contents[file_id] = content
         if kind == "output":
@@ -72,6 +83,27 @@ class RehearsedTurn:
             "task_id": "rehearsal",
             "kind": kind,
             "name": name,
-            "content_type": mimetypes.guess_type(name)[0] or BINARY,
+            "content_type": guessed_type(name),
             "size": len(content),
         }
+
+
+def _shortened(name: str) -> str:
+    if len(name.encode()) <= 255:
+        return name
+    extension = "".join(re.findall(r"\.[0-9A-Za-z]{1,16}$", name))
+    ending = f"-{hashlib.sha256(name.encode()).hexdigest()[:8]}{extension}"
+    return name.encode()[: 255 - len(ending)].decode(errors="ignore") + ending
+
+
+def _transcript(turn: object) -> dict[str, Any]:
+    """Return the transcript of a turn that streamed nothing and called no tool."""
+    row = json_form(turn)
+    return {
+        "task_id": row["task_id"],
+        "message": row["description"] or row["title"],
+        "files": [it for it in row["files"] if it["kind"] == "input"],
+        "chunks": [],
+        "tool_calls": [],
+        "output": {"result": row["result"]},
+    }

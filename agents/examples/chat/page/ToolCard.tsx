@@ -1,0 +1,11 @@
+import { type DynamicToolUIPart, getToolName, type ToolUIPart } from "ai";
+
+export function ToolCard({ part }: { part: ToolUIPart | DynamicToolUIPart }) {
+  const state = part.state === "output-available" ? "Done" : part.state === "output-error" ? "Not completed" : "In progress";
+  return (
+    <details className="tool">
+      <summary>{getToolName(part).replaceAll("_", " ")}: {state}</summary>
+      <pre>{JSON.stringify({ input: part.input, output: part.output ?? part.errorText }, null, 2)}</pre>
+    </details>
+  );
+}

@@ -1,0 +1,119 @@
+// Turns a task's conversation into the messages of `streamText`.
+import {
+  convertToModelMessages,
+  type DynamicToolUIPart,
+  getToolName,
+  isToolUIPart,
+  type ModelMessage,
+  type ToolSet,
+  type ToolUIPart,
+  type UIMessage,
+  type UserContent,
+} from "ai";
+import type { TaskFile } from "./files.js";
+import { storable } from "./json.js";
+import { OUTCOMES } from "./message-chunks.js";
+import type { Api } from "./schema.js";
+import type { Task } from "./task.js";
+import type { Transcript } from "./transcripts.js";
+import { answerOf } from "./ui-messages.js";
+
+export interface ModelMessagesOptions {
+  /** How many earlier turns to include. The default is 50. */
+  limit?: number;
+  /** Needed only for tools with `toModelOutput`. */
+  tools?: ToolSet;
+}
+
+type UserPart = Exclude<UserContent, string>[number];
+type Call = { toolName: string; input: unknown } &
+  ({ state: "output-available"; output: unknown } | { state: "output-error"; errorText: string });
+
+// A file that a provider refuses would fail every later turn too.
+const MEDIA = /^(image\/(png|jpeg|gif|webp)|application\/pdf)$/;
+const TEXT = /^(text\/.*|application\/(.*\+)?(json|xml))$/;
+const MAX_BYTES = { media: 16 * 2 ** 20, text: 256 * 1024 };
+
+/**
+ * Returns the earlier turns with their text, tool calls, results and files, followed by the task's
+ * own message. Stopped and failed turns are included, and replaced ones are not.
+ */
+export async function modelMessages(
+  task: Task,
+  { limit, tools }: ModelMessagesOptions = {},
+): Promise<ModelMessage[]> {
+  const [turns, files] = await Promise.all([task.transcripts({ limit }), task.files()]);
+  const room = { ...MAX_BYTES };
+  const userMessage = async (text: string, files: TaskFile[]): Promise<ModelMessage> => {
+    const content: UserPart[] = [];
+    for (const file of files) content.push(await attachment(task, file, room));
+    return { role: "user", content: [...content, { type: "text", text }] };
+  };
+  // Newest first, so that the oldest files are left out.
+  const messages = [await userMessage(task.message, files)];
+  for (const turn of turns.toReversed()) {
+    const answer = await convertToModelMessages([await stepsOf(turn)], { tools });
+    messages.unshift(await userMessage(turn.message, turn.files), ...answer);
+  }
+  return messages;
+}
+
+async function attachment(task: Task, file: TaskFile, room: typeof MAX_BYTES): Promise<UserPart> {
+  const mediaType = file.content_type.replace(/\s*;.*/s, "").toLowerCase();
+  const kind = MEDIA.test(mediaType) ? "media" : TEXT.test(mediaType) ? "text" : undefined;
+  if (!kind || file.size === 0 || file.size > room[kind]) {
+    const text = `[The file ${file.name} (${mediaType}, ${file.size} bytes) is attached, but not shown.]`;
+    return { type: "text", text };
+  }
+  room[kind] -= file.size;
+  const content = await task.readFile(file);
+  if (kind === "text") return { type: "text", text: `[File ${file.name}]\n${storable(await content.text())}` };
+  return { type: "file", mediaType, filename: file.name, data: new Uint8Array(await content.arrayBuffer()) };
+}
+
+/**
+ * Returns a turn's text and tool calls, one step for each call. Reasoning and provider metadata are
+ * dropped: they refer to items that the provider has not stored, or has deleted since.
+ */
+async function stepsOf(turn: Transcript): Promise<UIMessage> {
+  const parts: UIMessage["parts"] = [];
+  const say = (text: string) => text.trim() && parts.push({ type: "text", text: storable(text) });
+  const call = (it: Call) => {
+    const toolCallId = `call_${turn.task_id.slice(-12)}_${parts.length}`;
+    const toolName = it.toolName.replace(/[^\w-]/g, "_").slice(0, 64);
+    parts.push({ ...it, type: "dynamic-tool", toolCallId, toolName }, { type: "step-start" });
+  };
+  const shown = (await answerOf(turn)).parts;
+  const streamed = new Set(shown.filter(isToolUIPart).map((it) => it.toolCallId));
+  const records = turn.tool_calls ?? [];
+  for (const record of records) if (!streamed.has(record.call_id ?? "")) call(recorded(record));
+  for (const part of shown) {
+    if (part.type === "text") say(part.text);
+    if (!isToolUIPart(part) || part.providerExecuted) continue;
+    call(streamedCall(part, records.find((it) => it.call_id === part.toolCallId)));
+  }
+  const { result } = turn.output;
+  if (!shown.some((it) => it.type === "text") && result !== null && result !== undefined) {
+    say(typeof result === "string" ? result : JSON.stringify(result));
+  }
+  say(turn.note ?? "");
+  return { id: turn.task_id, role: "assistant", parts };
+}
+
+function streamedCall(part: ToolUIPart | DynamicToolUIPart, record?: Api["TranscriptCall"]): Call {
+  const call = { toolName: getToolName(part), input: part.input ?? {} };
+  if (part.state === "output-available" && !part.preliminary && (part.output !== null || !record)) {
+    return { ...call, state: part.state, output: part.output };
+  }
+  if (record) return recorded(record);
+  // Providers refuse a call whose arguments are not an object.
+  if (typeof call.input !== "object") call.input = {};
+  return { ...call, state: "output-error", errorText: part.errorText ?? OUTCOMES.unknown };
+}
+
+function recorded({ tool, arguments: text, outcome, result, error }: Api["TranscriptCall"]): Call {
+  const call = { toolName: tool, input: JSON.parse(text) as unknown };
+  if (outcome === "succeeded") return { ...call, state: "output-available", output: JSON.parse(result ?? "null") };
+  const errorText = [OUTCOMES[outcome as keyof typeof OUTCOMES], error].filter(Boolean).join(" ");
+  return { ...call, state: "output-error", errorText };
+}

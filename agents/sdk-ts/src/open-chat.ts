@@ -1,0 +1,38 @@
+// The page's side of a backend route that calls `Devart.serveChat`.
+import type { UIMessage } from "ai";
+import type { ChatMessage } from "./chat-route.js";
+import { DevartChatTransport } from "./chat-transport.js";
+import { hasEnded, type Transcript } from "./transcripts.js";
+import { uiMessages } from "./ui-messages.js";
+
+/**
+ * Loads a conversation from your backend's route, and returns the options of `useChat`.
+ * `init` is added to each request, for example for a header.
+ */
+export async function openChat(
+  url: string,
+  init: RequestInit = {},
+): Promise<{ id: string; messages: UIMessage[]; transport: DevartChatTransport; resume: true }> {
+  const at = (query: Record<string, string>) =>
+    `${url}${url.includes("?") ? "&" : "?"}${String(new URLSearchParams(query))}`;
+  const request = async <T>(url: string, method: string, body?: FormData) => {
+    const response = await fetch(url, { ...init, method, body });
+    if (!response.ok) throw new Error((await response.text()) || `status ${response.status} from ${url}`);
+    return (await response.json()) as T;
+  };
+  const { apiUrl, turns } = await request<{ apiUrl: string; turns: Transcript[] }>(url, "GET");
+  const transport = new DevartChatTransport({
+    apiUrl,
+    send({ message, text, files, replaces }) {
+      const form = new FormData();
+      form.set("message", JSON.stringify({ id: message.id, text, replaces } satisfies ChatMessage));
+      for (const file of files) form.append("file", file);
+      return request(url, "POST", form);
+    },
+    token: (task) => request(at({ task }), "POST"),
+    resume: () => turns.filter((it) => !hasEnded(it.output)).map((it) => it.task_id),
+    readFile: (fileUrl) => fetch(fileUrl, fileUrl.startsWith(at({})) ? init : {}),
+  });
+  const messages = await uiMessages(turns, (file) => at({ task: file.task_id ?? "", file: file.id }));
+  return { id: url, messages, transport, resume: true };
+}

@@ -1,0 +1,189 @@
+// A conversation that only devart stores: serveChat, openChat and modelMessages.
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { buffer } from "node:stream/consumers";
+import { describe, it } from "node:test";
+import { createOpenAI } from "@ai-sdk/openai";
+import { AbstractChat, jsonSchema, stepCountIs, streamText } from "ai";
+import { Devart, TaskFailed } from "devart";
+import { modelMessages, openChat, taskOutput } from "devart/ai-sdk";
+import { admin, eventually, register } from "./support.mjs";
+
+const account = { name: `ts-${randomUUID()}`, role: "supervisor", scopes: ["tasks"] };
+const app = new Devart({ apiKey: (await admin("POST", "/service-accounts", account)).api_key });
+
+/** An agent, and a backend for one conversation. */
+async function setUp(t) {
+  const agent = await register();
+  const options = { capability: agent.capability, customer: randomUUID(), conversation: randomUUID() };
+  const backend = { options, losesResponse: false };
+  const server = createServer(async (request, response) => {
+    const { method, headers } = request;
+    const body = method === "GET" ? undefined : await buffer(request);
+    const reply = await app.serveChat(new Request(url + request.url, { method, headers, body }), options);
+    if (backend.losesResponse) return void response.writeHead(502).end();
+    response.writeHead(reply.status, Object.fromEntries(reply.headers)).end(Buffer.from(await reply.arrayBuffer()));
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  t.after(() => server.close().closeAllConnections());
+  const url = `http://127.0.0.1:${server.address().port}`;
+  /** Loads the page: the class behind `useChat`, with its state in an array instead of React. */
+  const load = async () => {
+    const { messages, transport } = await openChat(url);
+    const state = {
+      status: "ready",
+      messages,
+      snapshot: (value) => structuredClone(value),
+      pushMessage: (message) => state.messages.push(message),
+      replaceMessage: (index, message) => (state.messages[index] = structuredClone(message)),
+    };
+    return Object.assign(new AbstractChat({ transport, state }), { task: (id) => transport.task(id) });
+  };
+  return { ...agent, backend, url, load };
+}
+
+const texts = (chat) => chat.messages.map(({ parts }) => parts.flatMap((it) => it.text ?? []).join("|"));
+const visible = ({ parts }) => JSON.parse(JSON.stringify(parts.filter((it) => it.type !== "data-devart")));
+const contents = (messages) => messages.flatMap((it) => it.content);
+
+describe("chats", { concurrency: true, timeout: 120_000 }, () => {
+  it("shows a turn again as it was, and gives its tool calls and files to the model", async (t) => {
+    const { agent, run, load, warnings } = await setUp(t);
+    const model = createOpenAI(await agent.gateway()).responses("mock");
+    const execute = agent.tool("price", () => ({ usd: 49 }));
+    const tools = { price: { inputSchema: jsonSchema({ type: "object", properties: {} }), execute } };
+    let messages;
+    const handler = async (task) => {
+      messages = await modelMessages(task);
+      const reply = streamText({ model, tools, messages, stopWhen: stepCountIs(5) });
+      for await (const chunk of reply.toUIMessageStream()) task.stream(chunk);
+      return reply.text;
+    };
+    const chat = await load();
+    const files = [
+      { type: "file", filename: `${"領".repeat(88)}.png`, mediaType: "image/png", url: "data:;base64,iVBORw0KGgo=" },
+      { type: "file", filename: "a.html", mediaType: "text/html", url: "data:,<b>" },
+    ];
+    const text = `call price {"item": "kettle"}\n${"é".repeat(35_000)}`;
+    await Promise.all([chat.sendMessage({ text, files }), run(handler)]);
+    const loaded = await load();
+    assert.deepEqual(visible(loaded.lastMessage), visible(chat.lastMessage));
+    assert.deepEqual(texts(loaded), [text, 'The tool returned: {"usd":49}']);
+    const downloads = await Promise.all(loaded.messages[0].parts.slice(0, 2).map((it) => fetch(it.url)));
+    assert.deepEqual(downloads.map((it) => it.headers.get("content-type")), ["image/png", "application/octet-stream"]);
+
+    await Promise.all([loaded.sendMessage({ text: "mock:say=Fine" }), run(handler)]);
+    assert.deepEqual(messages.map((it) => it.role), ["user", "assistant", "tool", "assistant", "user"]);
+    const [html, image, , call, result, answer] = contents(messages);
+    assert.deepEqual([html.text, image.mediaType, image.data.length], ["[File a.html]\n<b>", "image/png", 8]);
+    assert.deepEqual([call.input, result.output.value], [{ item: "kettle" }, { usd: 49 }]);
+    assert.deepEqual(answer, { type: "text", text: 'The tool returned: {"usd":49}' });
+    assert.deepEqual([loaded.error, warnings], [undefined, []]);
+  });
+
+  it("ends the tool parts of a stopped turn, and tells the model what they did", async (t) => {
+    const { agent, run, load } = await setUp(t);
+    const chat = await load();
+    const first = async (task) => {
+      task.stream("One mom");
+      for (const toolName of ["refund", "track"]) {
+        task.stream({ type: "tool-input-available", toolCallId: toolName, toolName, input: {} });
+      }
+      task.stream({ type: "tool-input-start", toolCallId: "cut", toolName: "track" });
+      await agent.tool("hidden", () => "Secret")();
+      await agent.tool("refund", () => "Refunded", { effect: "once" })();
+      await agent.tool("track", () => chat.task(task.id).cancel())();
+    };
+    await Promise.all([chat.sendMessage({ text: "Refund it" }), run(first)]);
+    const states = visible(chat.lastMessage).map((it) => it.state);
+    assert.deepEqual(states, ["done", "output-available", "output-error", "output-error"]);
+    assert.deepEqual(visible((await load()).lastMessage), visible(chat.lastMessage));
+    assert.doesNotMatch(JSON.stringify(chat.messages), /Secret|hidden|Refunded/);
+
+    let messages;
+    await Promise.all([chat.sendMessage({ text: "Again" }), run(async (task) => void (messages = await modelMessages(task)))]);
+    const unknown = "The turn ended before the call had a result. It may have taken effect.";
+    assert.deepEqual(contents(messages).map((it) => it.text ?? it.output?.value ?? it.toolName), [
+      ...["Refund it", "hidden", "Secret", "One mom", "refund", "Refunded", "track", unknown, "track", unknown],
+      ...["[This turn was stopped before it finished.]", "Again"],
+    ]);
+  });
+
+  it("replaces turns when a message is edited or regenerated, also while they run", async (t) => {
+    const { run, load } = await setUp(t);
+    const echo = async (task) => contents(await modelMessages(task)).map((it) => it.text).join(" ");
+    const files = [{ type: "file", filename: "a.txt", mediaType: "text/plain", url: "data:,x" }];
+    await Promise.all([(await load()).sendMessage({ text: "a", files }), run(() => "old")]);
+    const chat = await load();
+    await Promise.all([chat.regenerate(), run(echo)]);
+    assert.deepEqual(texts(chat), ["a", "[File a.txt]\nx a"]);
+
+    const waiting = chat.sendMessage({ text: "b" });
+    await run((task) => task.ask("Which?"));
+    await eventually(() => taskOutput(chat.lastMessage)?.question);
+    await Promise.all([chat.sendMessage({ text: "c", messageId: chat.messages[0].id }), waiting, run(echo)]);
+    assert.deepEqual([texts(chat), texts(await load())], [["c", "c"], ["c", "c"]]);
+  });
+
+  it("follows all unfinished turns after a reload, also past a failed one", async (t) => {
+    const { run, load, backend } = await setUp(t);
+    for (const text of ["a", "b", "c"]) await app.tasks.create(text, backend.options);
+    const chat = await load();
+    const handler = (task) => {
+      task.stream(task.message.toUpperCase());
+      if (task.message === "a") throw new TaskFailed("no", { retryable: false });
+    };
+    await Promise.all([chat.resumeStream(), run(handler, { maxTasks: 3 })]);
+    assert.deepEqual(texts(chat), [..."aAbBcC"]);
+    assert.deepEqual(chat.messages.flatMap((it) => taskOutput(it)?.status ?? []), ["FAILED", "DONE", "DONE"]);
+  });
+
+  it("follows more queued messages than it opens streams", async (t) => {
+    const { run, load } = await setUp(t);
+    const [chat, sending] = [await load(), []];
+    for (const text of "abcde") {
+      sending.push(chat.sendMessage({ text }));
+      await eventually(() => chat.messages.length === 2 * sending.length && taskOutput(chat.lastMessage));
+    }
+    await Promise.all([...sending, run((task) => task.message.toUpperCase(), { maxTasks: 5 })]);
+    assert.deepEqual(texts(chat), [..."aAbBcCdDeE"]);
+  });
+
+  it("creates one turn for a message whose response was lost", async (t) => {
+    const { run, load, backend } = await setUp(t);
+    const chat = await load();
+    backend.losesResponse = true;
+    await chat.sendMessage({ text: "a" });
+    assert.match(chat.error.message, /502/);
+    backend.losesResponse = false;
+    await Promise.all([chat.regenerate(), run(() => "A")]);
+    assert.deepEqual(texts(await load()), ["a", "A"]);
+  });
+
+  it("gives nothing of another chat, and refuses bad requests", async (t) => {
+    const [own, other] = [await setUp(t), await setUp(t)];
+    const task = await app.tasks.create("a", { ...other.backend.options, files: [new File(["x"], "a.png")] });
+    const [file] = await task.files();
+    assert.equal((await task.readFile(file)).type, "image/png");
+    const form = (message) => {
+      const body = new FormData();
+      body.set("message", JSON.stringify(message));
+      return body;
+    };
+    for (const [status, method, query, body] of [
+      [404, "POST", `task=${task.id}`],
+      [404, "GET", `task=${task.id}&file=${file.id}`],
+      [404, "POST", "task=.."],
+      [422, "POST", "", form({ text: "b", replaces: task.id })],
+      [422, "POST", "", form({})],
+      [400, "POST", "", "text"],
+      [405, "PUT", "", "text"],
+    ]) {
+      assert.equal((await fetch(`${own.url}?${query}`, { method, body })).status, status, `${method} ${query}`);
+    }
+    await assert.rejects(app.serveChat(new Request(own.url), { conversation: "c" }), /needs customer/);
+    await task.cancel();
+  });
+});

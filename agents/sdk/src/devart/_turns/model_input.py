@@ -1,0 +1,134 @@
+"""A conversation as input items of the Responses API."""
+
+from __future__ import annotations
+
+import base64
+import json
+import re
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import Any
+
+from devart._core import exact_json
+from devart._core.json_form import json_form
+from devart._core.text import storable
+from devart._turns.files import TaskFile
+
+_Json = Mapping[str, Any]
+
+# A file that a provider refuses would fail every later turn too.
+_MEDIA = re.compile(r"image/(png|jpeg|gif|webp)|application/pdf")
+_TEXT = re.compile(r"text/.*|application/(.*\+)?(json|xml)")
+_MAX_BYTES = {"media": 16 * 1024 * 1024, "text": 256 * 1024}
+_OUTCOMES = {
+    "failed": "The call failed.",
+    "not_run": "The call did not run.",
+    "unknown": "The turn ended before the call had a result. It may have taken effect.",
+}
+
+
+class ModelInput:
+    """Builds the items of one prompt, whose files share a size limit."""
+
+    def __init__(self, download: Callable[[TaskFile], bytes]) -> None:
+        self._download = download
+        self._room = dict(_MAX_BYTES)
+
+    def of(self, turns: Sequence[_Json], message: str, files: Sequence[TaskFile]) -> list[Any]:
+        """Return the items of `turns`, which are newest first, and then the new message."""
+        # Newest first, so that the oldest files are left out.
+        items = [self._user_message(message, files)]
+        for turn in turns:
+            inputs = [TaskFile.from_json(it) for it in turn["files"]]
+            items[:0] = [self._user_message(turn["message"], inputs), *_answer(turn)]
+        return items
+
+    def _user_message(self, text: str, files: Sequence[TaskFile]) -> _Json:
+        content = [*map(self._attachment, files), _input_text(text)] if files else text
+        return {"role": "user", "content": content}
+
+    def _attachment(self, file: TaskFile) -> _Json:
+        media_type = file.content_type.partition(";")[0].strip().lower()
+        is_text = _TEXT.fullmatch(media_type)
+        kind = "text" if is_text else "media"
+        if not (is_text or _MEDIA.fullmatch(media_type)) or not 0 < file.size <= self._room[kind]:
+            about = f"{file.name} ({media_type}, {file.size} bytes)"
+            return _input_text(f"[The file {about} is attached, but not shown.]")
+        self._room[kind] -= file.size
+        content = self._download(file)
+        if is_text:
+            return _input_text(f"[File {file.name}]\n{content.decode('utf-8-sig', 'replace')}")
+        url = f"data:{media_type};base64,{base64.b64encode(content).decode()}"
+        if media_type == "application/pdf":
+            return {"type": "input_file", "filename": file.name, "file_data": url}
+        return {"type": "input_image", "image_url": url, "detail": "auto"}
+
+
+def _input_text(text: str) -> _Json:
+    return {"type": "input_text", "text": storable(text)}
+
+
+def _answer(turn: _Json) -> Iterator[_Json]:
+    """Yield a turn's calls and text. Calls that it did not stream come first."""
+    shown = _shown(turn["chunks"])
+    records = {it["call_id"]: it for it in turn["tool_calls"] if it["call_id"]}
+    streamed = {it["call_id"] for it in shown if isinstance(it, dict)}
+    parts = [it for it in turn["tool_calls"] if it["call_id"] not in streamed] + shown
+    result = turn["output"]["result"]
+    if result is not None and not any(isinstance(it, str) for it in shown):
+        parts.append(_as_text(result))
+    for number, part in enumerate([*parts, turn.get("note") or ""]):
+        if isinstance(part, str):
+            if part.strip():
+                yield {"role": "assistant", "content": storable(part)}
+            continue
+        call = part if part["outcome"] == "succeeded" else records.get(part["call_id"], part)
+        call_id = f"call_{turn['task_id'][-12:]}_{number}"
+        name = re.sub(r"[^\w-]", "_", call["tool"], flags=re.ASCII)[:64]
+        arguments = call["arguments"]
+        yield {"type": "function_call", "call_id": call_id, "name": name, "arguments": arguments}
+        yield {"type": "function_call_output", "call_id": call_id, "output": _output(call)}
+
+
+def _shown(chunks: Sequence[Any]) -> list[Any]:
+    """Return the texts of a stream, and its AI SDK tool calls in the form of recorded ones."""
+    parts: list[Any] = []
+    calls: dict[str, dict[str, Any]] = {}
+    step_start = 0
+    for chunk in chunks:
+        match chunk:
+            case str(text) | {"type": "text-delta", "delta": str(text)}:
+                if len(parts) > step_start and isinstance(parts[-1], str):
+                    parts[-1] += text
+                else:
+                    parts.append(text)
+            case {"type": "start-step"}:
+                step_start = len(parts)
+            case {"type": "reset-step"}:
+                del parts[step_start:]
+            case {"providerExecuted": True} | {"preliminary": True}:
+                pass
+            case {"type": "tool-input-available", "toolCallId": str(key), "toolName": str(tool)}:
+                arguments = _as_json(chunk.get("input") or {})
+                calls[key] = {"call_id": key, "tool": tool, "arguments": arguments}
+                calls[key]["outcome"] = "unknown"
+                parts.append(calls[key])
+            case {"type": "tool-output-available", "toolCallId": str(key)} if key in calls:
+                calls[key] |= {"outcome": "succeeded", "result": _as_json(chunk.get("output"))}
+            case {"type": "tool-output-error", "toolCallId": str(key)} if key in calls:
+                calls[key] |= {"outcome": "failed", "error": chunk.get("errorText")}
+    return parts
+
+
+def _output(call: _Json) -> str:
+    if call["outcome"] != "succeeded":
+        return storable(f"{_OUTCOMES[call['outcome']]} {call.get('error') or ''}".strip())
+    result: str = call["result"] or "null"
+    return storable(json.loads(result)) if result.startswith('"') else result
+
+
+def _as_text(value: object) -> str:
+    return value if isinstance(value, str) else _as_json(value)
+
+
+def _as_json(value: object) -> str:
+    return exact_json.encode(json_form(value, escape=True)).decode()

@@ -1,0 +1,160 @@
+"""A conversation as a model's input, and text and files that need care on their way there."""
+
+from __future__ import annotations
+
+import json
+import os
+import uuid
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+from unittest import mock
+
+import pytest
+from admin import Admin
+from openai import OpenAI
+
+from devart import AgentSDK, Client, Devart, Task, TaskFailed, TaskHandle, Turn
+from devart.testing import Recording, Rehearsal, offline_environment
+
+Create = Callable[..., TaskHandle]
+
+
+def outline(items: list[Any]) -> list[Any]:
+    return [it.get("content") or it.get("output") or (it["name"], it["arguments"]) for it in items]
+
+
+def test_a_failed_turn_keeps_its_text_calls_and_files(
+    admin: Admin, application: Devart, create: Create, client: Client
+) -> None:
+    @client.tool(effect="once")
+    def refund(order: int) -> str:
+        return f"Refunded {order}"
+
+    def first(_: Task) -> None:
+        refund(7)
+        client.step("email", effect="once")(lambda: None)
+        client.stream("It is ")
+        client.stream("refun")
+        raise TaskFailed("out of tea", retryable=False)
+
+    def second(_: Task) -> list[Any]:
+        items = client.model_input()
+        with OpenAI(**client.gateway()) as model:
+            model.responses.create(model=name, input=items)
+        return items
+
+    chat, name = str(uuid.uuid4()), admin.add_model()
+    files = {"a.webp": b"RIFF", "b.txt": "Kettle", "c.zip": b"PK"}
+    create("Refund it", conversation=chat, files=files)
+    task = create("Again", conversation=chat)
+    client.run(first, max_tasks=1)
+    client.run(second, max_tasks=1)
+    items = task.result(0)
+    (image, text, archive, message), *rest = outline(items)
+    assert image["image_url"] == "data:image/webp;base64,UklGRg=="
+    assert (text["text"], message["text"]) == ("[File b.txt]\nKettle", "Refund it")
+    assert "not shown" in archive["text"]
+    assert rest == [
+        ("refund", '{"order":7}'),
+        "Refunded 7",
+        "It is refun",
+        '[This turn failed. The step "email" took effect.]',
+        "Again",
+    ]
+    assert items[1]["call_id"] == items[2]["call_id"]
+    shown = application.tasks.transcripts(chat)
+    assert [it["chunks"] for it in shown] == [["It is refun"], []]
+    assert "Refunded" not in json.dumps(shown)
+    assert application.tasks.transcripts(chat, customer="eve") == []
+
+
+def test_streamed_calls_keep_their_place_and_replaced_turns_are_left_out(
+    admin: Admin, create: Create, client: Client, tmp_path: Path
+) -> None:
+    @client.tool
+    def price(item: str) -> dict[str, float]:
+        return {item: 4.5}
+
+    def first(_: Task) -> None:
+        client.stream("One moment.")
+        for key, tool in [("a", "price"), ("b", "unwrapped")]:
+            call = {"toolCallId": key, "toolName": tool, "input": {"item": "tea"}}
+            client.stream({"type": "tool-input-available", **call})
+        price("tea")
+        client.stream({"type": "tool-output-available", "toolCallId": "b", "output": "Yes"})
+        client.stream({"type": "text-delta", "id": "0", "delta": "It costs 4.50."})
+
+    chat = str(uuid.uuid4())
+    create("Tea?", conversation=chat)
+    client.run(first, max_tasks=1)
+    old = create("Cofee?", conversation=chat)
+    client.run(lambda _: "What?", max_tasks=1)
+    task = create("Coffee?", conversation=chat, replaces=old.id, lease_seconds=600)
+    client.run(lambda _: client.model_input(), max_tasks=1)
+    assert outline(task.result(0)) == [
+        "Tea?",
+        "One moment.",
+        ("price", '{"item":"tea"}'),
+        '{"tea":4.5}',
+        ("unwrapped", '{"item":"tea"}'),
+        "Yes",
+        "It costs 4.50.",
+        "Coffee?",
+    ]
+    (tmp_path / "record").write_bytes(admin.record(task.id))
+    with mock.patch.dict(os.environ, offline_environment()), AgentSDK.from_env() as sdk:
+        assert Recording(tmp_path / "record").run(lambda _: sdk.model_input()) == task.result(0)
+
+
+def test_a_declined_question_has_no_answer(create: Create, client: Client) -> None:
+    chat = str(uuid.uuid4())
+    task = create("Refund it", conversation=chat)
+    client.run(lambda _: client.ask("Which?"), max_tasks=1)
+    create("Never mind", conversation=chat, on_question="decline")
+    client.run(lambda it: it.id == task.id and [client.ask("Which?")], max_tasks=2)
+    assert task.result(0) == [None]
+
+
+def test_the_harness_has_the_same_input() -> None:
+    files = {"領" * 88 + ".txt": "x"}
+    harness = Rehearsal(history=[Turn("Hello", "Hi!")], input_files=files)
+    *earlier, (file, _) = outline(harness.run(lambda _: harness.sdk.model_input()))
+    assert earlier == ["Hello", "Hi!"]
+    assert file["text"].startswith(f"[File {'領' * 80}-")
+
+
+def test_a_split_surrogate_pair_is_joined(create: Create, client: Client) -> None:
+    deltas = ["Done ", "\ud83c", "\udf89 \ud83c", "\udf89"]
+
+    def handle(_: Task) -> str:
+        for delta in deltas:
+            client.stream(delta)
+        return "".join(deltas)
+
+    task = create("Hello")
+    client.run(handle, max_tasks=1)
+    text = "".join(it.data for it in task.stream() if it.type == "chunk")
+    assert text == task.result(0) == "Done 🎉 🎉"
+
+
+def _delta(text: str) -> dict[str, str]:
+    return {"type": "text-delta", "id": "0", "delta": text}
+
+
+@pytest.mark.parametrize(
+    ("written", "read"),
+    [
+        ([_delta("a\ud83c"), _delta("\udf89")], [_delta("a"), _delta("🎉")]),
+        (["\ud83c", "b"], ["\\ud83cb"]),
+        (["\ud83c", {"n": 1}, "\udf89"], ["\\ud83c", {"n": 1}, "\\udf89"]),
+        (["a\ud83c"], ["a", "\\ud83c"]),
+    ],
+    ids=["deltas", "no second half", "another chunk between", "at the end"],
+)
+def test_half_a_pair_is_joined_or_escaped(
+    create: Create, client: Client, written: list[Any], read: list[Any]
+) -> None:
+    task = create("Hello")
+    client.run(lambda _: list(map(client.stream, written)), max_tasks=1)
+    assert [it.data for it in task.stream() if it.type == "chunk"] == read
