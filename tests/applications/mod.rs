@@ -4,6 +4,7 @@ mod chat;
 mod confirmations;
 mod conversations;
 mod files;
+mod prompt_role;
 mod questions;
 mod reader;
 mod restarts;

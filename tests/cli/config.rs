@@ -2,11 +2,13 @@
 
 use anyhow::{Context, Result};
 
-use crate::support::Database;
 use crate::support::api::Api;
 use crate::support::budget::charge;
 use crate::support::cli::{Folder, Ran, devart, run, without_database};
+use crate::support::gateway::{Gateway, create_key};
 use crate::support::projects::email_of;
+use crate::support::wait::eventually;
+use crate::support::{Database, run_sql};
 
 /// Has every kind of entry, written as an export writes it.
 const FILE: &str = include_str!("config.yaml");
@@ -233,5 +235,106 @@ async fn an_account_is_told_what_it_lacks_and_works_again_once_adopted() -> Resu
         it.run(&heir, "service-account adopt ci")?.ok();
     }
     it.run(&it.ci, "config export")?.ok();
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_renamed_model_keeps_its_spending_and_keys_and_a_removed_one_warns() -> Result<()> {
+    let it = Company::start().await?;
+    let file = |name: &str, more: &str| {
+        let model = "provider: mock, upstream: m, input_price: 1, output_price: 1";
+        format!("version: 1\nmodels:\n  {name}: {{{model}{more}}}\n")
+    };
+    it.config("apply", &file("smart", ""))?.ok();
+    let admin = it.db.person("admin").await?;
+    create_key(&it.db, admin, "'app', true, models => '{smart}'").await?;
+    let id = "select id::text from devart.models";
+    let before = it.text(id).await?;
+    let warned = it.config("diff --prune", &file("best", ""))?.ok().stderr;
+    assert!(warned.contains("renamed_from"), "{warned}");
+
+    let renamed = file("best", ", renamed_from: smart");
+    let applied = it.config("apply --prune", &renamed)?.ok();
+    assert_eq!(applied.stdout.lines().count(), 2, "{applied:?}");
+    assert_eq!(it.text(id).await?, before);
+    assert!(!applied.stderr.contains("warning"), "{applied:?}");
+    assert_eq!(
+        it.text("select models::text from devart.gateway_keys")
+            .await?,
+        "{best}"
+    );
+    assert_eq!(
+        it.config("apply --prune", &renamed)?.ok().stdout,
+        "No changes.\n"
+    );
+
+    let _gateway = Gateway::start(&it.db, "http://127.0.0.1:1").await?;
+    let typo = renamed.replace("mock", "mokc");
+    eventually("the typo is reported", async || {
+        let warned = it.config("diff", &typo).ok()?.ok().stderr;
+        warned.contains("no provider named mokc").then_some(())
+    })
+    .await;
+    assert!(!it.config("diff", &renamed)?.ok().stderr.contains("warning"));
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_setting_that_someone_changes_meanwhile_is_no_change_of_the_file() -> Result<()> {
+    let it = Company::start().await?;
+    let mut other = it.db.owner.begin().await?;
+    let change = "select devart.set_setting('lease_seconds', '77'), devart.create_project('shop')";
+    sqlx::query(change).execute(&mut *other).await?;
+    // It waits for the other transaction after it has read the state.
+    let apply =
+        r#"select devart.apply_config('{"version": 1, "settings": {"lease_seconds": 88}}')"#;
+    let mut session = it.db.session().await?;
+    let applying = tokio::spawn(async move {
+        let applied = sqlx::query_scalar::<_, serde_json::Value>(apply);
+        applied.fetch_one(&mut session).await
+    });
+    let applied = it.db.commit_beside(other, applying).await??;
+    let changes = applied["changes"].as_array().context("changes")?;
+    let paths: Vec<_> = changes.iter().map(|it| it["path"].as_str()).collect();
+    assert_eq!(paths, [Some("settings.lease_seconds")]);
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_audit_log_shows_a_service_account_no_title_of_another_project() -> Result<()> {
+    let it = Company::start().await?;
+    let paused = "select devart.create_project('shop');
+        select devart.pause('task', (devart.create_task('Own title')).id, 'r');
+        set devart.project = 'shop';
+        select devart.pause('task', (devart.create_task('My card is 4111')).id, 'r')";
+    run_sql(&mut it.db.session().await?, paused.to_owned()).await?;
+    let id = it
+        .text("select id::text from devart.tasks where title like 'My%'")
+        .await?;
+    let line = "audit --all-projects --csv";
+    let (of_admin, of_ci) = (it.ok(line)?, it.run(&it.ci, line)?.ok().stdout);
+    assert!(of_ci.contains("Own title") && of_admin.contains("My card is 4111"));
+    assert_eq!(of_ci, of_admin.replace("My card is 4111", &id));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_command_that_changes_nothing_says_so() -> Result<()> {
+    let it = Company::start().await?;
+    it.ok("project add shop")?;
+    let billing = format!("project billing remove {}", it.email);
+    for line in [
+        &billing,
+        "project restore shop",
+        "slack unlink",
+        "slack disconnect",
+        "budget remove members",
+        "budget remove customers",
+        "budget remove task-calls",
+    ] {
+        assert!(it.ok(line)?.starts_with("Nothing changed"), "{line}");
+    }
+    it.ok("budget set customers 5")?;
+    assert_eq!(it.ok("budget remove customers")?, "Removed the limit.\n");
     Ok(())
 }

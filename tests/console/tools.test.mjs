@@ -83,6 +83,7 @@ test("servers and their tools are listed, and an admin sets and deletes a rule",
   await supervisor.close();
 
   await page.getByRole("button", { name: "Delete rule" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Delete rule" }).click();
   await tool.getByText("Allow", { exact: true }).waitFor();
   await servers.getByRole("link", { name: "clock" }).click();
   await page.getByRole("complementary").getByRole("heading", { name: "mcp:clock" }).waitFor();

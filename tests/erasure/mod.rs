@@ -2,6 +2,7 @@
 
 mod batches;
 mod calls;
+mod leftovers;
 mod neighbors;
 mod retention;
 mod subjects;

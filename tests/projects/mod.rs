@@ -12,6 +12,7 @@ mod knowledge;
 mod marketplace;
 mod members;
 mod money;
+mod removal_race;
 mod sandboxes;
 mod stops;
 mod sweep;

@@ -21,6 +21,7 @@ fn start(world: &World, script: &str) -> Result<tokio::process::Child> {
     let (script, folder) = (format!("{PRELUDE}{SIGNALS}{script}"), world.folder.path(""));
     Ok(world
         .command(&["--", "python3", "-c", &script, &folder])?
+        .stderr(std::fs::File::create(world.folder.path("errors.log"))?)
         .spawn()?)
 }
 
@@ -60,7 +61,11 @@ sys.exit(task['title'] == 'fails')";
         .await?;
     told(&world, "paid").await;
     set_open(&world, false)?;
-    world.prints("heartbeat failed").await;
+    eventually("a heartbeat has failed", async || {
+        let errors = std::fs::read_to_string(world.folder.path("errors.log")).ok()?;
+        errors.contains("heartbeat failed").then_some(())
+    })
+    .await;
     world.folder.write("closed", "")?;
     told(&world, "tried").await;
     set_open(&world, true)?;

@@ -147,7 +147,7 @@ export class Agent {
 
   /** Emits an event. Returns whether it is the first with its name and key; later ones are ignored. */
   async emitEvent(name: string, options: Omit<Api["NewEvent"], "name"> = {}): Promise<boolean> {
-    const body: Api["NewEvent"] = { ...options, name };
+    const body: Api["NewEvent"] = { task_id: currentContext()?.lease.task.task_id ?? null, ...options, name };
     return (await this.#api.request<Api["EmittedEvent"]>("POST", "/api/events", body)).first;
   }
 }

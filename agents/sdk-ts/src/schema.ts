@@ -275,6 +275,11 @@ export interface components {
             name: string;
             /** @description Passed to the waiting tasks. */
             payload?: unknown;
+            /**
+             * Format: uuid
+             * @description The task that emits it. Erasing that task erases the event.
+             */
+            task_id?: string | null;
         };
         /** @description A line to append. */
         NewLogLine: {

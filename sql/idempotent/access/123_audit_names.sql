@@ -1,6 +1,29 @@
 -- Names for the ids in the audit log. They are looked up when it is read, so that the permanent
 -- log does not collect personal data.
 
+-- An installation's admin reads the log of all projects, but its service account reads the tasks
+-- and documents of only one.
+create or replace function devart_private.reads_titles_of(p_project_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart.my_account_id() is null or p_project_id = devart.current_project();
+end
+$$;
+
+-- The entry with an id in place of a title that the caller cannot read.
+create or replace function devart_private.readable_entry(p_entry devart.audit_log)
+returns devart.audit_log language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not devart_private.reads_titles_of(p_entry.project_id) then
+        p_entry.before := jsonb_set(p_entry.before, '{title}', to_jsonb(p_entry.row_id), false);
+        p_entry.after := jsonb_set(p_entry.after, '{title}', to_jsonb(p_entry.row_id), false);
+    end if;
+    return p_entry;
+end
+$$;
+
 -- The name of whatever has this id, or null. A deleted resource keeps the name in its last entry.
 -- It ignores projects: pass only ids that devart has checked.
 create or replace function devart_private.audit_name_of(p_id text)
@@ -22,7 +45,8 @@ begin
         (select s.name::text from devart.service_registry s where s.id = v_id),
         (select k.name::text from devart.gateway_keys k where k.id = v_id),
         (select d.provider || '/' || d.upstream from devart.model_deployments d where d.id = v_id),
-        (select t.title::text from devart.tasks t where t.id = v_id),
+        (select case when devart_private.reads_titles_of(t.project_id) then t.title else p_id end
+         from devart.tasks t where t.id = v_id),
         (select w.name || ' ' || right(p_id, 8)
          from devart.workflow_runs r join devart.workflows w on w.id = r.workflow_id
          where r.id = v_id),
@@ -137,6 +161,7 @@ begin
             when 'user' then devart_private.audit_label('user', v_row ->> 'subject_id')
             else (v_row ->> 'kind') || ' ' || right(v_row ->> 'subject_id', 8)
             end, 'a ' || (v_row ->> 'kind'))
+            || case when v_row -> 'matched' = 'false' then ', but nothing matched' else '' end
         when v_table = 'github_rules' then v_row ->> 'repository'
         when v_table = 'knowledge_base' then v_row ->> 'title'
         else coalesce(

@@ -92,11 +92,12 @@ begin
                    || (coalesce(l.after, l.before) ->> 'deleted_project') end, ''),
            devart_private.audit_changes(l, n.names), s.name, n.names,
            l.actor, l.action, l.table_name, l.row_id, l.before, l.after
-    from devart.audit_log l
+    from devart.audit_log stored
+    cross join devart_private.readable_entry(stored) l
     left join devart.projects p on p.id = l.project_id
     cross join devart_private.audit_subject(l) s (name)
     cross join devart_private.audit_names(l) n (names)
-    where l.id = any (array(
+    where stored.id = any (array(
         select e.id from devart.audit_log e
         where (all_projects or e.project_id = v_project_id)
           and (since is null or e.at >= since)

@@ -206,13 +206,30 @@ begin
 end
 $$;
 
--- Errors: those of visible_task, P0002 file_id, 22023 start.
+-- Files and streams are as private as prompts. A task's creator and its agent read them always.
+-- Errors: those of visible_task, 42501.
+create or replace function devart.check_content_access(task_id uuid)
+returns void language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task constant devart.tasks := devart_private.visible_task(task_id);
+begin
+    -- The files of a copy came from its original.
+    if (devart.reads_prompts() or v_task.created_by = devart.my_id() and v_task.replay_of is null
+        or devart.is_my_task(task_id)) is not true then
+        raise exception 'Your role may not read prompts in this project, so it may not read files '
+            'or streamed replies either.' using errcode = '42501';
+    end if;
+end
+$$;
+
+-- Errors: those of check_content_access, P0002 file_id, 22023 start.
 create or replace function devart.read_task_file(task_id uuid, file_id uuid, start bigint default 0)
 returns bytea language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     if not devart_private.is_in_my_history(task_id) then
-        perform devart_private.visible_task(task_id);
+        perform devart.check_content_access(task_id);
     end if;
     return devart_private.file_part(task_id, file_id, null, start);
 end

@@ -19,7 +19,7 @@ declare
     v_expiry bigint := ceil(extract(epoch from clock_timestamp())) + expires_in_seconds;
 begin
     perform devart_private.require_supervisor('tasks');
-    perform devart_private.visible_task(task_id);
+    perform devart.check_content_access(task_id);
     if coalesce(expires_in_seconds, 0) not between 1 and 86400 then
         perform devart_private.refuse_argument('expires_in_seconds', 'must be from 1 to 86400');
     end if;

@@ -240,6 +240,8 @@ begin
     ) then
         v_turns := '{}';
     end if;
+    perform devart.check_content_access(c.task_id) from unnest(v_turns) c
+    where not (select devart.reads_prompts());
     return devart_private.transcript_page(v_turns, max_rows, false);
 end
 $$;

@@ -66,6 +66,8 @@ comment on column devart.budgets.raised_usd is
 comment on column devart.charges.kind is
     'hold (reserved), settle (spent), release (unused part of a hold), overage (spent beyond a '
     'hold) or adjustment (a correction).';
+comment on column devart.events.task_id is
+    'The task that emitted it, if known. Erasing that task erases the event.';
 comment on column devart.events.is_waking is
     'Whether the scheduler still has waiting tasks to wake.';
 comment on column devart.github_rules.event is

@@ -26,6 +26,8 @@ comment on function devart.upload_file is
     'Stores a file of up to 25 MiB: an output of a running task, or without task_id an input for '
     'create_task. With more, it returns an upload_id to pass with the next part.';
 comment on function devart.task_files is 'Lists the input and output files of a task.';
+comment on function devart.check_content_access is
+    'Raises an error unless the caller may read the files and the stream of a task.';
 comment on function devart.read_task_file is
     'Returns the next bytes of a file from the offset start, and none at its end.';
 comment on function devart.equip_new_task is

@@ -52,6 +52,8 @@ select jsonb '{
         "cache_write_1h_price": {"$ref": "#/definitions/price"},
         "web_search_price": {"$ref": "#/definitions/price"},
         "max_output_tokens": {"$ref": "#/definitions/count"},
+        "renamed_from": {"type": "string",
+          "description": "The previous name. The model keeps its spending and its keys."},
         "fallback": {"type": "string"},
         "shared_with": {"$ref": "#/definitions/shared_with"},
         "budget": {"$ref": "#/definitions/budget"},

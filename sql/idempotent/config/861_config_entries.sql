@@ -23,7 +23,7 @@ set search_path = pg_catalog, pg_temp as $$
         when 'projects' then '{}'
         when 'deployments' then m.value - 'limits'
         when 'models' then jsonb_build_object('upstream', m.path[2])
-            || (m.value - '{budget,deployments,fallback,shared_with}'::text[])
+            || (m.value - '{budget,deployments,fallback,shared_with,renamed_from}'::text[])
         else m.value end), '{}')
     from devart_private.config_members(p_config) m, devart_private.config_kind(m.path) k (kind)
     where k.kind = any (case cardinality(m.path) % 2

@@ -43,3 +43,37 @@ begin
         '{null,null,null,null}' || v_prices[5:], v_entry, false);
 end
 $$;
+
+-- Renames each model that still has its previous name, also in keys' lists. Returns the changes.
+-- Errors: 22023.
+create or replace function devart_private.rename_config_models(p_models jsonb)
+returns setof jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_new text;
+    v_old text;
+    v_id uuid;
+begin
+    for v_new, v_old in
+        select m.key, m.value ->> 'renamed_from' from jsonb_each(p_models) m
+        where m.value ? 'renamed_from' order by m.key
+    loop
+        select s.id into v_id from devart.service_registry s join devart.models m on m.id = s.id
+        where s.name = v_old;
+        -- The file has been applied before, or the installation is new.
+        continue when v_id is null;
+        if p_models ? v_old then
+            perform devart_private.refuse_config(array['models', v_new, 'renamed_from'],
+                format('the file still has a model named %s', v_old));
+        elsif exists (select from devart.service_registry s where s.name = v_new) then
+            perform devart_private.refuse_config(array['models', v_new, 'renamed_from'], format(
+                'a model or a service named %s exists too, possibly a removed one. Rename it '
+                'first, or omit renamed_from', v_new));
+        end if;
+        perform devart.update_service(v_id, jsonb_build_object('name', v_new));
+        update devart.gateway_keys k set models = array_replace(k.models, v_old, v_new)
+        where v_old = any (k.models) and k.revoked_at is null;
+        return next jsonb_build_object('path', 'models', 'before', v_old, 'after', v_new);
+    end loop;
+end
+$$;

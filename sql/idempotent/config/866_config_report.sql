@@ -28,6 +28,15 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
     where a.value is distinct from b.value and coalesce(c.old, c.new) is not null
 $$;
 
+-- The entries at these paths, and those of a model or a project among them. Others can have changed
+-- only in another transaction.
+create or replace function devart_private.config_among(p_state jsonb, p_paths jsonb)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(jsonb_object_agg(e.key, e.value), '{}') from jsonb_each(p_state) e
+    where p_paths ? e.key or p_paths ? (e.key::text[])[:2]::text
+$$;
+
 -- p_entries: those of the file.
 create or replace function devart_private.config_warnings(
     p_entries jsonb, p_before jsonb, p_after jsonb
@@ -64,6 +73,26 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
             when 'budget_defaults' then exists (
                 select from unnest('{member_budget_usd,customer_budget_usd}'::text[]) f (name)
                 where b.value ? f.name and not p_after -> b.key ? f.name) end
+        union
+        select k.path, 'removing a model ends its count of spending, and keys that are limited to '
+            'it lose it. To rename it, set `renamed_from` under its new name'
+        from jsonb_object_keys(p_before) b (key), cast(b.key as text[]) k (path)
+        where devart_private.config_kind(k.path) = 'models' and not p_after ? b.key and (
+            exists (select from devart.gateway_keys g
+                    where k.path[2] = any (g.models) and g.revoked_at is null)
+            or exists (select from entry e
+                       where devart_private.config_kind(e.path) = 'models'
+                         and not p_before ? e.key))
+        union
+        select e.path[:2], format('The gateway has no provider named %s (it has: %s). Correct the '
+            'name, or configure it and restart the gateway', split_part(e.path[4], '/', 1),
+            coalesce(nullif(array_to_string(g.names, ', '), ''), 'none'))
+        from entry e, (
+            select array_remove(array_agg(distinct k.name), null) as names from devart.gateways w
+            left join jsonb_object_keys(w.providers) as k (name) on true
+            where w.online_until > now()) g
+        where e.path[3] = 'deployments' and e.path[1] = 'models'
+          and split_part(e.path[4], '/', 1) <> all (g.names)
         union
         select array['projects', p.name, 'webhooks', n.name], format(
             'the webhook %s has the same URL, so events that match both arrive twice', o.name)

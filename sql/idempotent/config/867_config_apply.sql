@@ -1,7 +1,7 @@
 -- Applying a configuration. It calls the functions behind the single commands, so their rules hold.
 -- It runs as an operator, because it crosses projects and the scope config opens none of them.
 
--- The entries of these kinds that have to change. new is null for one that goes.
+-- The entries of these kinds (null for all) that have to change. new is null for one that goes.
 create or replace function devart_private.config_plan(
     p_state jsonb, p_entries jsonb, p_prune boolean, p_kinds text[]
 )
@@ -145,13 +145,21 @@ exception when data_exception or integrity_constraint_violation or no_data_found
 end
 $$;
 
+drop function if exists devart_private.write_config(jsonb, boolean);
+
 -- Each round reads the state again, since the previous one creates and removes what it refers to.
-create or replace function devart_private.write_config(p_entries jsonb, p_prune boolean)
+create or replace function devart_private.write_config(
+    p_entries jsonb, p_prune boolean, p_models jsonb
+)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_renamed jsonb := to_jsonb(array(select devart_private.rename_config_webhooks(p_entries)));
+    v_renamed jsonb := to_jsonb(array(select devart_private.rename_config_webhooks(p_entries)))
+        || to_jsonb(array(select devart_private.rename_config_models(p_models)));
     v_before jsonb := devart_private.config_state();
+    v_planned jsonb := (
+        select coalesce(jsonb_object_agg(c.path::text, true), '{}')
+        from devart_private.config_plan(v_before, p_entries, p_prune, null) c);
     v_after jsonb;
 begin
     perform devart_private.put_config_entries(p_entries, p_prune, '{projects,settings}');
@@ -170,7 +178,9 @@ begin
     perform devart_private.put_config_entries(p_entries, p_prune, '{deployments,fallback}');
     perform devart_private.put_config_entries(
         p_entries, p_prune, '{shared_with,budget,budget_defaults,limits}');
-    v_after := devart_private.config_state();
+    v_after := v_before - array(
+        select jsonb_object_keys(devart_private.config_among(v_before, v_planned))
+    ) || devart_private.config_among(devart_private.config_state(), v_planned);
     return jsonb_build_object(
         'changes', v_renamed || devart_private.config_changes(v_before, v_after),
         'warnings', devart_private.config_warnings(p_entries, v_before, v_after));
@@ -222,9 +232,11 @@ begin
     -- One apply at a time.
     lock table devart_private.config_applies in exclusive mode;
     insert into devart_private.config_applies values (devart_private.actor());
+    perform set_config('devart.is_dry_run', (dry_run is true)::text, true);
     v_result := devart_private.as_devart(
-        'select devart_private.write_config($1 -> 0, ($1 -> 1)::boolean)',
-        jsonb_build_array(devart_private.config_entries(config), prune is true));
+        'select devart_private.write_config($1 -> 0, ($1 -> 1)::boolean, $1 -> 2)',
+        jsonb_build_array(devart_private.config_entries(config), prune is true,
+            coalesce(nullif(config -> 'models', 'null'), '{}')));
     delete from devart_private.config_applies a where a.actor is not null;
     perform set_config('devart.project', coalesce(v_project, ''), true);
     if devart.my_account_id() is not null then

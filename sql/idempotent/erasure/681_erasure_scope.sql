@@ -43,6 +43,25 @@ begin
 end
 $$;
 
+-- Whether a saved view's query string has the subject, or an erased id, as a value.
+create or replace function devart_private.view_shows_erased(
+    p_erasure devart_private.erasures, p_query text
+)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from regexp_matches(p_query, '(?:^|[?&])(?:customer|tag|text|q)=([^&]+)', 'g')
+            v (parts), lateral (
+            select string_agg(case when m.parts[1] ^@ '%' then decode(substr(m.parts[1], 2), 'hex')
+                else convert_to(replace(m.parts[1], '+', ' '), 'UTF8') end, '' order by m.n)
+            from regexp_matches(v.parts[1], '%[0-9A-Fa-f]{2}|[^%]+', 'g')
+                with ordinality m (parts, n)) d (value), jsonb_each_text(p_erasure.tag) t
+        where d.value = convert_to(
+            case t.key when 'devart:customer' then '' else t.key || '=' end || t.value, 'UTF8')
+    ) or devart_private.mentions_erased(p_erasure.id, to_jsonb(
+        regexp_split_to_array(replace(p_query, '%3A', ':'), '[=&:]')))
+$$;
+
 create or replace function devart_private.next_erased(
     p_erasure_id uuid, p_kind text, p_stage text, p_limit int
 )

@@ -101,6 +101,10 @@ begin
             left join devart.tasks t on t.id = n.id
             left join devart_private.task_lines l on l.task_id = t.id offset 0) o
         where c.task_id = o.id$sql$, p_ids);
+    -- A repeated request to create a task leaves its second upload unattached.
+    delete from devart_private.files u using devart_private.files f
+    where f.task_id = any (p_ids) and u.task_id is null
+      and (u.id, u.uploaded_by, u.project_id) = (f.id, f.uploaded_by, f.project_id);
     perform devart_private.forget_tasks(p_ids);
     delete from devart_private.task_copies c where c.original_id = any (p_ids);
     delete from devart_private.rate_limited_requests r where r.task_id = any (p_ids);
@@ -206,8 +210,10 @@ begin
         returning a.id
     )
     select array(table budgets union all table requests) into v_ids;
-    perform devart_private.note_erased(p_erasure.id, 'budgets',
-        v_ids || case when p_erasure.kind = 'customer' then p_erasure.subject_id end, 'erased');
+    perform devart_private.note_erased(p_erasure.id, 'records', v_ids, 'erased');
+    perform devart_private.note_erased(
+        p_erasure.id, 'budgets', array[p_erasure.subject_id], 'erased')
+    where p_erasure.kind = 'customer';
     perform devart_private.wake_waiting(n.id) from unnest(v_ids) n (id);
     return true;
 end

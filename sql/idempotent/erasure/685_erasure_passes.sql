@@ -112,25 +112,36 @@ begin
         update {source} r set tags = %1$s, customer = %1$s ->> 'devart:customer'
         where {batch} and r.erased_at is not null and r.tags <> %1$s$sql$, v_alias)),
     ('tags of charges', v_has_tags, 'devart.charges', 'id', 'true', format($sql$
-        update {source} r set tags = %s, reason = null
-        where {batch} and %s and r.tags is not null and %s$sql$,
+        with changed as (
+            update {source} r set tags = %s, reason = null
+            where {batch} and %s and r.tags is not null and %s returning r.id
+        )
+        select devart_private.note_erased(($1).id, 'records', array_agg(c.id), 'erased')
+        from changed c where not ($1).counts ?| '{tasks,model_calls,tool_calls}'$sql$,
         v_alias, v_project, v_erased_charge)),
     ('tags of reports', v_has_tags, 'devart_private.report_days', 'day', v_project, format($sql$
         with moved as (
             delete from {source} r where {batch} and r.tags <> %1$s returning r.*, %1$s as aliased
+        ), merged as (
+            insert into {source} as d
+            select m.project_id, m.day, m.service_id, m.user_id, m.key_id,
+                sha256(convert_to(m.aliased::text, 'UTF8')), m.aliased, sum(m.spent_usd),
+                sum(m.calls)
+            from moved m group by 1, 2, 3, 4, 5, 7
+            on conflict on constraint report_days_pkey do update
+                set spent_usd = d.spent_usd + excluded.spent_usd, calls = d.calls + excluded.calls
         )
-        insert into {source} as d
-        select m.project_id, m.day, m.service_id, m.user_id, m.key_id,
-            sha256(convert_to(m.aliased::text, 'UTF8')), m.aliased, sum(m.spent_usd), sum(m.calls)
-        from moved m group by 1, 2, 3, 4, 5, 7
-        on conflict on constraint report_days_pkey do update
-            set spent_usd = d.spent_usd + excluded.spent_usd, calls = d.calls + excluded.calls
+        select devart_private.note_erased(
+            ($1).id, 'records', array_agg(gen_random_uuid()), 'erased')
+        from moved where not ($1).counts ?| '{tasks,model_calls,tool_calls}'
         $sql$, v_alias)),
 
-    ('events', p_erasure.counts ? 'events', 'devart.events', 'touched_at', v_project, $sql$
+    ('events', p_erasure.counts ? 'events' or v_kind <> 'retention' and p_erasure.counts ? 'tasks',
+     'devart.events', 'touched_at', v_project, $sql$
         delete from {source} r
         where {batch}
-          and devart_private.is_erased(($1).id, devart_private.event_digest(r.name, r.key))
+          and (devart_private.is_erased(($1).id, devart_private.event_digest(r.name, r.key))
+               or ($1).kind <> 'retention' and devart_private.is_erased(($1).id, r.task_id))
           and not exists (
               select from devart.task_waits w
               where w.kind = 'event'
@@ -145,7 +156,15 @@ begin
           and devart_private.mentions_erased(($1).id, r.payload)$sql$),
     ('webhooks', v_has_ids, 'devart_private.webhook_messages', 'id', 'true', $sql$
         delete from {source} r
-        where {batch} and devart_private.mentions_erased(($1).id, r.data)$sql$),
+        where {batch} and devart_private.mentions_erased(($1).id, case
+            -- A task's message is about that task, although it names its parent and its run.
+            when r.type like 'task.%' then r.data -> 'task_id' else r.data end)$sql$),
+    -- A view belongs to no project, so it goes only if the subject was found in this one.
+    ('saved views', v_kind <> 'retention' and p_erasure.counts - 'budgets' <> '{}',
+     'devart_private.saved_views', 'id', 'true', $sql$
+        delete from {source} r
+        where {batch} and devart_private.view_shows_erased($1, r.query)
+          and devart_private.role_in(($1).project_id, r.user_id) is not null$sql$),
     -- The key stays reserved, so that a retry cannot repeat the request.
     ('stored responses', v_has_ids and v_kind <> 'retention', 'devart_private.idempotency',
      'created_at', 'true', $sql$

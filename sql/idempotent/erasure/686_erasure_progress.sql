@@ -128,6 +128,10 @@ begin
         set finished_at = clock_timestamp(), tag = null, quotes = null,
             subject_id = case when e.kind <> 'customer' then e.subject_id end
         where e.id = v_id;
+        update devart.audit_log l set after = l.after || '{"matched": false}'
+        from devart_private.erasures e
+        where e.id = v_id and e.counts - 'budgets' = '{}'
+          and l.table_name = 'erasures' and l.row_id = v_id::text;
     end if;
     return 1;
 end

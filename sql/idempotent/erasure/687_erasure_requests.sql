@@ -130,11 +130,40 @@ begin
 end
 $$;
 
+-- records, such as budgets and ledger entries, appear only if there is no task or call to count.
 create or replace function devart_private.erasure_counts(p_counts jsonb)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_object_agg(k, coalesce(p_counts -> k, '0'))
-    from unnest('{tasks,runs,model_calls,tool_calls,approvals,files}'::text[]) k
+    from unnest('{tasks,runs,model_calls,tool_calls,approvals,files,records}'::text[]) k
+    where k <> 'records' or p_counts - 'budgets' - k = '{}' and p_counts ? k
+$$;
+
+-- What the admin may have meant by a customer or a tag that matches nothing. It reads only the
+-- latest tasks and calls.
+create or replace function devart_private.erasure_suggestions(p_erasure devart_private.erasures)
+returns text[] language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with recent as (
+        (select c.project_id, c.tags || jsonb_build_object('devart:customer', c.customer) as tags
+         from devart.model_calls c where c.tags is not null order by c.id desc limit 20000)
+        union
+        (select c.project_id, jsonb_build_object('devart:customer', c.customer)
+         from devart.model_calls c where c.customer is not null order by c.id desc limit 20000)
+        union
+        (select c.project_id, jsonb_build_object('devart:customer', c.customer)
+         from devart_private.customer_tasks c order by c.task_id desc limit 20000)
+    )
+    select array(
+        select distinct format('The %s "%s" exists in the project %s.',
+            case t.key when 'devart:customer' then 'customer' else 'tag' end,
+            case t.key when 'devart:customer' then '' else t.key || '=' end || t.value, p.name)
+        from recent r join devart.projects p on p.id = r.project_id,
+            jsonb_each_text(r.tags) t, jsonb_each_text(p_erasure.tag) given
+        where lower(t.value) = lower(btrim(given.value))
+          and (p.id = p_erasure.project_id or not devart_private.is_api_caller()
+               or devart_private.role_in(p.id, devart.my_user_id()) = 'admin')
+        order by 1 limit 5)
 $$;
 
 -- Searches as devart.erase does, for three seconds at most, and rolls that back.
@@ -155,6 +184,8 @@ begin
     select jsonb_build_object(
         'project', p.name, 'counts', devart_private.erasure_counts(e.counts),
         'is_complete', v_is_complete,
+        'suggestions', case when e.counts = '{}' and e.tag is not null
+            then devart_private.erasure_suggestions(e) else '{}' end,
         'open_tasks', (
             select count(*) from devart_private.erased_ids i join devart.tasks t on t.id = i.id
             where i.erasure_id = e.id and i.kind = 'tasks'

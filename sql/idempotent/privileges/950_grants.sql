@@ -107,7 +107,7 @@ grant execute on function
     devart.find_charges(uuid, timestamptz, timestamptz, uuid, int),
     devart.acts_to_approve(uuid), devart.why(uuid), devart.waits_for(uuid),
     devart.task_phases(uuid, int), devart.task_children(uuid, int),
-    devart.emit_event(text, jsonb, text), devart.task_pull_request(uuid),
+    devart.emit_event(text, jsonb, text, uuid), devart.task_pull_request(uuid),
     devart.github_feedback(text, int, jsonb, jsonb, jsonb, uuid, uuid, boolean),
     devart.approval_trust(devart.approvals),
     -- Those with vectors by their names: where that type is, installations differ.
@@ -390,7 +390,7 @@ grant execute on function devart_private.issue_task_token, devart_private.authen
 -- Applications: streams, questions, conversations, files and access tokens
 grant execute on function
     devart.equip_new_task, devart.task_output, devart.upload_file, devart.task_files,
-    devart.read_task_file
+    devart.read_task_file, devart.check_content_access
     to authenticated, devart_agent;
 grant execute on function devart.create_access_token, devart.answer_question to authenticated;
 grant execute on function devart.write_streams, devart.ask_question, devart.conversation_history

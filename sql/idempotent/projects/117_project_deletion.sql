@@ -19,13 +19,26 @@ declare
 begin
     foreach v_table in array array[
         'agents', 'gateway_keys', 'service_accounts', 'service_registry', 'workflows',
-        'github_rules']
+        'github_rules', 'knowledge_base']
     loop
         execute format(
             'create or replace trigger hold_project after insert on devart.%I for each row
                 when (new.project_id <> %L) execute function devart_private.hold_project()',
             v_table, devart.default_project());
     end loop;
+end
+$$;
+
+-- A new task locks no project, which would slow down every creation. This waits for the tasks that
+-- are being created, and holds up later ones until the transaction ends. Errors: 55P03.
+create or replace function devart_private.await_new_tasks()
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set lock_timeout = '2s' as $$
+begin
+    lock table devart.tasks in share mode;
+exception when lock_not_available then
+    raise exception 'A project cannot be deleted while a long transaction changes tasks. Try again.'
+        using errcode = '55P03';
 end
 $$;
 
@@ -73,6 +86,17 @@ begin
                 '55000');
         end if;
     end loop;
+    if current_setting('devart.is_dry_run', true) is distinct from 'true' then
+        perform devart_private.await_new_tasks();
+    end if;
+    if exists (
+        select from devart.tasks t
+        where t.id >= devart_private.first_id_at(now() - interval '1 hour') and t.project_id = v_id
+    ) then
+        perform devart_private.refuse_argument('name', format(
+            'The project "%s" cannot be deleted, because it has tasks. Archive it instead.',
+            delete_project.name), '55000');
+    end if;
     update devart.service_registry s set shared_with = array_remove(s.shared_with, v_id)
     where v_id = any (s.shared_with);
     perform devart_private.sync_webhook_topic();

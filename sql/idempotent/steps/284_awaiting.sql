@@ -112,6 +112,8 @@ begin
 end
 $$;
 
+drop function if exists devart.emit_event(text, jsonb, text);
+
 -- Says that something happened. The first emit under a name and key wakes the tasks that wait for
 -- it, and is kept for 30 days for those that will; later ones are counted and change nothing.
 -- Answers whether it was the first, and how many tasks it woke within seven seconds: the rest go on
@@ -121,7 +123,7 @@ $$;
 -- latter only, so that whoever waits for one knows that no agent sent it.
 -- Errors: 22023 an argument, 42501.
 create or replace function devart.emit_event(
-    name text, payload jsonb default null, key text default ''
+    name text, payload jsonb default null, key text default '', task_id uuid default null
 )
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -136,15 +138,20 @@ begin
         perform devart_private.require_supervisor('tasks');
     end if;
     perform devart_private.check_event(emit_event.name, emit_event.key, emit_event.payload);
-    insert into devart.events as e (name, key, payload, at, emitted_by, trust, repository)
+    if emit_event.task_id is not null then
+        perform devart_private.visible_task(emit_event.task_id);
+    end if;
+    insert into devart.events as e (name, key, payload, at, emitted_by, trust, repository, task_id)
     select emit_event.name, emit_event.key, emit_event.payload, clock_timestamp(),
-           devart_private.actor(), o.trust, o.repository
+           devart_private.actor(), o.trust, o.repository,
+           coalesce(devart.my_task_id(), emit_event.task_id)
     from devart_private.origin_of_agent() o
     on conflict on constraint events_pkey do update
         set payload = case when e.at is null then excluded.payload else e.payload end,
             emitted_by = coalesce(e.emitted_by, excluded.emitted_by),
             trust = case when e.at is null then excluded.trust else e.trust end,
             repository = case when e.at is null then excluded.repository else e.repository end,
+            task_id = case when e.at is null then excluded.task_id else e.task_id end,
             repeats = least(e.repeats, 999999999) + (e.at is not null)::int,
             at = coalesce(e.at, excluded.at), touched_at = excluded.touched_at
     returning e.* into v_event;

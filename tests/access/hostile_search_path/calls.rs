@@ -386,7 +386,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticator", "select devart_private.has_streamed('{message}', 's'), devart_private.poll_streams('{{message}}', '{0}', '{0}', '{a}')"),
     ("devart_agent", "select devart.earlier_transcripts('{message}', '{token}')"),
     ("authenticated", "select devart.conversation_transcripts('c')"),
-    ("authenticated", "select devart.task_output('{message}'), devart.task_files('{message}')"),
+    ("authenticated", "select devart.task_output('{message}'), devart.task_files('{message}'), devart.check_content_access('{message}')"),
     ("devart_owner", "select devart.read_task_file(f.task_id, f.id), devart_private.read_file_by_token(f.task_id, f.id, 0, a.token),
         devart_private.check_access_token(f.task_id, a.token), devart_private.output_by_token(f.task_id, a.token)
         from devart.create_access_token('{message}') a, devart_private.files f"),

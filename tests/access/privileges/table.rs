@@ -75,6 +75,7 @@ pub const MAY: &[(&str, &str)] = &[
     ("select devart.conversation_transcripts('c')", "-+++----++-"),
     ("select devart.task_output('{own}')", "-++++--+++-"),
     ("select devart.task_files('{own}')", "-++++--+++-"),
+    ("select devart.check_content_access('{own}')", "-++++--+++-"),
     (
         "select devart.read_task_file('{own}', '{own}')",
         "-++++--+++-",

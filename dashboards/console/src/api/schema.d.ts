@@ -2160,7 +2160,10 @@ export interface paths {
         post: {
             parameters: {
                 query: {
-                    /** @description At most 255 bytes. Only the name of an output file may contain slashes. */
+                    /**
+                     * @description At most 255 bytes. An input file's name can have 255 characters, and is shortened to fit. Only
+                     *     the name of an output file may contain slashes.
+                     */
                     name: string;
                 };
                 header?: never;
@@ -6799,7 +6802,10 @@ export interface paths {
         post: {
             parameters: {
                 query: {
-                    /** @description At most 255 bytes. Only the name of an output file may contain slashes. */
+                    /**
+                     * @description At most 255 bytes. An input file's name can have 255 characters, and is shortened to fit. Only
+                     *     the name of an output file may contain slashes.
+                     */
                     name: string;
                 };
                 header: {
@@ -8090,6 +8096,47 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/tasks/{id}/transcripts": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Read the transcripts of earlier turns */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["TurnsRequest"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Transcripts"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/tasks/{id}/trust": {
         parameters: {
             query?: never;
@@ -8631,6 +8678,47 @@ export interface paths {
                     };
                     content: {
                         "application/json": components["schemas"]["ToolCatalog"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/transcripts": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List a conversation's transcripts */
+        get: {
+            parameters: {
+                query: {
+                    conversation: string;
+                    /** @description `next_cursor` of the previous page. */
+                    cursor?: string;
+                    /** @description With it, the conversation of another customer is empty. */
+                    customer?: string;
+                };
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Transcripts"];
                     };
                 };
             };
@@ -11783,7 +11871,7 @@ export interface components {
             /** @description Why it is not making progress. */
             waiting_for: string | null;
         };
-        /** @description How much an erasure has found. */
+        /** @description How much an erasure has found. If all are 0 at its end, nothing matched. */
         ErasureCounts: {
             /** Format: int64 */
             approvals: number;
@@ -11791,6 +11879,11 @@ export interface components {
             files: number;
             /** Format: int64 */
             model_calls: number;
+            /**
+             * Format: int64
+             * @description Budgets, ledger entries and saved views. Present only if no task or call matched.
+             */
+            records: number | null;
             /** Format: int64 */
             runs: number;
             /** Format: int64 */
@@ -11811,6 +11904,8 @@ export interface components {
             /** @description The user's other projects, each of which needs its own erasure. */
             other_projects: string[];
             project: string;
+            /** @description If nothing matched: similar customers and tags, also in your other projects. */
+            suggestions: string[];
         };
         /** @description Extends an open hold by dollars, by usage at the hold's prices, or only in time. */
         ExtendRequest: {
@@ -12891,6 +12986,11 @@ export interface components {
             name: string;
             /** @description Passed to the waiting tasks. */
             payload?: unknown;
+            /**
+             * Format: uuid
+             * @description The task that emits it. Erasing that task erases the event.
+             */
+            task_id?: string | null;
         };
         /** @description A key to create. */
         NewGatewayKey: {
@@ -13218,11 +13318,16 @@ export interface components {
             customer?: string | null;
             /** @description Tasks that must be DONE or SKIPPED first. */
             depends_on?: string[];
-            /** @description At most 64 KiB. */
+            /** @description At most 1 MiB. */
             description?: string | null;
             estimated_cost_usd?: components["schemas"]["Usd"] | null;
             /** @description Input files: ids from `POST /api/files`. */
             files?: string[] | null;
+            /**
+             * Format: int32
+             * @description Shortens the lease, so that a crashed agent is noticed sooner. Requires `conversation`.
+             */
+            lease_seconds?: number | null;
             /**
              * Format: int32
              * @default 3
@@ -13230,6 +13335,11 @@ export interface components {
             max_retries?: number;
             /** @description A user must approve it before an agent may take it. */
             needs_approval?: boolean;
+            /**
+             * @description If an earlier turn has an open question: `wait` for its answer (the default), or `decline`
+             *     it. Requires `conversation`.
+             */
+            on_question?: string | null;
             /** Format: uuid */
             parent_task_id?: string | null;
             /**
@@ -13239,6 +13349,12 @@ export interface components {
              */
             payload?: unknown;
             priority?: components["schemas"]["TaskPriority"] | null;
+            /**
+             * Format: uuid
+             * @description An earlier turn of the conversation. This turn replaces it and those after it, and cancels
+             *     the unfinished ones.
+             */
+            replaces?: string | null;
             /** @description Only agents with all of these may take it. */
             required_capabilities?: string[];
             run_at?: components["schemas"]["Timestamp"] | null;
@@ -16447,7 +16563,7 @@ export interface components {
         };
         /** @description A file of a task. */
         TaskFile: {
-            /** @description As its uploader declared it. */
+            /** @description As its uploader declared it, or else from its extension. */
             content_type: string;
             created_at: components["schemas"]["Timestamp"];
             /**
@@ -16543,11 +16659,20 @@ export interface components {
             /** @description Its output files. */
             files: components["schemas"]["TaskFile"][];
             question: components["schemas"]["Question"] | null;
+            /** @description True from the loss of its agent until a new attempt has caught up with its stream. */
+            recovering: boolean | null;
             /** @description Null until the task is DONE. */
             result: unknown;
             status: components["schemas"]["TaskStatus"];
             /** Format: uuid */
             task_id: string;
+            /**
+             * @description For a task that ended without a result, the outcome of each recorded tool call that it
+             *     streamed, by `toolCallId`: `succeeded`, `failed`, `unknown` or `not_run`.
+             */
+            tool_outcomes: {
+                [key: string]: string;
+            } | null;
             /** @description `question`, `people`, `money`, `event`, `time` or `children`. */
             waits_for: string | null;
         };
@@ -16822,6 +16947,40 @@ export interface components {
             reported_at: components["schemas"]["Timestamp"];
             /** @description Its results are untrusted input. */
             untrusted: boolean;
+        };
+        /** @description A turn as its customer saw it. */
+        Transcript: {
+            /** @description The chunks of its stream, with each run of text or of deltas joined into one. */
+            chunks: unknown[];
+            /** @description Its input files. */
+            files: components["schemas"]["TaskFile"][];
+            /** @description The description, or else the title. */
+            message: string;
+            /** @description Only for an agent: tells a model that the turn did not finish, and which files it sent. */
+            note: string | null;
+            output: components["schemas"]["TaskOutput"];
+            /** Format: uuid */
+            task_id: string;
+            /** @description Only for an agent: the recorded tool calls, oldest first. */
+            tool_calls: components["schemas"]["TranscriptCall"][] | null;
+        };
+        /** @description A tool call of an earlier turn. */
+        TranscriptCall: {
+            /** @description JSON text. */
+            arguments: string;
+            /** @description The `toolCallId` under which the turn streamed the call, if it did. */
+            call_id: string | null;
+            error: string | null;
+            /** @description `succeeded`, `failed`, `unknown` or `not_run`. */
+            outcome: string;
+            /** @description JSON text. */
+            result: string | null;
+            tool: string;
+        };
+        /** @description A page of transcripts, newest first. */
+        Transcripts: {
+            items: components["schemas"]["Transcript"][];
+            next_cursor: string | null;
         };
         /**
          * @description Whether a task's content is trusted or comes from untrusted input.

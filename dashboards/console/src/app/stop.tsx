@@ -105,6 +105,7 @@ export function StopBanner() {
       title: texts.releaseTitle,
       body: texts.releaseBody,
       action: texts.release,
+      isHarmless: true,
     });
     if (isSure) release.start();
   };

@@ -29,10 +29,14 @@ export const texts = {
   keepTags: "Keep tag values that only these calls have",
   confirm: (subject: string) => `Erase “${subject}”?`,
   confirmAction: "Erase permanently",
-  counts: (counts: Record<string, number>) =>
+  noMatch: (subject: string) => `Nothing matches “${subject}”`,
+  foundNothing: (project: string) => `Found no task or call in the project ${project}. Check the spelling and the project.`,
+  leftovers: "An erasure would still look for a budget and for ledger entries.",
+  eraseAnyway: "Erase anyway",
+  nothingMatched: "Nothing matched",
+  counts: (counts: Record<string, number | null>) =>
     Object.entries(counts)
-      .filter(([, count]) => count > 0)
-      .map(([kind, count]) => counted(count, kind.slice(0, -1).replace("_", " ")))
+      .flatMap(([kind, count]) => (count ? [counted(count, kind.slice(0, -1).replace("_", " "))] : []))
       .join(", ") || "no task or call",
   found: (counts: string, project: string) => `Found ${counts} in the project ${project}.`,
   stoppedEarly: "Counting stopped early, so the erasure may find more.",
@@ -52,13 +56,18 @@ export const texts = {
   retention: "Retention in this project",
   editRetention: "Change retention",
   retentionWarning: "Older data is deleted as soon as you save. This cannot be undone.",
+  shortenTitle: "Shorten the retention?",
+  shorten: "Delete older data",
   save: "Save",
   days: (count: number) => counted(count, "day"),
   unit: "days",
   ifEmpty: (fallback: string) => `If empty: ${fallback.toLowerCase()}.`,
+  inherited: (days: unknown) =>
+    typeof days === "number" ? `${counted(days, "day")}, the installation's period` : "The installation's period",
+  forever: "Kept forever",
   periods: {
-    task_days: { label: "Finished tasks", fallback: "The installation's period" },
-    failed_task_days: { label: "Failed tasks", fallback: "Kept forever" },
-    model_body_days: { label: "Prompts", fallback: "The installation's period" },
+    task_days: { label: "Finished tasks", setting: "retention_days_tasks" },
+    failed_task_days: { label: "Failed tasks", setting: null },
+    model_body_days: { label: "Prompts", setting: "retention_days_model_bodies" },
   },
 };

@@ -256,6 +256,16 @@ export const texts = {
     `“Raise budget” raises the limit of ${service} from ${formatMoneyPair(from, to).join(" to ")} until the budget resets.`,
   raisesOthers:
     "“Raise budget” raises each exceeded limit by the missing amount until that budget resets.",
+  budgetsReached: {
+    total: "Total budget",
+    project: "Project's budget",
+    agent: "Agent's budget",
+    task: "Task's budget",
+    run: "Run's budget",
+    user: "User's budget",
+    key: "Key's budget",
+    customer: "Customer's budget",
+  },
   allowCalls: "Allow more calls",
   moreCalls: "Additional calls",
   atCallLimit: (limit: number) =>

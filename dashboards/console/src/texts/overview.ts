@@ -45,6 +45,7 @@ export const texts = {
   kinds: {
     approval: (count: number) => counted(count, "approval", "approvals"),
     task: (count: number) => counted(count, "failure to review", "failures to review"),
+    question: (count: number) => counted(count, "question to a customer", "questions to customers"),
     run: (count: number) => counted(count, "failed run", "failed runs"),
     schedule: (count: number) => counted(count, "paused schedule", "paused schedules"),
     stop: (count: number) => counted(count, "stop or pause", "stops or pauses"),

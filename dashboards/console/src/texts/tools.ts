@@ -47,6 +47,8 @@ export const texts = {
   setRule: "Set rule",
   ruleSet: "Rule set",
   deleteRule: "Delete rule",
+  deleteRuleTitle: (pattern: string) => `Delete the rule for ${pattern}?`,
+  deleteRuleBody: "The other rules then decide, so these tools may run without approval.",
   ruleDeleted: (pattern: string) => `Rule for ${pattern} deleted`,
 
   arguments: "Arguments",

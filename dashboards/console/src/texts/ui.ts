@@ -64,6 +64,8 @@ export const texts = {
   budgets: "Budgets",
   allBudgets: "All budgets",
   resets: "Resets",
+  budgetPeriods: { day: "per day", week: "per week", month: "per month", none: "in total" },
+  typeName: (name: string) => `Type “${name}” to confirm`,
   traceback: "Traceback",
   period: "Period",
   periods: {

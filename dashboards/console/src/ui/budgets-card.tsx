@@ -12,6 +12,7 @@ export interface OverallBudget {
   budget_usd: number;
   spent_usd: number;
   held_usd: number;
+  period?: Schemas["BudgetPeriod"] | null | undefined;
   window_end?: string | null | undefined;
 }
 
@@ -30,17 +31,19 @@ export function useOverallBudgets(): OverallBudget[] | undefined {
 }
 
 /** A budget's row keeps a past period's figures until the next charge. */
-function current(label: string, budget: Schemas["Budget"]): OverallBudget {
+export function current(label: string, budget: Schemas["Budget"]): OverallBudget {
   const isPast = !!budget.window_end && Date.parse(budget.window_end) <= Date.now();
   return { ...budget, label, ...(isPast && { spent_usd: 0, held_usd: 0, window_end: null }) };
 }
 
-function Budget({ label, budget_usd, spent_usd, held_usd, window_end }: OverallBudget) {
+export function Budget({ label, budget_usd, spent_usd, held_usd, period, window_end }: OverallBudget) {
   return (
     <div role="group" aria-label={label} className="flex flex-col gap-2 text-sm">
       <div className="flex flex-wrap items-baseline gap-x-3">
         <span className="font-medium">{label}</span>
-        <Money usd={budget_usd} />
+        <span>
+          <Money usd={budget_usd} /> {period && texts.budgetPeriods[period]}
+        </span>
         {window_end && (
           <span className="ml-auto text-xs text-muted">
             {texts.resets} <Time at={window_end} />

@@ -2,7 +2,7 @@ import { type ReactNode, useState, useSyncExternalStore } from "react";
 import { texts } from "@/texts/ui";
 import { Button } from "./button";
 import { Dialog } from "./dialog";
-import { Textarea } from "./input";
+import { Input, Textarea } from "./input";
 
 interface Question {
   /** Names the thing: "Delete “Nightly report”?" */
@@ -15,6 +15,10 @@ interface Question {
   back?: string;
   /** A text that goes with it: a label, and whether it may be left out. */
   ask?: { label: string; optional?: boolean };
+  /** A name that must be typed first. */
+  name?: string | undefined;
+  /** It removes and ends nothing, so its button is not red. */
+  isHarmless?: boolean;
 }
 
 /** Null: no. `answer` is what was asked for, or empty. */
@@ -60,7 +64,9 @@ export function ConfirmHost() {
 
 function ConfirmDialog({ question }: { question: Asked }) {
   const [answer, setAnswer] = useState("");
-  const { ask } = question;
+  const [typed, setTyped] = useState("");
+  const { ask, name } = question;
+  const isUnnamed = name !== undefined && typed.trim() !== name;
   const isMissing = ask !== undefined && !ask.optional && answer.trim() === "";
   const end = (confirmed: Confirmed) => {
     show(null);
@@ -75,11 +81,12 @@ function ConfirmDialog({ question }: { question: Asked }) {
       description={question.body}
       footer={
         <>
-          <Button onClick={() => end(null)}>{question.back ?? texts.cancel}</Button>
+          <Button autoFocus={!ask} onClick={() => end(null)}>
+            {question.back ?? texts.cancel}
+          </Button>
           <Button
-            kind="primary"
-            autoFocus={!ask}
-            blocked={isMissing && `${ask.label}?`}
+            kind={question.isHarmless ? "primary" : "stop"}
+            blocked={isUnnamed ? texts.typeName(name) : isMissing && `${ask.label}?`}
             onClick={() => end({ answer: answer.trim() })}
           >
             {question.action}
@@ -87,6 +94,12 @@ function ConfirmDialog({ question }: { question: Asked }) {
         </>
       }
     >
+      {name !== undefined && (
+        <label className="flex flex-col gap-1 text-sm wrap-anywhere">
+          {texts.typeName(name)}
+          <Input value={typed} onChange={setTyped} autoComplete="off" />
+        </label>
+      )}
       {ask && (
         <label className="flex flex-col gap-1 text-sm">
           <span>

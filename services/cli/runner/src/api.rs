@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use anyhow::Result;
@@ -59,6 +59,7 @@ pub struct Api {
     key_header: &'static str,
     key: String,
     is_impatient: Arc<AtomicBool>,
+    missed_beats: Arc<AtomicU64>,
 }
 
 impl Api {
@@ -70,6 +71,7 @@ impl Api {
             key_header: "X-Agent-Key",
             key: key.trim().to_owned(),
             is_impatient: Arc::default(),
+            missed_beats: Arc::default(),
         })
     }
 
@@ -100,19 +102,32 @@ impl Api {
         F: Future<Output = Result<T, Failure>>,
     {
         let mut deadline = Instant::now() + RETRY_FOR;
+        let mut missed_beats = self.missed_beats();
         loop {
-            match send().await {
-                Err(failure) if failure.is_outage() => {
-                    if self.is_impatient.load(Ordering::Relaxed) {
-                        return Err(failure);
-                    }
-                    deadline = Instant::now() + RETRY_FOR;
-                }
-                Err(failure) if failure.is_temporary() && Instant::now() < deadline => (),
+            let failure = match send().await {
+                Err(failure) if failure.is_temporary() => failure,
                 outcome => return outcome,
+            };
+            // A request that fails while heartbeats succeed has a problem of its own.
+            if self.missed_beats() > missed_beats {
+                missed_beats = self.missed_beats();
+                deadline = Instant::now() + RETRY_FOR;
+            }
+            let is_impatient = self.is_impatient.load(Ordering::Relaxed);
+            if Instant::now() > deadline || is_impatient && failure.is_outage() {
+                return Err(failure);
             }
             sleep(Duration::from_secs(1)).await;
         }
+    }
+
+    /// How many heartbeats have met an outage.
+    pub fn missed_beats(&self) -> u64 {
+        self.missed_beats.load(Ordering::Relaxed)
+    }
+
+    pub fn note_missed_beat(&self) {
+        self.missed_beats.fetch_add(1, Ordering::Relaxed);
     }
 
     /// From now on, no request waits for the end of an outage.

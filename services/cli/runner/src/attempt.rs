@@ -60,8 +60,14 @@ impl Attempt<'_> {
             Outcome::Untrusted
         } else {
             say!("task {id}: started: {}", one_line(self.text_of("title")));
+            let missed_beats = self.api.missed_beats();
             let executed = self.execute(interrupted).await;
-            executed.unwrap_or_else(|error| Outcome::Failed(format!("{error:#}")))
+            match executed.unwrap_or_else(|error| Outcome::Failed(format!("{error:#}"))) {
+                Outcome::Failed(error) if self.api.missed_beats() > missed_beats => {
+                    Outcome::MetOutage(error)
+                }
+                outcome => outcome,
+            }
         };
         let is_final = matches!(
             outcome,
@@ -118,7 +124,6 @@ impl Attempt<'_> {
             };
             self.log(note).await;
         }
-        let missed_beats = self.leases.missed_beats();
         let starting = || format!("starting {}", self.program.executable.display());
         let mut process = Process::start(&mut command).with_context(starting)?;
 
@@ -168,11 +173,7 @@ impl Attempt<'_> {
             return Ok(Outcome::Interrupted(interruption));
         }
         let printed = format!("{}\n{errors}", output::end_of(&result, ERROR_BYTES));
-        let met_outage = self.leases.missed_beats() > missed_beats;
-        Ok(match self.diagnose(status, printed.trim()).await {
-            Outcome::Failed(error) if met_outage => Outcome::MetOutage(error),
-            outcome => outcome,
-        })
+        Ok(self.diagnose(status, printed.trim()).await)
     }
 
     /// Whether an exit status of 0 means that the work was done.

@@ -1,7 +1,6 @@
 //! Heartbeats: they extend the leases of running tasks, and find out which tasks must end.
 
 use std::collections::HashMap;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -55,7 +54,6 @@ pub struct Leases {
     running: Arc<Mutex<HashMap<Lease, Option<oneshot::Sender<Interruption>>>>>,
     /// Shared by the heartbeats in flight.
     beats: Arc<RwLock<()>>,
-    missed_beats: Arc<AtomicU64>,
 }
 
 impl Leases {
@@ -78,11 +76,6 @@ impl Leases {
         lease
             .change(api, Method::POST, "extend-lease", json!({"seconds": 1}))
             .await
-    }
-
-    /// How many heartbeats have met an outage.
-    pub fn missed_beats(&self) -> u64 {
-        self.missed_beats.load(Ordering::Relaxed)
     }
 
     pub fn requeue_all(&self, reason: &str) {
@@ -118,7 +111,7 @@ impl Leases {
             .as_ref()
             .is_none_or(|it| it.as_ref().is_err_and(Failure::is_outage))
         {
-            self.missed_beats.fetch_add(1, Ordering::Relaxed);
+            api.note_missed_beat();
         }
         outcome
     }

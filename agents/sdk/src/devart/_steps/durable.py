@@ -164,6 +164,8 @@ class Durable(Calls):
             "key": arguments.text("key", key),
             "payload": marked(self.json_form(payload, "payload")),
         }
+        if task := task_in_hand():
+            body["task_id"] = str(task.id)
         return bool(self._call("POST", "/api/events", body, read=lambda answer: answer["first"]))
 
     def begin_step(self, task: Task[Any], key: str, effect: str) -> StepPermit:

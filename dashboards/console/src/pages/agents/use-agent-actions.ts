@@ -39,6 +39,7 @@ export function useAgentActions(agent: Actionable, isPaused: boolean) {
       title: texts.pauseTitle(agent.name),
       body: texts.pauseBody,
       action: texts.pause,
+      isHarmless: true,
       ask: { label: texts.pauseReason, optional: true },
     });
     if (asked) pause.start(asked.answer);

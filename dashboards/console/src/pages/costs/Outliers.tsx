@@ -150,6 +150,7 @@ function Accept({ outlier }: { outlier: Outlier }) {
       title: texts.acceptTitle(title),
       body: texts.acceptBody,
       action: texts.acceptAction,
+      isHarmless: true,
       ask: { label: texts.acceptReason },
     });
     if (asked) accept.start(asked.answer);

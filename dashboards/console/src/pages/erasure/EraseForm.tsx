@@ -15,7 +15,11 @@ export function EraseForm({ kind, subject, onClose }: { kind: Kind; subject: str
     submit: async (values, key) => {
       const body = { [values.kind]: values.subject.trim(), keep_tags: values.keepTags };
       const preview = await api.post("/api/erasures/preview", { body });
-      const question = { title: texts.confirm(values.subject), body: describe(preview), action: texts.confirmAction };
+      const name = values.subject.trim();
+      const question =
+        preview.is_complete && isNothing(preview.counts)
+          ? { title: texts.noMatch(name), body: describeNothing(preview), action: texts.eraseAnyway, name }
+          : { title: texts.confirm(name), body: describe(preview), action: texts.confirmAction, name };
       return (await confirm(question)) && api.post("/api/erasures", { body, key });
     },
     touches: ["erasures"],
@@ -33,6 +37,13 @@ export function EraseForm({ kind, subject, onClose }: { kind: Kind; subject: str
       <Checkbox label={texts.keepTags} value={form.values.keepTags} onChange={(keepTags) => form.set({ keepTags })} />
     </FormDialog>
   );
+}
+
+export const isNothing = (counts: Schemas["ErasureCounts"]) => !Object.values(counts).some(Boolean);
+
+function describeNothing({ project, suggestions, other_projects }: Schemas["ErasurePreview"]): string {
+  const elsewhere = other_projects.length > 0 ? [texts.elsewhere(other_projects)] : [];
+  return [texts.foundNothing(project), ...suggestions, ...elsewhere, texts.leftovers].join(" ");
 }
 
 function describe(preview: Schemas["ErasurePreview"]): string {

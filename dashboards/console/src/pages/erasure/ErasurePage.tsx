@@ -4,7 +4,7 @@ import { apiQuery, type Schemas, useQuery } from "@/api";
 import { Actor, Page, useCommands, useSearch, useSetSearch } from "@/app";
 import { texts } from "@/texts/erasure";
 import { Async, Button, Card, type Column, EmptyState, Mark, Skeleton, Table, Time } from "@/ui";
-import { EraseForm, kinds } from "./EraseForm";
+import { EraseForm, isNothing, kinds } from "./EraseForm";
 import { Retention } from "./Retention";
 
 export default function ErasurePage() {
@@ -69,7 +69,9 @@ const columns: Column<Schemas["Erasure"]>[] = [
     header: texts.status,
     width: "auto",
     phone: "detail",
-    cell: ({ finished_at }) =>
-      finished_at ? <Mark state="done" label={texts.done} /> : <Mark state="working" label={texts.running} />,
+    cell: ({ finished_at, counts }) => {
+      if (!finished_at) return <Mark state="working" label={texts.running} />;
+      return isNothing(counts) ? <Mark state="off" label={texts.nothingMatched} /> : <Mark state="done" label={texts.done} />;
+    },
   },
 ];

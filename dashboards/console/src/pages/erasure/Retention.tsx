@@ -1,13 +1,24 @@
 import { useState } from "react";
 import { api, apiQuery, type Schemas, useQuery } from "@/api";
+import { wholeList } from "@/live";
 import { texts } from "@/texts/erasure";
-import { Async, Button, Card, Field, FormDialog, KeyValues, NumberInput, Skeleton, useForm } from "@/ui";
+import { Async, Button, Card, Field, FormDialog, KeyValues, NumberInput, Skeleton, useConfirm, useForm } from "@/ui";
 
 const periods = Object.keys(texts.periods) as (keyof typeof texts.periods)[];
+
+/** Describes what applies where the project sets no period. */
+function useFallback() {
+  const settings = useQuery(wholeList("/api/settings")).data;
+  return (period: (typeof periods)[number]) => {
+    const { setting } = texts.periods[period];
+    return setting ? texts.inherited(settings?.find(({ key }) => key === setting)?.value) : texts.forever;
+  };
+}
 
 /** The project's retention periods. */
 export function Retention() {
   const retention = useQuery(apiQuery("/api/retention"));
+  const fallbackOf = useFallback();
   const [isEditing, setEditing] = useState(false);
   return (
     <Card title={texts.retention} actions={<Button onClick={() => setEditing(true)}>{texts.editRetention}</Button>}>
@@ -17,7 +28,7 @@ export function Retention() {
             <KeyValues
               items={periods.map((period) => [
                 texts.periods[period].label,
-                days[period] ? texts.days(days[period]) : texts.periods[period].fallback,
+                days[period] ? texts.days(days[period]) : fallbackOf(period),
               ])}
             />
             {isEditing && <RetentionForm initial={days} onClose={() => setEditing(false)} />}
@@ -29,11 +40,18 @@ export function Retention() {
 }
 
 function RetentionForm({ initial, onClose }: { initial: Schemas["Retention"]; onClose: () => void }) {
+  const confirm = useConfirm();
+  const fallbackOf = useFallback();
   const form = useForm({
     initial,
-    submit: (body, key) => api.put("/api/retention", { body, key }),
+    submit: async (body, key) => {
+      const isShorter = periods.some((it) => (body[it] ?? Infinity) < (initial[it] ?? Infinity));
+      if (isShorter && !(await confirm({ title: texts.shortenTitle, body: texts.retentionWarning, action: texts.shorten }))) return false;
+      await api.put("/api/retention", { body, key });
+      return true;
+    },
     touches: ["retention"],
-    onDone: onClose,
+    onDone: (isSaved) => isSaved && onClose(),
   });
   return (
     <FormDialog
@@ -41,13 +59,12 @@ function RetentionForm({ initial, onClose }: { initial: Schemas["Retention"]; on
       onOpenChange={onClose}
       form={form}
       title={texts.retention}
-      description={texts.retentionWarning}
       action={texts.save}
     >
       {periods.map((period) => {
-        const { label, fallback } = texts.periods[period];
+        const { label } = texts.periods[period];
         return (
-          <Field key={period} form={form} name={period} label={label} hint={texts.ifEmpty(fallback)}>
+          <Field key={period} form={form} name={period} label={label} hint={texts.ifEmpty(fallbackOf(period))}>
             {(bind) => <NumberInput {...bind} value={bind.value ?? null} after={texts.unit} />}
           </Field>
         );

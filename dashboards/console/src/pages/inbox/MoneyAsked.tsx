@@ -1,7 +1,8 @@
-import { type Schemas, useIsBudgetHidden } from "@/api";
+import { apiQuery, type Schemas, useIsBudgetHidden, useQuery } from "@/api";
 import { EntityLink, Section } from "@/app";
 import { texts } from "@/texts/inbox";
 import { MoneyBar, Time } from "@/ui";
+import { Budget, current } from "@/ui/budgets-card";
 import { raisedLimit, refusalOf } from "./budget";
 import { useServices } from "./TaskContent";
 
@@ -12,12 +13,14 @@ export function MoneyAsked({ approval }: { approval: Schemas["Approval"] }) {
   const service = useServices()?.find((it) => it.id === refusal.service_id);
   const isHidden = useIsBudgetHidden();
   const raised = service ? raisedLimit(service, needed) : null;
+  const isOther = refusal.scope !== undefined && Object.hasOwn(texts.budgetsReached, refusal.scope);
   return (
     <Section title={texts.budgetTitle}>
       <p className="text-base">
         {texts.needs(needed, service?.name ?? texts.aService)} {sentence(refusal.reason)}
       </p>
-      {service && (
+      {isOther && <Reached scope={refusal.scope as Schemas["BudgetScope"]} id={refusal.scope_id} />}
+      {service && (!isOther || raised !== null) && (
         <div className="flex flex-col gap-2 rounded border p-3 text-sm">
           <div className="flex justify-between gap-3">
             <EntityLink kind="service" id={service.id} className="font-medium hover:underline">
@@ -40,12 +43,23 @@ export function MoneyAsked({ approval }: { approval: Schemas["Approval"] }) {
         </div>
       )}
       <p className="text-sm text-muted">
-        {service && raised !== null
+        {service && raised !== null && !isOther
           ? texts.raises(service.name, service.budget_usd ?? 0, raised)
           : texts.raisesOthers}{" "}
         {texts.rejectCancels}
       </p>
     </Section>
+  );
+}
+
+/** The budget that refused, if the user may read it. */
+function Reached({ scope, id }: { scope: Schemas["BudgetScope"]; id: string | undefined }) {
+  const budget = useQuery(apiQuery("/api/budgets", { query: { scope, scope_id: id } })).data?.items[0];
+  if (!budget) return null;
+  return (
+    <div className="rounded border p-3">
+      <Budget {...current(texts.budgetsReached[scope], budget)} />
+    </div>
   );
 }
 

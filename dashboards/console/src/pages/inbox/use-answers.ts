@@ -44,7 +44,7 @@ export function useAnswers(onAnswered: (item: InboxItem, outcomes: ReadonlySet<s
     const { item, wish } = given;
     if (item.kind === "stop" && wish === "yes" && stopOf(item).scope === "all") {
       const title = texts.releaseAll;
-      const isSure = await confirm({ title, body: texts.releaseBody(item.why), action: texts.release });
+      const isSure = await confirm({ title, body: texts.releaseBody(item.why), action: texts.release, isHarmless: true });
       if (!isSure) return;
     }
     action.start(given);

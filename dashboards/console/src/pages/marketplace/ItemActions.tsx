@@ -109,7 +109,7 @@ function useJudgement(item: Schemas["WholeItem"]): (status: Status) => void {
       judge.start({ status, reason: null });
       return;
     }
-    void confirm({ ...questions[status], ask: { label: texts.reason, optional: true } }).then(
+    void confirm({ ...questions[status], ask: { label: texts.reason, optional: true }, isHarmless: true }).then(
       (confirmed) => confirmed && judge.start({ status, reason: confirmed.answer || null }),
     );
   };

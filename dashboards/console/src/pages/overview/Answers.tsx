@@ -97,7 +97,7 @@ function Waiting({ overview }: { overview: Overview }) {
   const { waiting } = overview;
   const mayDecide = useCan()("supervisor");
   const count = waiting.reduce((sum, it) => sum + it.items, 0);
-  const kinds = waiting.map((it) => texts.kinds[it.kind]?.(it.items)).filter(Boolean);
+  const kinds = waiting.map((it) => texts.kinds[it.kind]?.(it.items) ?? `${it.items} ${it.kind}`);
   return (
     <Answer
       question={mayDecide ? texts.waiting : texts.waitingOthers}

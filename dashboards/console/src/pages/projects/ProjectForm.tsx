@@ -1,6 +1,6 @@
 import { api, type Schemas } from "@/api";
 import { texts } from "@/texts/projects";
-import { Field, FormDialog, Input, MoneyInput, Select, useForm } from "@/ui";
+import { Field, FormDialog, Input, MoneyInput, Select, toast, useConfirm, useForm } from "@/ui";
 import { periods } from "./fields";
 
 interface ProjectFormProps {
@@ -12,6 +12,7 @@ interface ProjectFormProps {
 /** Creates a project with its budget, or sets the budget of an existing project. */
 export function ProjectForm({ project, budget, onClose }: ProjectFormProps) {
   const title = project ? texts.setBudget : texts.create;
+  const confirm = useConfirm();
   const form = useForm({
     initial: { name: "", budget_usd: budget?.budget_usd ?? null, period: budget?.period ?? "month" },
     submit: async ({ name, budget_usd, period }, key) => {
@@ -21,14 +22,19 @@ export function ProjectForm({ project, budget, onClose }: ProjectFormProps) {
       } else if (budget && limit) {
         await api.put("/api/budgets/{id}", { path: { id: budget.id }, body: limit, key });
       } else if (budget) {
+        if (!(await confirm({ title: texts.removeBudgetTitle, body: texts.removeBudgetBody, action: texts.removeBudget }))) return false;
         await api.delete("/api/budgets/{id}", { path: { id: budget.id }, key });
       } else if (limit) {
         await api.post("/api/budgets", { body: { scope: "project", scope_id: project.id, ...limit }, key });
       }
+      return true;
     },
     touches: ["projects", "budgets"],
-    done: project ? texts.updated : texts.created,
-    onDone: onClose,
+    onDone: (isSaved) => {
+      if (!isSaved) return;
+      toast({ title: project ? texts.updated : texts.created, kind: "done" });
+      onClose();
+    },
   });
   return (
     <FormDialog open onOpenChange={onClose} form={form} title={title} action={title}>

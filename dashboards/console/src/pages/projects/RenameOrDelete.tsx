@@ -16,7 +16,7 @@ export function RenameOrDelete({ name }: { name: string }) {
     onDone: () => location.replace(inProject(project, "/projects")),
   });
   const ask = async () => {
-    if (await confirm({ title: texts.deleteTitle(name), body: texts.deleteBody, action: texts.deleteProject })) remove.start();
+    if (await confirm({ title: texts.deleteTitle(name), body: texts.deleteBody, action: texts.deleteProject, name })) remove.start();
   };
   return (
     <>

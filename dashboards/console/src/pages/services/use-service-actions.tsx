@@ -52,6 +52,7 @@ export function useServiceActions(service: ServiceStatus, isPaused: boolean) {
       title: texts.pauseTitle(service.name),
       body: texts.pauseBody,
       action: texts.pause,
+      isHarmless: true,
       ask: { label: texts.reason, optional: true },
     });
     if (asked) pause.start(asked.answer);

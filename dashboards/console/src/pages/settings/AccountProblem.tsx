@@ -10,7 +10,7 @@ export function AccountProblem({ account: { id, name, keys } }: { account: Schem
     touches: ["service-accounts"],
   });
   const ask = async () => {
-    if (await confirm({ title: texts.adoptTitle(name), body: texts.adoptBody, action: texts.adoptAction })) adopt.start();
+    if (await confirm({ title: texts.adoptTitle(name), body: texts.adoptBody, action: texts.adoptAction, isHarmless: true })) adopt.start();
   };
   const hasKeys = keys.some(({ expires_at }) => !expires_at || Date.parse(expires_at) > Date.now());
   const action = hasKeys && (

@@ -18,6 +18,7 @@ import {
   Skeleton,
   Table,
   useAction,
+  useConfirm,
 } from "@/ui";
 import { inOrder, type Rule } from "./rule";
 import { RuleForm } from "./RuleForm";
@@ -131,12 +132,16 @@ function Actions({ rule: { id, repository }, edit }: { rule: Rule; edit: () => v
     touches: ["github"],
     done: words.removed(repository),
   });
+  const confirm = useConfirm();
+  const ask = async () => {
+    if (await confirm({ title: words.removeTitle(repository), action: words.remove })) remove.start();
+  };
   return (
     <Menu
       trigger={<IconButton icon={Ellipsis} size="sm" label={texts.actionsFor(repository)} />}
       items={[
         { label: words.edit, icon: Pencil, needs: "installation", run: edit },
-        { label: words.remove, icon: Trash2, needs: "installation", run: () => remove.start() },
+        { label: words.remove, icon: Trash2, needs: "installation", run: () => void ask() },
       ]}
     />
   );

@@ -1,6 +1,6 @@
 import { api, isSameJson, type Schemas } from "@/api";
 import { texts } from "@/texts/settings";
-import { Button, FormDialog, type JsonSchema, SchemaFields, useAction, useForm } from "@/ui";
+import { Button, FormDialog, type JsonSchema, SchemaFields, toast, useAction, useConfirm, useForm } from "@/ui";
 import { allowedWords, valueWords } from "./value";
 
 interface SettingFormProps {
@@ -8,21 +8,34 @@ interface SettingFormProps {
   onClose: () => void;
 }
 
+/** Asks before a retention period gets shorter. Resolves to whether the change may be made. */
+function useConsent({ key, value }: Schemas["Setting"]) {
+  const confirm = useConfirm();
+  return async (next: unknown) =>
+    !(key.startsWith("retention_") && Number(next) < Number(value)) ||
+    !!(await confirm({ title: texts.shortenTitle, body: texts.shortenBody, action: texts.shorten }));
+}
+
 /** A setting's value, by an input that its schema makes. It counts at once. */
 export function SettingForm({ setting, onClose }: SettingFormProps) {
   const { key, unit, description, default_value } = setting;
   const path = { key };
+  const consents = useConsent(setting);
   const form = useForm({
     initial: { value: setting.value },
     check: ({ value }) => ({ value: value === undefined ? texts.missing : undefined }),
     submit: async ({ value }, key) => {
       // Others may have set it meanwhile.
       if (isSameJson(value, setting.value)) return setting;
+      if (!(await consents(value))) return null;
       return api.put("/api/settings/{key}", { path, body: { value }, key });
     },
     touches: ["settings"],
-    done: texts.saved(key),
-    onDone: onClose,
+    onDone: (saved) => {
+      if (saved === null) return;
+      toast({ title: texts.saved(key), kind: "done" });
+      onClose();
+    },
   });
   const { value, error } = form.field("value");
   return (
@@ -63,6 +76,7 @@ function inputSchema({ schema, unit }: Schemas["Setting"]): JsonSchema {
 
 function ToDefault({ setting, onDone }: { setting: Schemas["Setting"]; onDone: () => void }) {
   const { key, value, default_value } = setting;
+  const consents = useConsent(setting);
   const reset = useAction({
     run: (_, idempotency) =>
       api.delete("/api/settings/{key}", { path: { key }, key: idempotency }),
@@ -72,7 +86,7 @@ function ToDefault({ setting, onDone }: { setting: Schemas["Setting"]; onDone: (
   });
   if (isSameJson(value, default_value)) return null;
   return (
-    <Button kind="quiet" isBusy={reset.isBusy} onClick={() => reset.start()}>
+    <Button kind="quiet" isBusy={reset.isBusy} onClick={() => void consents(default_value).then((isSure) => isSure && reset.start())}>
       {texts.toDefault}
     </Button>
   );

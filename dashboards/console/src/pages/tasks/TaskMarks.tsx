@@ -10,6 +10,7 @@ import {
   Wallet,
   Workflow,
 } from "lucide-react";
+import { useStops } from "@/app";
 import { texts } from "@/texts/tasks";
 import { Badge, Tooltip } from "@/ui";
 import { isWait, type Wait as WaitKind, waitWords } from "@/ui/waits";
@@ -51,6 +52,8 @@ interface TaskMarksProps {
 
 /** What is special about a task, in small signs. */
 export function TaskMarks({ task: { waits_for: wait, ...task }, withoutWait = false }: TaskMarksProps) {
+  const stops = useStops().data?.stops ?? [];
+  const isPaused = !task.finished_at && stops.some(({ scope_id }) => scope_id && [task.id, task.workflow_run_id].includes(scope_id));
   const marks = [
     !withoutWait && isWait(wait) && { ...signs[wait], text: waitWords[wait] },
     task.is_flagged && { icon: Flame, tone: "text-person", text: texts.marks.flagged },
@@ -58,13 +61,18 @@ export function TaskMarks({ task: { waits_for: wait, ...task }, withoutWait = fa
     task.workflow_run_id && { icon: Workflow, tone: "text-muted", text: texts.marks.run },
     task.parent_task_id && { icon: CornerDownRight, tone: "text-muted", text: texts.marks.child },
   ];
-  return marks.map(
-    (mark) =>
-      mark && (
-        <Tooltip key={mark.text} text={mark.text}>
-          <mark.icon role="img" aria-label={mark.text} className={`size-4 shrink-0 ${mark.tone}`} />
-        </Tooltip>
-      ),
+  return (
+    <>
+      {isPaused && <Badge tone="amber">{texts.marks.paused}</Badge>}
+      {marks.map(
+        (mark) =>
+          mark && (
+            <Tooltip key={mark.text} text={mark.text}>
+              <mark.icon role="img" aria-label={mark.text} className={`size-4 shrink-0 ${mark.tone}`} />
+            </Tooltip>
+          ),
+      )}
+    </>
   );
 }
 

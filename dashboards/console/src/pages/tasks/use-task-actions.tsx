@@ -67,6 +67,7 @@ export function useTaskActions() {
         title: texts.trustTitle(title),
         body: texts.trustBody,
         action: texts.trust,
+        isHarmless: true,
         ask: { label: texts.reason },
       });
       if (!sure) return;
@@ -78,6 +79,7 @@ export function useTaskActions() {
         title: texts.unflagTitle,
         body: texts.unflagBody,
         action: texts.unflag,
+        isHarmless: true,
         ask: { label: texts.reason },
       });
       if (!sure) return;

@@ -1,7 +1,7 @@
 import { Pencil, Trash2 } from "lucide-react";
 import { api, type Schemas } from "@/api";
 import { texts } from "@/texts/tools";
-import { Card, type Column, IconButton, Table, useAction } from "@/ui";
+import { Card, type Column, IconButton, Table, useAction, useConfirm } from "@/ui";
 import { actionColumn } from "./action-column";
 import type { NewRule } from "./RuleForm";
 
@@ -58,5 +58,9 @@ function Delete({ rule: { id, pattern } }: { rule: Rule }) {
     touches: ["tools"],
     done: texts.ruleDeleted(pattern),
   });
-  return <IconButton size="sm" icon={Trash2} label={texts.deleteRule} needs="admin" isBusy={isBusy} onClick={() => start()} />;
+  const confirm = useConfirm();
+  const ask = async () => {
+    if (await confirm({ title: texts.deleteRuleTitle(pattern), body: texts.deleteRuleBody, action: texts.deleteRule })) start();
+  };
+  return <IconButton size="sm" icon={Trash2} label={texts.deleteRule} needs="admin" isBusy={isBusy} onClick={() => void ask()} />;
 }

@@ -26,7 +26,7 @@ pub struct NewErasure {
     pub keep_tags: bool,
 }
 
-/// How much an erasure has found.
+/// How much an erasure has found. If all are 0 at its end, nothing matched.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct ErasureCounts {
     pub tasks: i64,
@@ -35,6 +35,9 @@ pub struct ErasureCounts {
     pub tool_calls: i64,
     pub approvals: i64,
     pub files: i64,
+    /// Budgets and ledger entries. Present only if no task or call matched.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub records: Option<i64>,
 }
 
 /// What an erasure would remove.
@@ -48,6 +51,8 @@ pub struct ErasurePreview {
     pub is_complete: bool,
     /// The user's other projects, each of which needs its own erasure.
     pub other_projects: Vec<String>,
+    /// If nothing matched: similar customers and tags, also in your other projects.
+    pub suggestions: Vec<String>,
 }
 
 /// An erasure and its progress.

@@ -159,7 +159,15 @@ async fn download_file(
     Id(id): Id,
     FileId(file_id): FileId,
 ) -> ApiResult<Response> {
-    let all = data::list(&mut *access.begin().await?, id, access.token()).await?;
+    let all = {
+        let mut db = access.begin().await?;
+        let all = data::list(&mut db, id, access.token()).await?;
+        // A refusal must come before the response's status, and the first part is read after it.
+        if let Some(file) = all.iter().find(|it| it.id == file_id) {
+            data::read(&mut db, id, file_id, file.size, access.token()).await?;
+        }
+        all
+    };
     let missing = || ApiError::not_found(format!("The task has no file with the id {file_id}."));
     let file = all.into_iter().find(|file| file.id == file_id);
     let TaskFile { name, size, .. } = file.ok_or_else(missing)?;

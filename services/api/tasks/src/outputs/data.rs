@@ -32,6 +32,19 @@ pub async fn get(
     Ok(output)
 }
 
+/// Refuses a caller who may not read the task's stream.
+pub async fn check_content(
+    db: &mut PgConnection,
+    task_id: Uuid,
+    token: Option<&str>,
+) -> sqlx::Result<()> {
+    if token.is_some() {
+        return get(db, task_id, token).await.map(drop);
+    }
+    let query = sqlx::query("select devart.check_content_access($1)");
+    query.bind(task_id).execute(db).await.map(drop)
+}
+
 pub async fn cancel(db: &mut PgConnection, task_id: Uuid, token: &str) -> sqlx::Result<()> {
     let query = sqlx::query("select devart_private.cancel_by_token($1, $2)");
     query.bind(task_id).bind(token).execute(db).await.map(drop)

@@ -58,7 +58,7 @@ const AWAIT_CHILDREN: &str = "
     select devart.await_children(
         $1, $2, coalesce($3, now() + make_interval(secs => coalesce($5::float8, 604800))), $4)";
 
-const EMIT: &str = "select devart.emit_event($1, $2, $3)";
+const EMIT: &str = "select devart.emit_event($1, $2, $3, $4)";
 
 impl Listed for Step {
     type Place = String;
@@ -204,6 +204,7 @@ pub async fn emit(db: &mut PgConnection, event: &NewEvent) -> sqlx::Result<Emitt
         .bind(&event.name)
         .bind(event.payload.as_ref().map(GivenJson::argument))
         .bind(&event.key)
+        .bind(event.task_id)
         .fetch_one(db)
         .await?;
     Ok(emitted)

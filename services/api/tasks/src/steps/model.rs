@@ -192,6 +192,8 @@ pub struct NewEvent {
     /// Passed to the waiting tasks.
     #[schema(value_type = Option<Value>)]
     pub payload: Option<TaskJson>,
+    /// The task that emits it. Erasing that task erases the event.
+    pub task_id: Option<Uuid>,
 }
 
 /// What an event did.

@@ -71,7 +71,7 @@ async fn read(
     let (version, seq) = last_event(&headers).ok_or_else(|| {
         ApiError::invalid("Last-Event-ID", "Last-Event-ID must be the id of an event")
     })?;
-    outputs::data::get(&mut *access.begin().await?, task_id, access.token()).await?;
+    outputs::data::check_content(&mut *access.begin().await?, task_id, access.token()).await?;
     let reader = Reader {
         _permit: access.last(&state).await?,
         state,

@@ -99,10 +99,14 @@ pub async fn run(command: Budget) -> Result<()> {
         }
         Budget::Remove(owner) if owner.is_members() => {
             let remote = Remote::to_change().await?;
+            let before = remote.get(MEMBER_DEFAULT).await?;
             remote
                 .put(MEMBER_DEFAULT, &json!({"budget_usd": null}))
                 .await?;
-            say!("Removed the default budget per member.");
+            match before["budget_usd"].is_null() {
+                true => say!("Nothing changed: members have no default budget."),
+                false => say!("Removed the default budget per member."),
+            }
         }
         Budget::Remove(owner) => {
             let remote = Remote::to_change().await?;

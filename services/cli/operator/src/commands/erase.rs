@@ -5,19 +5,21 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use clap::Args;
+use devart_common::output::one_line;
 use serde_json::{Value, json};
 
 use crate::remote::Remote;
 use crate::table::plain;
 
 const PATH: &str = "/api/erasures";
-const KINDS: [&str; 6] = [
+const KINDS: [&str; 7] = [
     "tasks",
     "runs",
     "model_calls",
     "tool_calls",
     "approvals",
     "files",
+    "records",
 ];
 
 /// The arguments of the command.
@@ -28,6 +30,9 @@ pub struct Erase {
     /// Keep the values of other tags that only the erased calls have
     #[arg(long)]
     keep_tags: bool,
+    /// Exit with an error if nothing matched
+    #[arg(long)]
+    require_match: bool,
     /// Do not ask for confirmation
     #[arg(long, short)]
     yes: bool,
@@ -68,14 +73,19 @@ pub async fn run(command: Erase) -> Result<()> {
     }
     let id = plain(&remote.post(PATH, &body).await?["id"]);
     say!("Erasing. This continues on the server if you press Ctrl-C.");
-    match in_words(&follow(&remote, &id).await?) {
+    let erased = in_words(&follow(&remote, &id).await?);
+    match &erased {
         Some(counts) => say!("Erased {counts}."),
-        None => say!("Done. No task or call matched."),
+        None => say!("Nothing matched, so nothing was erased."),
     }
     let others = preview["other_projects"].as_array().into_iter().flatten();
     for project in others.map(plain) {
         say!("The user may also have data in {project}. Repeat this with --project {project}.");
     }
+    ensure!(
+        erased.is_some() || !command.require_match,
+        "nothing matched"
+    );
     Ok(())
 }
 
@@ -86,6 +96,9 @@ fn describe(preview: &Value) {
         None => say!(
             "Found no task or call in the project {project}. Check the spelling and --project."
         ),
+    }
+    for suggestion in preview["suggestions"].as_array().into_iter().flatten() {
+        say!("{}", one_line(&plain(suggestion)));
     }
     if preview["is_complete"] == false {
         say!("Counting stopped early, so the erasure may find more.");

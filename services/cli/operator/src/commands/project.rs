@@ -166,8 +166,13 @@ pub async fn run(command: Project) -> Result<()> {
             say!("Archived {name}. To undo: devart project restore {name}");
         }
         Project::Restore(Named { name }) => {
+            let projects = items("/api/projects").await?;
+            let is_active = |it: &Value| it["name"] == name && it["archived_at"].is_null();
             update(&name, &json!({"archived": false})).await?;
-            say!("Restored {name}.");
+            match projects.iter().any(is_active) {
+                true => say!("Nothing changed: {name} is not archived."),
+                false => say!("Restored {name}."),
+            }
         }
         Project::Member(command) => member(command).await?,
         Project::Billing(command) => billing(command).await?,
@@ -270,8 +275,12 @@ async fn billing(command: Billing) -> Result<()> {
         }
         Billing::Remove(user) => {
             let remote = Remote::to_change().await?;
+            let before = remote.get(LIST).await?;
             remote.delete(&path_in(LIST, &user.email)).await?;
-            say!("{} is no longer a billing user.", user.email);
+            match remote.get(LIST).await? == before {
+                true => say!("Nothing changed: {} is not a billing user.", user.email),
+                false => say!("{} is no longer a billing user.", user.email),
+            }
         }
     }
     Ok(())

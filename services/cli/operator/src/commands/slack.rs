@@ -48,6 +48,9 @@ pub async fn run(command: Slack) -> Result<()> {
                 .await?;
             say!("Connected {channel}. If the app is not in it yet, send /invite @devart there.");
         }
+        Slack::Disconnect if status["channel"].is_null() => {
+            say!("Nothing changed: the project has no Slack channel.");
+        }
         Slack::Disconnect => {
             remote.delete("/api/slack/channel").await?;
             say!("Disconnected the project from Slack.");
@@ -55,6 +58,9 @@ pub async fn run(command: Slack) -> Result<()> {
         Slack::Link => {
             let code = plain(&remote.post_empty("/api/me/slack-link").await?["code"]);
             say!("Within ten minutes, send this in Slack: /devart link {code}");
+        }
+        Slack::Unlink if status["is_linked"] == false => {
+            say!("Nothing changed: your Slack account is not linked.");
         }
         Slack::Unlink => {
             remote.delete("/api/me/slack-link").await?;

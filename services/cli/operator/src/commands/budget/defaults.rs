@@ -23,9 +23,12 @@ pub async fn change(scope: &str, limit: Option<(Decimal, &str)>) -> Result<()> {
         "tasks" => json!({"task_budget_usd": amount}),
         _ => json!({"task_call_limit": amount}),
     };
-    let defaults = Remote::to_change().await?.put(PATH, &changes).await?;
+    let remote = Remote::to_change().await?;
+    let before = remote.get(PATH).await?;
+    let defaults = remote.put(PATH, &changes).await?;
     match limit {
         Some(_) => print(defaults),
+        None if defaults == before => say!("Nothing changed: no such limit is set."),
         None => say!("Removed the limit."),
     }
     Ok(())
