@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
@@ -217,7 +217,9 @@ test("the example needs no message store", async (t) => {
 });
 
 test("the example's start runs it, and a message can decline a question", async (t) => {
-  const env = { ...process.env, DEVART_ROOT: root, ON_QUESTION: "decline" };
+  const env = { ...process.env, DEVART_ROOT: root, DEVART_TOKEN: ADMIN_TOKEN, ON_QUESTION: "decline" };
+  // `devart setup` has installed the packages, so a newer checkout must not cause `npm ci`.
+  utimesSync(`${cwd}/node_modules/.package-lock.json`, new Date(), new Date());
   // It must stop its two processes before `start` kills it.
   t.after(async () => {
     example.child.kill();

@@ -60,7 +60,7 @@ async function readMessage(request: Request): Promise<ChatMessage & { files: Fil
     // eslint-disable-next-line @typescript-eslint/no-deprecated -- the SDK has no dependencies
     const form = await request.formData();
     const { id, text, replaces } = JSON.parse(form.get("message") as string) as ChatMessage;
-    return { id, text, replaces, files: form.getAll("file").filter((it) => typeof it !== "string") };
+    return { id, text, replaces, files: form.getAll("file").filter((it) => it instanceof File) };
   } catch {
     throw new ApiError("malformed_request", 400, "the request must be a form with the field message");
   }

@@ -33,6 +33,7 @@ type Call = { toolName: string; input: unknown } &
 const MEDIA = /^(image\/(png|jpeg|gif|webp)|application\/pdf)$/;
 const TEXT = /^(text\/.*|application\/(.*\+)?(json|xml))$/;
 const MAX_BYTES = { media: 16 * 2 ** 20, text: 256 * 1024 };
+const MAX_FAILED_CHARACTERS = 10_000;
 
 /**
  * Returns the earlier turns with their text, tool calls, results and files, followed by the task's
@@ -44,18 +45,27 @@ export async function modelMessages(
 ): Promise<ModelMessage[]> {
   const [turns, files] = await Promise.all([task.transcripts({ limit }), task.files()]);
   const room = { ...MAX_BYTES };
-  const userMessage = async (text: string, files: TaskFile[]): Promise<ModelMessage> => {
-    const content: UserPart[] = [];
-    for (const file of files) content.push(await attachment(task, file, room));
-    return { role: "user", content: [...content, { type: "text", text }] };
-  };
   // Newest first, so that the oldest files are left out.
-  const messages = [await userMessage(task.message, files)];
+  const messages = [await userMessage(task, task.message, files, room)];
   for (const turn of turns.toReversed()) {
     const answer = await convertToModelMessages([await stepsOf(turn)], { tools });
-    messages.unshift(await userMessage(turn.message, turn.files), ...answer);
+    // The provider may have refused a failed turn's input, and would refuse it again.
+    const question = await (turn.output.status === "FAILED"
+      ? userMessage(task, shortened(turn.message), turn.files, { media: 0, text: 0 })
+      : userMessage(task, turn.message, turn.files, room));
+    messages.unshift(question, ...answer);
   }
   return messages;
+}
+
+function shortened(text: string): string {
+  return text.length > MAX_FAILED_CHARACTERS ? `${storable(text.slice(0, MAX_FAILED_CHARACTERS))} [shortened]` : text;
+}
+
+async function userMessage(task: Task, text: string, files: TaskFile[], room: typeof MAX_BYTES): Promise<ModelMessage> {
+  const content: UserPart[] = [];
+  for (const file of files) content.push(await attachment(task, file, room));
+  return { role: "user", content: [...content, { type: "text", text }] };
 }
 
 async function attachment(task: Task, file: TaskFile, room: typeof MAX_BYTES): Promise<UserPart> {

@@ -111,6 +111,20 @@ describe("chats", { concurrency: true, timeout: 120_000 }, () => {
     ]);
   });
 
+  it("keeps the input that a provider may have refused from later turns", async (t) => {
+    const { run, backend } = await setUp(t);
+    await app.tasks.create("x".repeat(2 ** 20), { ...backend.options, files: [new File(["broken"], "a.png")] });
+    const next = await app.tasks.create("Hello?", backend.options);
+    await run(() => Promise.reject(new TaskFailed("too long", { retryable: false })));
+    await run(async (task) => contents(await modelMessages(task)).map((it) => it.text));
+    assert.deepEqual(await next.result(), [
+      "[The file a.png (image/png, 6 bytes) is attached, but not shown.]",
+      `${"x".repeat(10_000)} [shortened]`,
+      "[This turn failed.]",
+      "Hello?",
+    ]);
+  });
+
   it("replaces turns when a message is edited or regenerated, also while they run", async (t) => {
     const { run, load } = await setUp(t);
     const echo = async (task) => contents(await modelMessages(task)).map((it) => it.text).join(" ");

@@ -24,7 +24,7 @@ def outline(items: list[Any]) -> list[Any]:
     return [it.get("content") or it.get("output") or (it["name"], it["arguments"]) for it in items]
 
 
-def test_a_failed_turn_keeps_its_text_calls_and_files(
+def test_a_failed_turn_keeps_its_text_and_calls_but_no_large_input(
     admin: Admin, application: Devart, create: Create, client: Client
 ) -> None:
     @client.tool(effect="once")
@@ -44,17 +44,21 @@ def test_a_failed_turn_keeps_its_text_calls_and_files(
             model.responses.create(model=name, input=items)
         return items
 
-    chat, name = str(uuid.uuid4()), admin.add_model()
+    chat, name = str(uuid.uuid4()), admin.add_model()["name"]
     files = {"a.webp": b"RIFF", "b.txt": "Kettle", "c.zip": b"PK"}
-    create("Refund it", conversation=chat, files=files)
+    create("Look", conversation=chat, files=files)
+    create("x" * 70_000, conversation=chat, files={"d.png": b"broken"})
     task = create("Again", conversation=chat)
+    client.run(lambda _: "Nice", max_tasks=1)
     client.run(first, max_tasks=1)
     client.run(second, max_tasks=1)
     items = task.result(0)
-    (image, text, archive, message), *rest = outline(items)
+    (image, text, archive, message), answer, (broken, long), *rest = outline(items)
     assert image["image_url"] == "data:image/webp;base64,UklGRg=="
-    assert (text["text"], message["text"]) == ("[File b.txt]\nKettle", "Refund it")
+    assert (text["text"], message["text"]) == ("[File b.txt]\nKettle", "Look")
     assert "not shown" in archive["text"]
+    assert "not shown" in broken["text"]
+    assert (answer, long["text"]) == ("Nice", "x" * 10_000 + " [shortened]")
     assert rest == [
         ("refund", '{"order":7}'),
         "Refunded 7",
@@ -62,9 +66,9 @@ def test_a_failed_turn_keeps_its_text_calls_and_files(
         '[This turn failed. The step "email" took effect.]',
         "Again",
     ]
-    assert items[1]["call_id"] == items[2]["call_id"]
+    assert items[3]["call_id"] == items[4]["call_id"]
     shown = application.tasks.transcripts(chat)
-    assert [it["chunks"] for it in shown] == [["It is refun"], []]
+    assert [it["chunks"] for it in shown] == [[], ["It is refun"], []]
     assert "Refunded" not in json.dumps(shown)
     assert application.tasks.transcripts(chat, customer="eve") == []
 

@@ -17,7 +17,10 @@ declare
     v_last record;
 begin
     loop
-        select c.turn, (select t.customer from devart.tasks t where t.id = c.task_id) into v_last
+        -- If a replacement was deleted, what it replaced must stay hidden from the new turn.
+        select greatest(c.turn, c.replaced_by - 1) as turn,
+            (select t.customer from devart.tasks t where t.id = c.task_id)
+        into v_last
         from devart_private.conversation_turns c
         where c.key_id = v_key_id and not c.is_copy order by c.turn desc limit 1;
         if found and v_last.customer is distinct from p_task.customer then

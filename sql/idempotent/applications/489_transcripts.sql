@@ -1,5 +1,24 @@
 -- Transcripts: what each turn of a conversation showed its customer, and which tools it called.
 
+-- The JSON text of a string or a delta, up to its opening quote. Null for any other chunk, and for
+-- a delta with further members. A regular expression takes several times as long.
+create or replace function devart_private.head_of_chunk(p_chunk text)
+returns text language plpgsql immutable strict
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key text := case
+        when p_chunk like '{"type":"text-delta",%"}' or p_chunk like '{"type":"reasoning-delta",%"}'
+            then '","delta":"'
+        when p_chunk like '{"type":"tool-input-delta",%"}' then '","inputTextDelta":"' end;
+    v_length int := nullif(strpos(p_chunk, v_key), 0) + length(v_key) - 1;
+begin
+    return case when p_chunk like '"%"' then '"'
+        when strpos(replace(replace(
+            left(substr(p_chunk, v_length + 1), -2), e'\\\\', ''), e'\\"', ''), '"') = 0
+        then left(p_chunk, v_length) end;
+end
+$$;
+
 -- The chunks that readers of the stream get, with each run of text or of deltas joined into one.
 -- They are handled as text, since jsonb refuses the null character and half a surrogate pair.
 create or replace function devart_private.joined_chunks(p_task_id uuid)
@@ -7,8 +26,6 @@ returns text[] language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
-    v_delta constant text := '^[{]"type":"(?:text|reasoning|tool-input)-delta",'
-        || '"(?:id|toolCallId)":"[^"]*","(?:delta|inputTextDelta)":"';
     v_attempt bigint;
 begin
     -- As in poll_streams.
@@ -18,9 +35,7 @@ begin
     where s.task_id = p_task_id and t.id = p_task_id;
     return array(
         with chunks as materialized (
-            select c.seq, c.chunk, case when c.chunk like '"%"' then '"'
-                when c.chunk ~ (v_delta || e'(?:[^"\\\\]|\\\\.)*"[}]$')
-                    then substring(c.chunk from v_delta) end as head
+            select c.seq, c.chunk collate "C", devart_private.head_of_chunk(c.chunk) as head
             from devart_private.stream_chunks c
             where c.task_id = p_task_id and c.attempt = v_attempt
         ), runs as (

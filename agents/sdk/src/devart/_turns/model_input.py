@@ -19,6 +19,7 @@ _Json = Mapping[str, Any]
 _MEDIA = re.compile(r"image/(png|jpeg|gif|webp)|application/pdf")
 _TEXT = re.compile(r"text/.*|application/(.*\+)?(json|xml)")
 _MAX_BYTES = {"media": 16 * 1024 * 1024, "text": 256 * 1024}
+_MAX_FAILED_CHARACTERS = 10_000
 _OUTCOMES = {
     "failed": "The call failed.",
     "not_run": "The call did not run.",
@@ -36,23 +37,26 @@ class ModelInput:
     def of(self, turns: Sequence[_Json], message: str, files: Sequence[TaskFile]) -> list[Any]:
         """Return the items of `turns`, which are newest first, and then the new message."""
         # Newest first, so that the oldest files are left out.
-        items = [self._user_message(message, files)]
+        items = [self._user_message(message, files, only_names=False)]
         for turn in turns:
             inputs = [TaskFile.from_json(it) for it in turn["files"]]
-            items[:0] = [self._user_message(turn["message"], inputs), *_answer(turn)]
+            # The provider may have refused a failed turn's input, and would refuse it again.
+            text, has_failed = turn["message"], turn["output"]["status"] == "FAILED"
+            if has_failed and len(text) > _MAX_FAILED_CHARACTERS:
+                text = f"{text[:_MAX_FAILED_CHARACTERS]} [shortened]"
+            items[:0] = [self._user_message(text, inputs, only_names=has_failed), *_answer(turn)]
         return items
 
-    def _user_message(self, text: str, files: Sequence[TaskFile]) -> _Json:
-        content = [*map(self._attachment, files), _input_text(text)] if files else text
-        return {"role": "user", "content": content}
+    def _user_message(self, text: str, files: Sequence[TaskFile], *, only_names: bool) -> _Json:
+        parts = map(_mention if only_names else self._attachment, files)
+        return {"role": "user", "content": [*parts, _input_text(text)] if files else text}
 
     def _attachment(self, file: TaskFile) -> _Json:
         media_type = file.content_type.partition(";")[0].strip().lower()
         is_text = _TEXT.fullmatch(media_type)
         kind = "text" if is_text else "media"
         if not (is_text or _MEDIA.fullmatch(media_type)) or not 0 < file.size <= self._room[kind]:
-            about = f"{file.name} ({media_type}, {file.size} bytes)"
-            return _input_text(f"[The file {about} is attached, but not shown.]")
+            return _mention(file)
         self._room[kind] -= file.size
         content = self._download(file)
         if is_text:
@@ -61,6 +65,11 @@ class ModelInput:
         if media_type == "application/pdf":
             return {"type": "input_file", "filename": file.name, "file_data": url}
         return {"type": "input_image", "image_url": url, "detail": "auto"}
+
+
+def _mention(file: TaskFile) -> _Json:
+    about = f"{file.name} ({file.content_type}, {file.size} bytes)"
+    return _input_text(f"[The file {about} is attached, but not shown.]")
 
 
 def _input_text(text: str) -> _Json:

@@ -105,5 +105,5 @@ def _transcript(turn: object) -> dict[str, Any]:
         "files": [it for it in row["files"] if it["kind"] == "input"],
         "chunks": [],
         "tool_calls": [],
-        "output": {"result": row["result"]},
+        "output": {"status": "DONE", "result": row["result"]},
     }
