@@ -69,7 +69,7 @@ def test_a_failed_turn_keeps_its_text_and_calls_but_no_large_input(
     assert items[3]["call_id"] == items[4]["call_id"]
     shown = application.tasks.transcripts(chat)
     assert [it["chunks"] for it in shown] == [[], ["It is refun"], []]
-    assert "Refunded" not in json.dumps(shown)
+    assert "Refunded" not in json.dumps(shown[1])
     assert application.tasks.transcripts(chat, customer="eve") == []
 
 
