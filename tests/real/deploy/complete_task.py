@@ -9,8 +9,11 @@ import json
 import os
 import subprocess
 import sys
+import time
+import urllib.error
 import urllib.request
 import uuid
+from http import HTTPStatus
 
 
 def complete_task(api, email, password, *, rest=False):
@@ -24,8 +27,16 @@ def complete_task(api, email, password, *, rest=False):
             headers["authorization"] = f"Bearer {token}"
         data = None if body is None else json.dumps(body).encode()
         request = urllib.request.Request(api + path, data, headers, method=method)
-        with urllib.request.urlopen(request) as response:
-            return json.load(response)
+        deadline = time.monotonic() + 60
+        while True:
+            try:
+                with urllib.request.urlopen(request) as response:
+                    return json.load(response)
+            except urllib.error.HTTPError as error:
+                # A busy API may time out waiting for a connection. The SDKs retry this too.
+                if error.code != HTTPStatus.SERVICE_UNAVAILABLE or time.monotonic() > deadline:
+                    raise
+                time.sleep(1)
 
     login = {"email": email, "password": password}
     admin = call("/auth/v1/token?grant_type=password", body=login)["access_token"]
