@@ -11,6 +11,7 @@ alter table devart_private.conversation_turns
     add column has_ended boolean not null default false,
     -- The number of the turn that replaced it.
     add column replaced_by bigint,
+    add column has_read_transcripts boolean not null default false,
     add column lease_seconds int;
 update devart_private.conversation_turns c set has_ended = true
 where (select t.status from devart.tasks t where t.id = c.task_id)

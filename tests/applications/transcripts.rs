@@ -248,3 +248,69 @@ async fn ordinary_messages_and_files_are_accepted_and_bad_options_are_named() ->
     }
     Ok(())
 }
+
+async fn cancelled(world: &World) -> Result<Attempt> {
+    let task = begin(world, "cancelled", json!({})).await?;
+    world
+        .app
+        .post(&task.path("/cancel"), json!({}))
+        .await?
+        .expect(200);
+    Ok(task)
+}
+
+#[tokio::test]
+async fn a_retried_turn_repeats_no_effect_of_a_later_one_and_changes_no_history() -> Result<()> {
+    let world = World::start().await?;
+    let first = cancelled(&world).await?;
+    let retry = async |task: &Attempt| world.app.post(&task.path("/retry"), json!({})).await;
+    let replaced = cancelled(&world).await?;
+    let later = begin(&world, "later", json!({"replaces": replaced.id})).await?;
+    refused(retry(&replaced).await?, 409, "has replaced");
+    later.ok("/transcripts", json!({})).await?;
+    refused(retry(&first).await?, 409, "has not finished");
+    finish(&later, &later.ok("/tool-calls", refund(1)).await?).await?;
+    later.complete("refunded").await?;
+
+    retry(&first).await?.expect(200);
+    let permit = world.claim().await?.ok("/tool-calls", refund(1)).await?;
+    assert_eq!(permit["verdict"], "waiting");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_turn_with_a_once_step_is_not_replaced() -> Result<()> {
+    let world = World::start().await?;
+    let task = begin(&world, "Refund", json!({})).await?;
+    let (id, lease) = (&task.id, &task.lease);
+    let step = format!(
+        "select devart.begin_step('{id}', '{lease}', 'refund', effect => 'once');
+         select devart.complete_step('{id}', '{lease}', 'refund', '1')"
+    );
+    world.sql(&step).await?;
+    task.complete("done").await?;
+    let again = turn("Refund", json!({"replaces": id}));
+    refused(
+        world.app.post("/api/tasks", again).await?,
+        409,
+        "would be repeated",
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_call_whose_tool_added_an_argument_appears_once() -> Result<()> {
+    let world = World::start().await?;
+    let task = begin(&world, "Refund", json!({})).await?;
+    let chunk = json!({
+        "type": "tool-input-available", "toolCallId": "c1", "toolName": "refund", "input": {},
+    });
+    task.write(0, json!([{"chunk": chunk}])).await?;
+    finish(&task, &task.ok("/tool-calls", refund(1)).await?).await?;
+    task.complete("done").await?;
+    let next = begin(&world, "Thanks", json!({})).await?;
+    let earlier = next.ok("/transcripts", json!({})).await?["items"][0].take();
+    let calls = json!({"items": earlier["tool_calls"]});
+    assert_eq!(column(&calls, "call_id"), json!(["c1"]));
+    Ok(())
+}

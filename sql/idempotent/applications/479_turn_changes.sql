@@ -47,6 +47,11 @@ begin
           and c.turn < p_new.turn and c.replaced_by is null);
     perform devart_private.lock_with_dependents(v_ids, false);
     perform devart_private.require_interruptible(v_ids, 'replaces');
+    -- The guard compares only tool calls, so nothing would keep such a step from running again.
+    perform devart_private.refuse_argument('replaces', 'The turn has taken an action that would '
+        'be repeated. Send a new message instead.', '55000')
+    from unnest(v_ids) t (id), devart_private.plain_steps(t.id) s
+    where s.effect = 'once' and s.tries > 0;
     update devart.tasks t
     set status = 'CANCELLED', finished_at = now(), lease_token = null, lease_expires_at = null,
         last_error = 'Replaced by a later turn.'

@@ -36,6 +36,29 @@ begin
 end
 $$;
 
+-- Errors: 55000 nobody would see the turn, or it would change what a later one has read.
+create or replace function devart_private.require_retryable_turn(p_task_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_own constant devart_private.conversation_turns := (
+        select c from devart_private.conversation_turns c
+        where c.task_id = p_task_id and not c.is_copy);
+begin
+    if v_own.replaced_by is not null then
+        perform devart_private.refuse_argument(
+            'task_id', 'A later turn has replaced this one, so it cannot be retried.', '55000');
+    elsif exists (
+        select from devart_private.conversation_turns c
+        where c.key_id = v_own.key_id and not c.is_copy and not c.has_ended
+          and c.turn > v_own.turn and c.has_read_transcripts
+    ) then
+        perform devart_private.refuse_argument('task_id',
+            'A later turn has read this one and has not finished. Try again after it.', '55000');
+    end if;
+end
+$$;
+
 -- Keeps has_ended current, and shortens the lease of a turn that has lease_seconds.
 create or replace function devart_private.track_turn()
 returns trigger language plpgsql security definer
@@ -47,6 +70,9 @@ begin
     if new.status <> old.status then
         update devart_private.conversation_turns c set has_ended = v_has_ended
         where c.task_id = new.id and c.has_ended <> v_has_ended;
+        if found and not v_has_ended then
+            perform devart_private.require_retryable_turn(new.id);
+        end if;
     end if;
     if new.lease_expires_at is not null then
         new.lease_expires_at := least(new.lease_expires_at, (

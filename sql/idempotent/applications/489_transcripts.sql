@@ -115,21 +115,33 @@ begin
             desc, c.created_at desc
     ), streamed as materialized (
         select s.chunk ->> 'toolCallId' as id, s.chunk ->> 'toolName' as tool,
-            s.chunk -> 'input' as input, row_number() over (
+            s.chunk -> 'input' as input, s.n, row_number() over (
                 partition by s.chunk -> 'toolName', s.chunk -> 'input' order by s.n) as occurrence
         from (
             select devart_private.jsonb_or_null(k.chunk) as chunk, k.n
             from unnest(p_chunks) with ordinality k (chunk, n)
             where strpos(k.chunk, '"tool-input-available"') > 0 offset 0) s
         where s.chunk ->> 'type' = 'tool-input-available'
+    ), matched as materialized (
+        select c.*, s.id from calls c
+        left join streamed s on s.tool = c.tool and s.occurrence = c.occurrence
+            and s.input = devart_private.jsonb_or_null(c.arguments)
+    ), others as materialized (
+        select s.id, s.tool, row_number() over (partition by s.tool order by s.n) as place,
+            count(*) over (partition by s.tool) as total
+        from streamed s where not exists (select from matched m where m.id = s.id)
     )
-    select s.id, c.tool, coalesce(c.arguments, '{}') collate "default",
+    select coalesce(c.id, s.id), c.tool, coalesce(c.arguments, '{}') collate "default",
         case when c.outcome = 'running' then 'unknown'
             when c.outcome in ('waiting', 'rejected', 'refused') then 'not_run' else c.outcome end,
         coalesce(c.result, (select o.result from devart.tool_calls o where o.id = c.replay_of)),
         c.error
-    from calls c left join streamed s on s.tool = c.tool and s.occurrence = c.occurrence
-        and s.input = devart_private.jsonb_or_null(c.arguments)
+    from (
+        select m.*, row_number() over (partition by m.tool, m.id order by m.first_at) as place,
+            count(*) over (partition by m.tool, m.id) as total
+        from matched m) c
+    -- A tool can pass other arguments on than the model gave it. Such calls are paired in order.
+    left join others s on c.id is null and (s.tool, s.place, s.total) = (c.tool, c.place, c.total)
     order by c.first_at;
 end
 $$;
@@ -274,6 +286,8 @@ declare
 begin
     perform devart_private.lock_lease(task_id, lease_token);
     perform devart_private.check_max_rows(max_rows);
+    update devart_private.conversation_turns c set has_read_transcripts = true
+    where c.task_id = task_id and not c.has_read_transcripts;
     foreach v_turn in array devart_private.turns_before(task_id, before, max_rows) loop
         perform devart_private.save_transcript(v_turn.task_id);
         perform devart_private.mark_external(array[task_id], t.repository)

@@ -103,7 +103,7 @@ set search_path = pg_catalog, pg_temp as $$
             when 'failed' then 'An earlier call of %s failed, but may have taken effect.'
             when 'restarted' then 'The conversation started over after a call of %s.'
             when 'renamed' then 'This may repeat a call of %s under a new name.'
-            when 'earlier_turn' then 'An unfinished or replaced turn called %s.'
+            when 'earlier_turn' then 'Another turn of the conversation called %s.'
             else 'This may repeat an earlier call of %s.' end, devart_private.tool_name(p_run)),
         'Approve to run this one too, or reject',
         case when p_detail ? 'reason' and p_run.outcome <> 'succeeded'

@@ -111,7 +111,7 @@ end
 $$;
 
 -- Runs of this tool in the conversation's failed and cancelled turns since its last finished one,
--- and in its replaced turns, of which no model is told.
+-- and in the turns of which no model is told: replaced ones, and later ones after a retry.
 create or replace function devart_private.runs_of_earlier_turns(p_call devart.tool_calls)
 returns setof uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -121,7 +121,11 @@ declare
     v_turn record;
     v_ids uuid[] := array(
         select e.task_id from devart_private.conversation_turns e
-        where e.key_id = v_own.key_id and e.replaced_by <= v_own.turn and not v_own.is_copy);
+        where e.key_id = v_own.key_id and e.replaced_by <= v_own.turn and not v_own.is_copy
+        union all
+        select e.task_id from devart_private.conversation_turns e
+        where e.key_id = v_own.key_id and not e.is_copy and e.turn > v_own.turn
+          and not v_own.is_copy);
 begin
     for v_turn in
         select e.task_id, (select t.status from devart.tasks t where t.id = e.task_id)

@@ -185,7 +185,7 @@ export const texts = {
     failed: "An earlier call of this tool failed, but may have taken effect.",
     restarted: "The conversation started over after this tool was called.",
     renamed: "An earlier attempt called a tool that is no longer offered. This may be that tool under a new name.",
-    earlier_turn: "An earlier turn of this conversation called this tool and did not finish.",
+    earlier_turn: "Another turn of this conversation called this tool. It did not finish, was replaced, or came later.",
   },
   reuseHint: "If the new call means the same, use the earlier result and the tool does not run.",
   tookEffectHint: "Check whether the earlier call took effect. If it did, the new call gets a success without running.",
