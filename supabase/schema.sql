@@ -7346,6 +7346,55 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0810_recovery.sql', '79e372c0d79c64fcba2355c064746b0eb843daeb6940501c5adfb588dddc8c3b');
 commit;
 
+-- ---- sql/incremental/0825_transcripts.sql ----
+
+begin;
+-- Transcripts of turns, replaced turns, short leases and long messages.
+
+set local role devart_owner;
+
+-- The stored values fit the narrower limit, so nothing needs to be scanned.
+alter domain devart.task_description drop constraint tasks_description_check;
+alter domain devart.task_description
+    add constraint tasks_description_check check (octet_length(value) <= 1048576) not valid;
+
+alter table devart_private.conversation_turns
+    add column has_ended boolean not null default false,
+    -- The number of the turn that replaced it.
+    add column replaced_by bigint,
+    add column has_read_transcripts boolean not null default false,
+    add column lease_seconds int;
+update devart_private.conversation_turns c set has_ended = true
+where (select t.status from devart.tasks t where t.id = c.task_id)
+    in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED');
+create index conversation_turns_open_idx on devart_private.conversation_turns (key_id, turn)
+    where not is_copy and not has_ended;
+create index conversation_turns_replaced_idx on devart_private.conversation_turns (key_id, turn)
+    where replaced_by is not null;
+
+-- What a turn streamed. It outlasts the stream.
+create table devart_private.turn_transcripts (
+    task_id uuid primary key constraint turn_transcripts_task_id_fkey
+        references devart_private.conversation_turns (task_id) on delete cascade,
+    -- The task's attempt when it ended. A manual retry outdates the row.
+    attempt bigint not null,
+    -- JSON texts.
+    chunks text[] not null
+);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0825_transcripts.sql', '413e5ebee88773cfdc03f7fd65fbcc6af4f980e2ce287e1fcb0823bdca3b0864');
+commit;
+
+-- ---- sql/incremental/0830_event_tasks.sql ----
+
+begin;
+-- The task that emitted an event, so that an erasure of the task finds the event.
+
+alter table devart.events add column task_id uuid;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0830_event_tasks.sql', 'cf48d55e26d74f2e4efb176dfb53ecf6eb92e8ac165d959c295b22c626dc54b9');
+commit;
+
 -- ---- sql/idempotent/090_current_project.sql ----
 
 begin;
@@ -9951,13 +10000,26 @@ declare
 begin
     foreach v_table in array array[
         'agents', 'gateway_keys', 'service_accounts', 'service_registry', 'workflows',
-        'github_rules']
+        'github_rules', 'knowledge_base']
     loop
         execute format(
             'create or replace trigger hold_project after insert on devart.%I for each row
                 when (new.project_id <> %L) execute function devart_private.hold_project()',
             v_table, devart.default_project());
     end loop;
+end
+$$;
+
+-- A new task locks no project, which would slow down every creation. This waits for the tasks that
+-- are being created, and holds up later ones until the transaction ends. Errors: 55P03.
+create or replace function devart_private.await_new_tasks()
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set lock_timeout = '2s' as $$
+begin
+    lock table devart.tasks in share mode;
+exception when lock_not_available then
+    raise exception 'A project cannot be deleted while a long transaction changes tasks. Try again.'
+        using errcode = '55P03';
 end
 $$;
 
@@ -10005,6 +10067,17 @@ begin
                 '55000');
         end if;
     end loop;
+    if current_setting('devart.is_dry_run', true) is distinct from 'true' then
+        perform devart_private.await_new_tasks();
+    end if;
+    if exists (
+        select from devart.tasks t
+        where t.id >= devart_private.first_id_at(now() - interval '1 hour') and t.project_id = v_id
+    ) then
+        perform devart_private.refuse_argument('name', format(
+            'The project "%s" cannot be deleted, because it has tasks. Archive it instead.',
+            delete_project.name), '55000');
+    end if;
     update devart.service_registry s set shared_with = array_remove(s.shared_with, v_id)
     where v_id = any (s.shared_with);
     perform devart_private.sync_webhook_topic();
@@ -10588,6 +10661,29 @@ begin;
 -- Names for the ids in the audit log. They are looked up when it is read, so that the permanent
 -- log does not collect personal data.
 
+-- An installation's admin reads the log of all projects, but its service account reads the tasks
+-- and documents of only one.
+create or replace function devart_private.reads_titles_of(p_project_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart.my_account_id() is null or p_project_id = devart.current_project();
+end
+$$;
+
+-- The entry with an id in place of a title that the caller cannot read.
+create or replace function devart_private.readable_entry(p_entry devart.audit_log)
+returns devart.audit_log language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not devart_private.reads_titles_of(p_entry.project_id) then
+        p_entry.before := jsonb_set(p_entry.before, '{title}', to_jsonb(p_entry.row_id), false);
+        p_entry.after := jsonb_set(p_entry.after, '{title}', to_jsonb(p_entry.row_id), false);
+    end if;
+    return p_entry;
+end
+$$;
+
 -- The name of whatever has this id, or null. A deleted resource keeps the name in its last entry.
 -- It ignores projects: pass only ids that devart has checked.
 create or replace function devart_private.audit_name_of(p_id text)
@@ -10609,7 +10705,8 @@ begin
         (select s.name::text from devart.service_registry s where s.id = v_id),
         (select k.name::text from devart.gateway_keys k where k.id = v_id),
         (select d.provider || '/' || d.upstream from devart.model_deployments d where d.id = v_id),
-        (select t.title::text from devart.tasks t where t.id = v_id),
+        (select case when devart_private.reads_titles_of(t.project_id) then t.title else p_id end
+         from devart.tasks t where t.id = v_id),
         (select w.name || ' ' || right(p_id, 8)
          from devart.workflow_runs r join devart.workflows w on w.id = r.workflow_id
          where r.id = v_id),
@@ -10724,6 +10821,7 @@ begin
             when 'user' then devart_private.audit_label('user', v_row ->> 'subject_id')
             else (v_row ->> 'kind') || ' ' || right(v_row ->> 'subject_id', 8)
             end, 'a ' || (v_row ->> 'kind'))
+            || case when v_row -> 'matched' = 'false' then ', but nothing matched' else '' end
         when v_table = 'github_rules' then v_row ->> 'repository'
         when v_table = 'knowledge_base' then v_row ->> 'title'
         else coalesce(
@@ -10907,11 +11005,12 @@ begin
                    || (coalesce(l.after, l.before) ->> 'deleted_project') end, ''),
            devart_private.audit_changes(l, n.names), s.name, n.names,
            l.actor, l.action, l.table_name, l.row_id, l.before, l.after
-    from devart.audit_log l
+    from devart.audit_log stored
+    cross join devart_private.readable_entry(stored) l
     left join devart.projects p on p.id = l.project_id
     cross join devart_private.audit_subject(l) s (name)
     cross join devart_private.audit_names(l) n (names)
-    where l.id = any (array(
+    where stored.id = any (array(
         select e.id from devart.audit_log e
         where (all_projects or e.project_id = v_project_id)
           and (since is null or e.at >= since)
@@ -13748,11 +13847,15 @@ drop function if exists devart.create_task(
 drop function if exists devart.create_task(
     text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
     boolean, text, text, int, text, int);
+drop function if exists devart.create_task(
+    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int, text, int, text, text, numeric, uuid[]);
 
 -- Creates one task. priority null: the parent's, else MEDIUM. Times are instants, money US dollars.
 -- traceparent: the trace that the task belongs to, as W3C Trace Context writes it.
 -- timeout_seconds: how long an attempt may run, whatever its heartbeats say; null for no limit.
 -- concurrency_key: at most concurrency_limit tasks with this key run at once, by default one.
+-- replaces, on_question and lease_seconds are for a turn of a conversation (equip_new_turn).
 -- The same idempotency_key from the same caller gives the task that it made the first time, for as
 -- long as there is that task. Of a child that an agent makes, also to another agent in a later
 -- attempt at its parent. With a token for one task, keys are the task's, and stored behind its id.
@@ -13782,7 +13885,10 @@ create or replace function devart.create_task(
     customer text default null,
     conversation text default null,
     budget_usd numeric default null,
-    files uuid[] default null
+    files uuid[] default null,
+    replaces uuid default null,
+    on_question text default null,
+    lease_seconds int default null
 )
 returns devart.tasks language plpgsql as $$
 #variable_conflict use_column
@@ -13810,6 +13916,13 @@ begin
                     create_task.customer, create_task.conversation,
                     pg_catalog.trim_scale(create_task.budget_usd),
                     coalesce(create_task.files, '{}'))::text, 'UTF8'));
+        end if;
+        if create_task.replaces is not null or create_task.on_question is not null
+           or create_task.lease_seconds is not null then
+            v_digest := pg_catalog.sha256(v_digest operator(pg_catalog.||) pg_catalog.convert_to(
+                pg_catalog.jsonb_build_array(
+                    create_task.replaces, create_task.on_question, create_task.lease_seconds)::text,
+                'UTF8'));
         end if;
         -- With a token for one task a program takes none of its agent's keys.
         v_key := coalesce(
@@ -13893,9 +14006,12 @@ begin
         end if;
         return v_task;
     end if;
-    if create_task.budget_usd is not null or create_task.files is not null then
+    if create_task.budget_usd is not null or create_task.files is not null
+       or create_task.replaces is not null or create_task.on_question is not null
+       or create_task.lease_seconds is not null then
         perform devart.equip_new_task(
-            (v_created.task).id, create_task.budget_usd, create_task.files);
+            (v_created.task).id, create_task.budget_usd, create_task.files, create_task.replaces,
+            create_task.on_question, create_task.lease_seconds);
     end if;
     if pg_catalog.cardinality(create_task.depends_on) operator(pg_catalog.>) 0 then
         -- By id, as whoever ends several of them locks them.
@@ -13987,7 +14103,7 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- Creates many tasks in one statement; each element has the arguments of create_task but
--- depends_on, needs_approval, budget_usd and files. Returns their ids in the order given; for an
+-- depends_on, needs_approval, and budget_usd and those after it. Returns their ids in order; for an
 -- idempotency_key that is known already, also from the same batch, that of its task.
 -- Errors: as create_task; 22023 when tasks is not an array of objects, or one has another member.
 create or replace function devart.create_tasks(tasks jsonb)
@@ -16635,6 +16751,8 @@ begin
 end
 $$;
 
+drop function if exists devart.emit_event(text, jsonb, text);
+
 -- Says that something happened. The first emit under a name and key wakes the tasks that wait for
 -- it, and is kept for 30 days for those that will; later ones are counted and change nothing.
 -- Answers whether it was the first, and how many tasks it woke within seven seconds: the rest go on
@@ -16644,7 +16762,7 @@ $$;
 -- latter only, so that whoever waits for one knows that no agent sent it.
 -- Errors: 22023 an argument, 42501.
 create or replace function devart.emit_event(
-    name text, payload jsonb default null, key text default ''
+    name text, payload jsonb default null, key text default '', task_id uuid default null
 )
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -16659,15 +16777,20 @@ begin
         perform devart_private.require_supervisor('tasks');
     end if;
     perform devart_private.check_event(emit_event.name, emit_event.key, emit_event.payload);
-    insert into devart.events as e (name, key, payload, at, emitted_by, trust, repository)
+    if emit_event.task_id is not null then
+        perform devart_private.visible_task(emit_event.task_id);
+    end if;
+    insert into devart.events as e (name, key, payload, at, emitted_by, trust, repository, task_id)
     select emit_event.name, emit_event.key, emit_event.payload, clock_timestamp(),
-           devart_private.actor(), o.trust, o.repository
+           devart_private.actor(), o.trust, o.repository,
+           coalesce(devart.my_task_id(), emit_event.task_id)
     from devart_private.origin_of_agent() o
     on conflict on constraint events_pkey do update
         set payload = case when e.at is null then excluded.payload else e.payload end,
             emitted_by = coalesce(e.emitted_by, excluded.emitted_by),
             trust = case when e.at is null then excluded.trust else e.trust end,
             repository = case when e.at is null then excluded.repository else e.repository end,
+            task_id = case when e.at is null then excluded.task_id else e.task_id end,
             repeats = least(e.repeats, 999999999) + (e.at is not null)::int,
             at = coalesce(e.at, excluded.at), touched_at = excluded.touched_at
     returning e.* into v_event;
@@ -38001,7 +38124,7 @@ set search_path = pg_catalog, pg_temp as $$
             when 'failed' then 'An earlier call of %s failed, but may have taken effect.'
             when 'restarted' then 'The conversation started over after a call of %s.'
             when 'renamed' then 'This may repeat a call of %s under a new name.'
-            when 'earlier_turn' then 'An earlier turn that did not finish called %s.'
+            when 'earlier_turn' then 'Another turn of the conversation called %s.'
             else 'This may repeat an earlier call of %s.' end, devart_private.tool_name(p_run)),
         'Approve to run this one too, or reject',
         case when p_detail ? 'reason' and p_run.outcome <> 'succeeded'
@@ -38017,7 +38140,7 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- The request for a call, with what the same tool has already done in this task, and in turns of
--- its conversation that did not finish.
+-- its conversation that did not finish or were replaced.
 create or replace function devart_private.described_tool_request(
     p_call devart.tool_calls, p_decision jsonb
 )
@@ -38349,6 +38472,8 @@ begin
             'conversation', v_task.conversation),
         'history', array(
             select to_jsonb(e) - 'turn' from devart_private.earlier_turns(v_task.id, null, null) e),
+        'transcripts', devart_private.transcript_page(
+            devart_private.turns_before(v_task.id, null, 1001), 1000, true),
         'files', devart_private.files_of(v_task.id, 'input'),
         'model_calls', v_calls,
         'tool_calls', array(
@@ -38592,6 +38717,157 @@ begin
           -- A fork has children of its own.
           and not devart_private.is_children_wait(s);
     return v_fork;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/475_answer_schemas.sql ----
+
+begin;
+-- The JSON Schema of a question, and whether an answer fits it.
+
+-- The extension checks schemas, including the cost of their references and patterns, only as part
+-- of a manifest. That check skips the top-level type. Errors: 22023.
+create or replace function devart_private.check_linear_schema(p_schema jsonb)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.check_agent_manifest(jsonb_build_object(
+        'capabilities', '[]'::jsonb, 'image', 'none@sha256:' || repeat('0', 64),
+        'configuration_schema', p_schema));
+end
+$$;
+
+-- Whether a pattern is valid, but needs a lookaround or a backreference, which the linear engine
+-- lacks.
+create or replace function devart_private.needs_backtracking(p_pattern text)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_schema constant jsonb := jsonb_build_object('pattern', p_pattern);
+begin
+    if p_pattern !~ '\(\?<?[=!]|\\[1-9k]'
+       or devart_private.misfit(v_schema, 'null') is not null then
+        return false;
+    end if;
+    perform devart_private.check_linear_schema(v_schema);
+    return false;
+exception when invalid_parameter_value then
+    return true;
+end
+$$;
+
+-- Null for other formats. Seconds and the offset are optional, unlike in RFC 3339: browsers' inputs
+-- omit them, and Pydantic and Zod can accept that.
+create or replace function devart_private.format_pattern(p_format text)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select '^' || case p_format when 'date' then p.day when 'time' then p.clock
+        when 'date-time' then p.day || '[Tt ]' || p.clock end || '$'
+    from (select
+        '((\d\d(0[48]|[2468][048]|[13579][26])|([02468][048]|[13579][26])00)-02-29|\d{4}-('
+            '(0[1-9]|1[0-2])-(0[1-9]|1\d|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31))',
+        '([01]\d|2[0-3]):[0-5]\d(:[0-5]\d(\.\d+)?)?([Zz]|[+-]([01]\d|2[0-3]):?[0-5]\d)?'
+    ) as p (day, clock)
+$$;
+
+-- The schema without the patterns that need backtracking. It accepts whatever the original does, so
+-- a negation or a condition that has such a pattern is dropped as a whole. p_checks_dates adds the
+-- formats of dates and times as patterns.
+create or replace function devart_private.applied_answer_schema(
+    p_schema jsonb, p_checks_dates boolean
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_applied jsonb := p_schema;
+    v_format constant text := devart_private.format_pattern(p_schema ->> 'format');
+    v_key text;
+    v_value jsonb;
+    v_new jsonb;
+begin
+    if jsonb_typeof(p_schema) = 'array' then
+        return (
+            select coalesce(jsonb_agg(
+                devart_private.applied_answer_schema(e.value, p_checks_dates) order by e.n), '[]')
+            from jsonb_array_elements(p_schema) with ordinality as e (value, n));
+    elsif jsonb_typeof(p_schema) <> 'object' then
+        return p_schema;
+    end if;
+    for v_key, v_value in
+        select e.key, e.value from jsonb_each(p_schema) e
+        where e.key not in ('const', 'enum', 'default', 'examples')
+          and jsonb_typeof(e.value) in ('object', 'array')
+    loop
+        if v_key in ('properties', 'patternProperties', '$defs', 'definitions', 'dependentSchemas')
+           and jsonb_typeof(v_value) = 'object' then
+            select coalesce(jsonb_object_agg(
+                e.key, devart_private.applied_answer_schema(e.value, p_checks_dates)), '{}')
+            into v_new from jsonb_each(v_value) e;
+        else
+            v_new := devart_private.applied_answer_schema(v_value, p_checks_dates);
+        end if;
+        v_applied := v_applied || jsonb_build_object(v_key, v_new);
+        if v_key in ('not', 'if', 'oneOf') and jsonb_path_exists(v_new, '$.**."x-skipped"') then
+            v_applied := v_applied - v_key || '{"x-skipped": true}' || case v_key
+                when 'oneOf' then jsonb_build_object('anyOf', v_new) else '{}' end;
+        end if;
+    end loop;
+    if jsonb_typeof(p_schema -> 'pattern') = 'string'
+       and devart_private.needs_backtracking(p_schema ->> 'pattern') then
+        v_applied := v_applied - 'pattern' || '{"x-skipped": true}';
+    end if;
+    if jsonb_typeof(p_schema -> 'patternProperties') = 'object' and exists (
+        select from jsonb_object_keys(p_schema -> 'patternProperties') as k (pattern)
+        where devart_private.needs_backtracking(k.pattern)
+    ) then
+        v_applied := v_applied - '{patternProperties,additionalProperties}'::text[]
+            || '{"x-skipped": true}';
+    end if;
+    if p_checks_dates and v_format is not null then
+        v_applied := v_applied || jsonb_build_object('allOf', coalesce(v_applied -> 'allOf', '[]')
+            || jsonb_build_object('pattern', v_format));
+    end if;
+    return v_applied;
+end
+$$;
+
+-- Errors: 22023.
+create or replace function devart_private.check_answer_schema(p_schema jsonb)
+returns void language plpgsql strict
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.check_json(p_schema, 'schema', 32768);
+    if jsonb_typeof(p_schema) <> 'object' then
+        perform devart_private.refuse_argument('schema', 'must be an object');
+    elsif p_schema ? 'type' and devart_private.misfit(jsonb_set(
+        '{"anyOf": [true, {}]}', '{anyOf,1,type}', p_schema -> 'type'), 'null') is not null then
+        perform devart_private.refuse_argument('schema', 'has an unknown type');
+    end if;
+    perform devart_private.check_linear_schema(
+        devart_private.applied_answer_schema(p_schema, false));
+exception when invalid_parameter_value then
+    perform devart_private.refuse_argument(
+        'schema', regexp_replace(sqlerrm, '^(configuration_)?schema ', ''));
+end
+$$;
+
+-- As misfit, with the formats of dates and times.
+create or replace function devart_private.answer_misfit(p_schema jsonb, p_answer jsonb)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_misfit constant jsonb := devart_private.misfit(
+        devart_private.applied_answer_schema(p_schema, true), p_answer);
+begin
+    if v_misfit is null then
+        return null;
+    end if;
+    return coalesce(
+        devart_private.misfit(devart_private.applied_answer_schema(p_schema, false), p_answer),
+        v_misfit || jsonb_build_object('problem', 'is not a valid date or time: write a date as '
+            '2027-03-31, a time as 14:30:00Z, and both as 2027-03-31T14:30:00Z'));
 end
 $$;
 reset role;
@@ -39060,7 +39336,8 @@ begin
 end
 $$;
 
--- Runs of this tool in the conversation's failed and cancelled turns since its last finished one.
+-- Runs of this tool in the conversation's failed and cancelled turns since its last finished one,
+-- and in the turns of which no model is told: replaced ones, and later ones after a retry.
 create or replace function devart_private.runs_of_earlier_turns(p_call devart.tool_calls)
 returns setof uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -39068,22 +39345,30 @@ declare
     v_own devart_private.conversation_turns := (
         select t from devart_private.conversation_turns t where t.task_id = p_call.task_id);
     v_turn record;
+    v_ids uuid[] := array(
+        select e.task_id from devart_private.conversation_turns e
+        where e.key_id = v_own.key_id and e.replaced_by <= v_own.turn and not v_own.is_copy
+        union all
+        select e.task_id from devart_private.conversation_turns e
+        where e.key_id = v_own.key_id and not e.is_copy and e.turn > v_own.turn
+          and not v_own.is_copy);
 begin
     for v_turn in
         select e.task_id, (select t.status from devart.tasks t where t.id = e.task_id)
         from devart_private.conversation_turns e
         where e.key_id = v_own.key_id and not e.is_copy and not v_own.is_copy
-          and e.turn < v_own.turn
+          and e.turn < v_own.turn and (e.replaced_by is null or e.replaced_by > v_own.turn)
         order by e.turn desc
     loop
         exit when v_turn.status = 'DONE';
-        return query
-        select c.id from devart.tool_calls c
-        where c.task_id = v_turn.task_id and c.tool = p_call.tool
-          and c.server is not distinct from p_call.server and c.effect = 'once'
-          and c.outcome in ('running', 'succeeded', 'failed', 'unknown') and c.replay_of is null
-          and c.had_no_effect is not true;
+        v_ids := v_ids || v_turn.task_id;
     end loop;
+    return query
+    select c.id from devart.tool_calls c
+    where c.task_id = any (v_ids) and c.tool = p_call.tool
+      and c.server is not distinct from p_call.server and c.effect = 'once'
+      and c.outcome in ('running', 'succeeded', 'failed', 'unknown') and c.replay_of is null
+      and c.had_no_effect is not true;
 end
 $$;
 
@@ -39260,6 +39545,131 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/479_turn_changes.sql ----
+
+begin;
+-- What a new turn does to the turns before it: it replaces them, or declines their question.
+
+-- Errors: 55000 a cancellation could leave an effect half done.
+create or replace function devart_private.require_interruptible(p_task_ids uuid[], p_field text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    if exists (
+        select from devart.tasks t
+        join devart.task_steps s on s.task_id = t.id and s.attempt = t.attempt
+        where t.id = any (p_task_ids) and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+          and s.status = 'RUNNING' and s.effect = 'once'
+    ) then
+        perform devart_private.refuse_argument(p_field,
+            'The task is in the middle of an action that cannot be interrupted. Try again later.',
+            '55000');
+    end if;
+end
+$$;
+
+-- Replaces a turn and those after it, and cancels the unfinished ones. The new turn's number keeps
+-- other new turns of the conversation waiting. Errors: 22023, 55000.
+create or replace function devart_private.replace_turns(
+    p_new devart_private.conversation_turns, p_replaces uuid
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_first devart_private.conversation_turns;
+    v_ids uuid[];
+begin
+    select c.* into v_first from devart_private.conversation_turns c
+    where c.task_id = p_replaces and c.key_id = p_new.key_id and not c.is_copy
+      and c.turn < p_new.turn;
+    if not found then
+        perform devart_private.refuse_argument(
+            'replaces', 'must be an earlier turn of the same conversation');
+    elsif v_first.replaced_by is not null then
+        perform devart_private.refuse_argument('replaces',
+            'The turn has already been replaced. Load the conversation again.', '55000');
+    end if;
+    v_ids := array(
+        select c.task_id from devart_private.conversation_turns c
+        where c.key_id = p_new.key_id and not c.is_copy and c.turn >= v_first.turn
+          and c.turn < p_new.turn and c.replaced_by is null);
+    perform devart_private.lock_with_dependents(v_ids, false);
+    perform devart_private.require_interruptible(v_ids, 'replaces');
+    -- The guard compares only tool calls, so nothing would keep such a step from running again.
+    perform devart_private.refuse_argument('replaces', 'The turn has taken an action that would '
+        'be repeated. Send a new message instead.', '55000')
+    from unnest(v_ids) t (id), devart_private.plain_steps(t.id) s
+    where s.effect = 'once' and s.tries > 0;
+    update devart.tasks t
+    set status = 'CANCELLED', finished_at = now(), lease_token = null, lease_expires_at = null,
+        last_error = 'Replaced by a later turn.'
+    where t.id = any (v_ids) and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED');
+    update devart_private.conversation_turns c set replaced_by = p_new.turn
+    where c.task_id = any (v_ids);
+    perform devart_private.offer_slots(p_new.key_id);
+end
+$$;
+
+-- Rejects the task's open confirmation, or ends its open question without an answer.
+create or replace function devart_private.decline_question(p_task_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_approval_id uuid;
+begin
+    perform from devart.tasks t where t.id = p_task_id for no key update;
+    select a.id into v_approval_id from devart.approvals a
+    where a.subject = 'command' and a.subject_id = p_task_id and a.status = 'PENDING'
+      and a.detail ? 'approver' and devart_private.approval_is_current_action(a)
+    for update;
+    if found then
+        perform devart_private.decide_as_customer(v_approval_id, 'false', devart_private.actor());
+    else
+        perform devart_private.wake_task(p_task_id, jsonb_build_object(
+            'reason', 'declined', 'question_id', w.question_id, 'text', w.question,
+            'by', devart_private.actor(), 'at', clock_timestamp()))
+        from devart.task_waits w where w.task_id = p_task_id and w.question_id is not null;
+    end if;
+end
+$$;
+
+-- Errors: those of replace_turns, 42501.
+create or replace function devart_private.equip_new_turn(
+    p_task_id uuid, p_replaces uuid, p_on_question text, p_lease_seconds int
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_turn devart_private.conversation_turns;
+begin
+    if p_on_question not in ('wait', 'decline') then
+        perform devart_private.refuse_argument('on_question', 'must be wait or decline');
+    elsif p_lease_seconds not between 5 and 86400 then
+        perform devart_private.refuse_argument('lease_seconds', 'must be from 5 to 86400');
+    end if;
+    update devart_private.conversation_turns c set lease_seconds = p_lease_seconds
+    where c.task_id = p_task_id and not c.is_copy returning c.* into v_turn;
+    if not found then
+        perform devart_private.refuse_argument(case when p_replaces is not null then 'replaces'
+            when p_on_question is not null then 'on_question' else 'lease_seconds' end,
+            'requires conversation');
+    end if;
+    perform devart_private.require_supervisor('tasks');
+    if p_replaces is not null then
+        perform devart_private.replace_turns(v_turn, p_replaces);
+    end if;
+    if p_on_question = 'decline' then
+        perform devart_private.decline_question(devart_private.current_turn(v_turn.key_id));
+    end if;
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/480_customers.sql ----
 
 begin;
@@ -39376,20 +39786,74 @@ declare
     v_last record;
 begin
     loop
-        select c.turn, (select t.customer from devart.tasks t where t.id = c.task_id) into v_last
+        -- If a replacement was deleted, what it replaced must stay hidden from the new turn.
+        select greatest(c.turn, c.replaced_by - 1) as turn,
+            (select t.customer from devart.tasks t where t.id = c.task_id)
+        into v_last
         from devart_private.conversation_turns c
         where c.key_id = v_key_id and not c.is_copy order by c.turn desc limit 1;
         if found and v_last.customer is distinct from p_task.customer then
             perform devart_private.refuse_argument('conversation',
                 'belongs to another customer: all its turns must name the same customer');
         end if;
-        insert into devart_private.conversation_turns (task_id, key_id, turn)
-        values (p_task.id, v_key_id, coalesce(v_last.turn, 0) + 1)
+        insert into devart_private.conversation_turns (task_id, key_id, turn, has_ended)
+        values (p_task.id, v_key_id, coalesce(v_last.turn, 0) + 1,
+            p_task.status in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED'))
         on conflict (key_id, turn) where not is_copy do nothing;
         exit when found;
     end loop;
 end
 $$;
+
+-- Errors: 55000 nobody would see the turn, or it would change what a later one has read.
+create or replace function devart_private.require_retryable_turn(p_task_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_own constant devart_private.conversation_turns := (
+        select c from devart_private.conversation_turns c
+        where c.task_id = p_task_id and not c.is_copy);
+begin
+    if v_own.replaced_by is not null then
+        perform devart_private.refuse_argument(
+            'task_id', 'A later turn has replaced this one, so it cannot be retried.', '55000');
+    elsif exists (
+        select from devart_private.conversation_turns c
+        where c.key_id = v_own.key_id and not c.is_copy and not c.has_ended
+          and c.turn > v_own.turn and c.has_read_transcripts
+    ) then
+        perform devart_private.refuse_argument('task_id',
+            'A later turn has read this one and has not finished. Try again after it.', '55000');
+    end if;
+end
+$$;
+
+-- Keeps has_ended current, and shortens the lease of a turn that has lease_seconds.
+create or replace function devart_private.track_turn()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_has_ended constant boolean := new.status in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED');
+begin
+    if new.status <> old.status then
+        update devart_private.conversation_turns c set has_ended = v_has_ended
+        where c.task_id = new.id and c.has_ended <> v_has_ended;
+        if found and not v_has_ended then
+            perform devart_private.require_retryable_turn(new.id);
+        end if;
+    end if;
+    if new.lease_expires_at is not null then
+        new.lease_expires_at := least(new.lease_expires_at, (
+            select clock_timestamp() + make_interval(secs => c.lease_seconds)
+            from devart_private.conversation_turns c where c.task_id = new.id));
+    end if;
+    return new;
+end
+$$;
+-- By its name it runs after the triggers that can change the status.
+create or replace trigger tasks_track_turn before update of status, lease_expires_at on devart.tasks
+    for each row when (new.conversation is not null) execute function devart_private.track_turn();
 
 -- The first unfinished turn. Null if there is none, or if the key is not a conversation's.
 create or replace function devart_private.current_turn(p_key_id uuid)
@@ -39398,7 +39862,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     return (
         select c.task_id from devart_private.conversation_turns c
-        where c.key_id = p_key_id and not c.is_copy
+        where c.key_id = p_key_id and not c.is_copy and not c.has_ended
           and (select t.status from devart.tasks t where t.id = c.task_id)
               not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
         order by c.turn limit 1);
@@ -39475,6 +39939,7 @@ begin
     cross join lateral (select k.* from devart.tasks k where k.id = c.task_id offset 0) t
     where c.key_id = v_own.key_id and not c.is_copy and c.turn < least(v_own.turn, p_before)
       and t.status = 'DONE' and t.finished_at <= v_own.history_at
+      and (c.replaced_by is null or c.replaced_by > v_own.turn)
     order by c.turn desc limit p_rows;
 end
 $$;
@@ -39547,6 +40012,29 @@ begin
 end
 $$;
 
+-- Cuts a name to 255 bytes. It keeps its extension, and a hash keeps different names apart.
+create or replace function devart_private.shortened_name(p_name text)
+returns text language sql stable strict
+set search_path = pg_catalog, pg_temp as $$
+    select case when octet_length(p_name) <= 255 then p_name else (
+        select left(p_name, max(n)) || e.ending
+        from concat('-', left(encode(sha256(convert_to(p_name, 'UTF8')), 'hex'), 8),
+                substring(p_name from '[.][0-9A-Za-z]{1,16}$')) e (ending),
+            generate_series(1, 255) n
+        where octet_length(left(p_name, n) || e.ending) <= 255 group by e.ending) end
+$$;
+
+-- The declared type. If there is none, the extension gives that of a common image or document.
+create or replace function devart_private.type_of_file(p_name text, p_type text)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(nullif(p_type, 'application/octet-stream'), '{
+        "png": "image/png", "jpg": "image/jpeg", "jpeg": "image/jpeg", "gif": "image/gif",
+        "webp": "image/webp", "avif": "image/avif", "heic": "image/heic", "pdf": "application/pdf",
+        "txt": "text/plain", "md": "text/markdown", "csv": "text/csv", "json": "application/json"
+    }'::jsonb ->> lower(substring(p_name from '[.]([^.]*)$')), 'application/octet-stream')
+$$;
+
 -- An empty upload: an output of this task, or without a task an input. Errors: 22023, 53400.
 create or replace function devart_private.begin_upload(p_task_id uuid, p_name text, p_type text)
 returns uuid language plpgsql
@@ -39556,7 +40044,9 @@ declare
     v_kind text := case when p_task_id is null then 'input' else 'output' end;
     v_upload_id uuid;
 begin
-    if coalesce(octet_length(p_name), 0) not between 1 and 255 then
+    if v_kind = 'input' and coalesce(char_length(p_name), 0) not between 1 and 255 then
+        perform devart_private.refuse_argument('name', 'must be 1 to 255 characters long');
+    elsif v_kind = 'output' and coalesce(octet_length(p_name), 0) not between 1 and 255 then
         perform devart_private.refuse_argument('name', 'must be 1 to 255 bytes long');
     elsif p_name ~ '[[:cntrl:]]|(^|/)[.]{0,2}(/|$)' or strpos(p_name, chr(92)) > 0 then
         perform devart_private.refuse_argument('name',
@@ -39564,6 +40054,8 @@ begin
     elsif v_kind = 'input' and strpos(p_name, '/') > 0 then
         perform devart_private.refuse_argument('name', 'of an input file must not contain a slash');
     end if;
+    p_name := devart_private.shortened_name(p_name);
+    p_type := devart_private.type_of_file(p_name, p_type);
     perform devart_private.check_length('content_type', p_type, 255);
     perform devart_private.refuse_argument('name', 'You have 4 GiB of uploads that are unfinished '
         'or belong to no task. They are deleted after an hour.', '53400')
@@ -39601,8 +40093,7 @@ begin
     if content is null then
         perform devart_private.refuse_argument('content', 'must be given');
     end if;
-    upload_id := coalesce(upload_id, devart_private.begin_upload(
-        task_id, name, coalesce(content_type, 'application/octet-stream')));
+    upload_id := coalesce(upload_id, devart_private.begin_upload(task_id, name, content_type));
     update devart_private.files f
     set size = f.size + octet_length(content), is_complete = more is not true,
         id = left(encode(sha256(uuid_send(f.id) || sha256(content)), 'hex'), 32)::uuid
@@ -39693,13 +40184,30 @@ begin
 end
 $$;
 
--- Errors: those of visible_task, P0002 file_id, 22023 start.
+-- Files and streams are as private as prompts. A task's creator and its agent read them always.
+-- Errors: those of visible_task, 42501.
+create or replace function devart.check_content_access(task_id uuid)
+returns void language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task constant devart.tasks := devart_private.visible_task(task_id);
+begin
+    -- The files of a copy came from its original.
+    if (devart.reads_prompts() or v_task.created_by = devart.my_id() and v_task.replay_of is null
+        or devart.is_my_task(task_id)) is not true then
+        raise exception 'Your role may not read prompts in this project, so it may not read files '
+            'or streamed replies either.' using errcode = '42501';
+    end if;
+end
+$$;
+
+-- Errors: those of check_content_access, P0002 file_id, 22023 start.
 create or replace function devart.read_task_file(task_id uuid, file_id uuid, start bigint default 0)
 returns bytea language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     if not devart_private.is_in_my_history(task_id) then
-        perform devart_private.visible_task(task_id);
+        perform devart.check_content_access(task_id);
     end if;
     return devart_private.file_part(task_id, file_id, null, start);
 end
@@ -39795,28 +40303,6 @@ commit;
 begin;
 -- Questions that a task asks its customer.
 
--- The extension checks schemas, including the cost of their references and patterns, only as part
--- of a manifest. That check skips the top-level type. Errors: 22023.
-create or replace function devart_private.check_answer_schema(p_schema jsonb)
-returns void language plpgsql strict
-set search_path = pg_catalog, pg_temp as $$
-begin
-    perform devart_private.check_json(p_schema, 'schema', 32768);
-    if jsonb_typeof(p_schema) <> 'object' then
-        perform devart_private.refuse_argument('schema', 'must be an object');
-    elsif p_schema ? 'type' and devart_private.misfit(jsonb_set(
-        '{"anyOf": [true, {}]}', '{anyOf,1,type}', p_schema -> 'type'), 'null') is not null then
-        perform devart_private.refuse_argument('schema', 'has an unknown type');
-    end if;
-    perform devart_private.check_agent_manifest(jsonb_build_object(
-        'capabilities', '[]'::jsonb, 'image', 'none@sha256:' || repeat('0', 64),
-        'configuration_schema', p_schema));
-exception when invalid_parameter_value then
-    perform devart_private.refuse_argument(
-        'schema', regexp_replace(sqlerrm, '^(configuration_)?schema ', ''));
-end
-$$;
-
 -- Errors: those of await_event.
 create or replace function devart.ask_question(
     task_id uuid, lease_token uuid, question text, schema jsonb default null,
@@ -39905,7 +40391,7 @@ begin
                 then 'The question has expired.'
             else 'The task is not waiting for an answer to this question.' end, '55000');
     end if;
-    v_misfit := devart_private.misfit(
+    v_misfit := devart_private.answer_misfit(
         coalesce(v_wait.answer_schema, '{"type": "string"}'), p_answer);
     if v_misfit is not null then
         perform devart_private.refuse_argument('answer', format(
@@ -40123,6 +40609,7 @@ end
 $$;
 
 -- Deletes the streams of tasks that ended a day ago, up to about p_chunks chunks. Returns how many.
+-- A turn keeps its transcript.
 create or replace function devart_private.forget_old_streams(p_chunks int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -40141,6 +40628,7 @@ begin
             update devart_private.streams s set check_at = v_stream.due
             where s.task_id = v_stream.task_id;
         else
+            perform devart_private.save_transcript(v_stream.task_id);
             perform devart_private.delete_stream(v_stream.task_id);
             v_count := v_count + 1;
             p_chunks := p_chunks - v_stream.shown_chunks;
@@ -40158,6 +40646,24 @@ commit;
 begin;
 -- What a task shows its customer: its status, question, result, output files and stream.
 
+-- Whether the task has lost its agent, and no new attempt has caught up with its stream.
+create or replace function devart_private.is_recovering(p_task_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return exists (
+        select from devart.tasks t
+        where t.id = p_task_id and case t.status
+            when 'TODO' then t.last_error = format('lease of attempt %s expired', t.attempt)
+            when 'IN_PROGRESS'
+                then t.last_error = format('lease of attempt %s expired', t.attempt - 1)
+                and not exists (
+                    select from devart_private.streams s
+                    where s.task_id = t.id and s.shown_attempt = t.attempt) end);
+end
+$$;
+
 create or replace function devart_private.output_of(p_task_id uuid)
 returns json language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -40172,7 +40678,11 @@ begin
                 when t.status = 'IN_PROGRESS'
                     and (devart_private.open_change_request(t)).id is not null then 'people' end,
             'result', case when t.status = 'DONE' then devart.readable_json(t.result) end,
-            'files', devart_private.files_of(t.id, 'output'))
+            'files', devart_private.files_of(t.id, 'output'),
+            'recovering', case when t.rescue_count > 0
+                then nullif(devart_private.is_recovering(t.id), false) end,
+            'tool_outcomes', case when t.status in ('SKIPPED', 'FAILED', 'CANCELLED')
+                then devart_private.streamed_outcomes(t.id) end)
         from devart.tasks t, devart_private.open_question(t.id) q (question)
         where t.id = p_task_id);
 end
@@ -40211,7 +40721,8 @@ begin
         left join lateral (
             select k.status, k.attempt, k.retry_count, concat(k.status, k.attempt, ' ', (
                 select a.id from devart.approvals a
-                where a.subject = 'command' and a.subject_id = k.id and a.status = 'PENDING')
+                where a.subject = 'command' and a.subject_id = k.id and a.status = 'PENDING'),
+                case when k.rescue_count > 0 then devart_private.is_recovering(k.id) end
             ) as state
             from devart.tasks k where k.id = r.task_id offset 0) t on true
         left join lateral (
@@ -40270,7 +40781,7 @@ declare
     v_expiry bigint := ceil(extract(epoch from clock_timestamp())) + expires_in_seconds;
 begin
     perform devart_private.require_supervisor('tasks');
-    perform devart_private.visible_task(task_id);
+    perform devart.check_content_access(task_id);
     if coalesce(expires_in_seconds, 0) not between 1 and 86400 then
         perform devart_private.refuse_argument('expires_in_seconds', 'must be from 1 to 86400');
     end if;
@@ -40334,16 +40845,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.check_access_token(p_task_id, p_token);
     perform devart_private.lock_with_dependents(array[p_task_id], false);
-    if exists (
-        select from devart.tasks t
-        join devart.task_steps s on s.task_id = t.id and s.attempt = t.attempt
-        where t.id = p_task_id and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
-          and s.status = 'RUNNING' and s.effect = 'once'
-    ) then
-        perform devart_private.refuse_argument('task_id',
-            'The task is in the middle of an action that cannot be interrupted. Try again later.',
-            '55000');
-    end if;
+    perform devart_private.require_interruptible(array[p_task_id], 'task_id');
     update devart.tasks t
     set status = 'CANCELLED', finished_at = now(), lease_token = null, lease_expires_at = null,
         last_error = 'Cancelled by the customer.'
@@ -40361,8 +40863,12 @@ commit;
 begin;
 -- What this folder adds to creating, copying and deleting a task.
 
--- The part of create_task that needs the owner's rights. Errors: 22023, 42501.
-create or replace function devart.equip_new_task(task_id uuid, budget_usd numeric, files uuid[])
+-- The part of create_task that needs the owner's rights. Errors: 22023, 55000, 42501.
+drop function if exists devart.equip_new_task(uuid, numeric, uuid[]);
+create or replace function devart.equip_new_task(
+    task_id uuid, budget_usd numeric, files uuid[], replaces uuid default null,
+    on_question text default null, lease_seconds int default null
+)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
@@ -40373,6 +40879,9 @@ begin
     ) then
         raise exception 'only the transaction that creates a task may do this'
             using errcode = '42501';
+    end if;
+    if num_nonnulls(replaces, on_question, lease_seconds) > 0 then
+        perform devart_private.equip_new_turn(task_id, replaces, on_question, lease_seconds);
     end if;
     if budget_usd is not null then
         perform devart_private.give_task_budget(task_id, budget_usd);
@@ -40418,6 +40927,312 @@ begin
     delete from devart_private.conversation_turns c where c.task_id = p_task_id;
     delete from devart_private.files f where f.task_id = p_task_id;
     perform devart_private.delete_stream(p_task_id);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/489_transcripts.sql ----
+
+begin;
+-- Transcripts: what each turn of a conversation showed its customer, and which tools it called.
+
+-- The JSON text of a string or a delta, up to its opening quote. Null for any other chunk, and for
+-- a delta with further members. A regular expression takes several times as long.
+create or replace function devart_private.head_of_chunk(p_chunk text)
+returns text language plpgsql immutable strict
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key text := case
+        when p_chunk like '{"type":"text-delta",%"}' or p_chunk like '{"type":"reasoning-delta",%"}'
+            then '","delta":"'
+        when p_chunk like '{"type":"tool-input-delta",%"}' then '","inputTextDelta":"' end;
+    v_length int := nullif(strpos(p_chunk, v_key), 0) + length(v_key) - 1;
+begin
+    return case when p_chunk like '"%"' then '"'
+        when strpos(replace(replace(
+            left(substr(p_chunk, v_length + 1), -2), e'\\\\', ''), e'\\"', ''), '"') = 0
+        then left(p_chunk, v_length) end;
+end
+$$;
+
+-- The chunks that readers of the stream get, with each run of text or of deltas joined into one.
+-- They are handled as text, since jsonb refuses the null character and half a surrogate pair.
+create or replace function devart_private.joined_chunks(p_task_id uuid)
+returns text[] language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_attempt bigint;
+begin
+    -- As in poll_streams.
+    select case when t.status <> 'DONE' then s.shown_attempt
+        when s.attempt = t.attempt or t.retry_count = 0 then s.attempt end
+    into v_attempt from devart_private.streams s, devart.tasks t
+    where s.task_id = p_task_id and t.id = p_task_id;
+    return array(
+        with chunks as materialized (
+            select c.seq, c.chunk collate "C", devart_private.head_of_chunk(c.chunk) as head
+            from devart_private.stream_chunks c
+            where c.task_id = p_task_id and c.attempt = v_attempt
+        ), runs as (
+            select c.*, case c.head when '"' then '"' else '"}' end as tail,
+                count(*) filter (where c.continues is not true) over (order by c.seq) as run
+            from (
+                select k.*, k.head = lag(k.head) over (order by k.seq) as continues from chunks k) c
+        )
+        select coalesce(r.head || string_agg(
+            left(substr(r.chunk, length(r.head) + 1), -length(r.tail)), '' order by r.seq
+        ) || r.tail, min(r.chunk))
+        from runs r group by r.run, r.head, r.tail order by r.run);
+end
+$$;
+
+-- Saves the chunks of a turn that has ended. Does nothing for any other task.
+create or replace function devart_private.save_transcript(p_task_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    insert into devart_private.turn_transcripts (task_id, attempt, chunks)
+    select t.id, t.attempt, devart_private.joined_chunks(t.id)
+    from devart_private.conversation_turns c, devart.tasks t
+    where c.task_id = p_task_id and t.id = p_task_id and not c.is_copy
+      and t.status in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+      and not exists (
+          select from devart_private.turn_transcripts s
+          where s.task_id = p_task_id and s.attempt = t.attempt)
+    for key share of c skip locked
+    on conflict (task_id) do update set attempt = excluded.attempt, chunks = excluded.chunks
+        where turn_transcripts.attempt < excluded.attempt;
+end
+$$;
+
+create or replace function devart_private.shown_chunks(p_task_id uuid)
+returns text[] language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return coalesce((
+        select s.chunks from devart_private.turn_transcripts s, devart.tasks t
+        where s.task_id = p_task_id and t.id = p_task_id and s.attempt = t.attempt
+    ), devart_private.joined_chunks(p_task_id));
+end
+$$;
+
+create or replace function devart_private.jsonb_or_null(p_text text)
+returns jsonb language plpgsql immutable strict
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_text::jsonb;
+exception when data_exception or program_limit_exceeded then
+    return null;
+end
+$$;
+
+-- The last outcome of each tool call of a task that has ended, oldest first. call_id: the id under
+-- which the task streamed the same tool and arguments. A call inside another tool is left out
+-- unless it has the effect once.
+create or replace function devart_private.calls_of_turn(p_task_id uuid, p_chunks text[])
+returns table (call_id text, tool text, arguments text, outcome text, result text, error text)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return query
+    with calls as materialized (
+        select distinct on (c.digest, c.occurrence)
+            c.tool, c.occurrence, c.outcome, c.result, c.error, c.replay_of,
+            max(c.arguments collate "C") over (partition by c.digest) as arguments,
+            min(c.created_at) over (partition by c.digest, c.occurrence) as first_at
+        from devart.tool_calls c
+        where c.task_id = p_task_id and (c.effect = 'once' or not exists (
+            select from unnest(c.nested_in) n where n like 'tool:%'))
+        order by c.digest, c.occurrence, c.outcome in ('running', 'succeeded', 'failed', 'unknown')
+            desc, c.created_at desc
+    ), streamed as materialized (
+        select s.chunk ->> 'toolCallId' as id, s.chunk ->> 'toolName' as tool,
+            s.chunk -> 'input' as input, s.n, row_number() over (
+                partition by s.chunk -> 'toolName', s.chunk -> 'input' order by s.n) as occurrence
+        from (
+            select devart_private.jsonb_or_null(k.chunk) as chunk, k.n
+            from unnest(p_chunks) with ordinality k (chunk, n)
+            where strpos(k.chunk, '"tool-input-available"') > 0 offset 0) s
+        where s.chunk ->> 'type' = 'tool-input-available'
+    ), matched as materialized (
+        select c.*, s.id from calls c
+        left join streamed s on s.tool = c.tool and s.occurrence = c.occurrence
+            and s.input = devart_private.jsonb_or_null(c.arguments)
+    ), others as materialized (
+        select s.id, s.tool, row_number() over (partition by s.tool order by s.n) as place,
+            count(*) over (partition by s.tool) as total
+        from streamed s where not exists (select from matched m where m.id = s.id)
+    )
+    select coalesce(c.id, s.id), c.tool, coalesce(c.arguments, '{}') collate "default",
+        case when c.outcome = 'running' then 'unknown'
+            when c.outcome in ('waiting', 'rejected', 'refused') then 'not_run' else c.outcome end,
+        coalesce(c.result, (select o.result from devart.tool_calls o where o.id = c.replay_of)),
+        c.error
+    from (
+        select m.*, row_number() over (partition by m.tool, m.id order by m.first_at) as place,
+            count(*) over (partition by m.tool, m.id) as total
+        from matched m) c
+    -- A tool can pass other arguments on than the model gave it. Such calls are paired in order.
+    left join others s on c.id is null and (s.tool, s.place, s.total) = (c.tool, c.place, c.total)
+    order by c.first_at;
+end
+$$;
+
+-- What the customer may know of the calls that a task streamed: their outcomes, by id.
+create or replace function devart_private.streamed_outcomes(p_task_id uuid)
+returns json language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    if not exists (select from devart.tool_calls c where c.task_id = p_task_id) then
+        return null;
+    end if;
+    return (
+        select json_object_agg(c.call_id, c.outcome)
+        from devart_private.calls_of_turn(p_task_id, devart_private.shown_chunks(p_task_id)) c
+        where c.call_id is not null);
+end
+$$;
+
+-- Tells a model what a turn's text and tool calls do not. Null if there is nothing to tell.
+create or replace function devart_private.note_on_turn(p_task devart.tasks)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return '[' || nullif(concat_ws(' ',
+        case p_task.status when 'DONE' then null when 'FAILED' then 'This turn failed.'
+            else 'This turn was stopped before it finished.' end,
+        (select string_agg(format('The step "%s" %s.', s.key, case s.status
+                when 'DONE' then 'took effect' else 'may have taken effect' end), ' '
+                order by s.started_at)
+         from devart_private.plain_steps(p_task.id) s
+         where s.effect = 'once' and s.tries > 0 and p_task.status <> 'DONE'),
+        (select 'Files sent: ' || string_agg(f.name, ', ' order by f.name) || '.'
+         from devart_private.files f
+         where f.task_id = p_task.id and f.kind = 'output' and f.is_complete)), '') || ']';
+end
+$$;
+
+-- The turns that precede the turn p_seen_from, newest first. With null, all that are not replaced.
+create or replace function devart_private.visible_turns(
+    p_key_id uuid, p_seen_from bigint, p_before bigint, p_rows int
+)
+returns devart_private.conversation_turns[] language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set enable_bitmapscan = off
+set jit = off set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_end constant bigint := least(p_seen_from, p_before, 9223372036854775807);
+begin
+    return array(
+        select c from devart_private.conversation_turns c
+        where c.key_id = p_key_id and not c.is_copy and c.turn < v_end
+          and (c.replaced_by is null or c.replaced_by > p_seen_from)
+        order by c.turn desc limit p_rows);
+end
+$$;
+
+-- A page of p_rows turns, which ends early at 8 MiB. p_turns has one more if another page follows.
+create or replace function devart_private.transcript_page(
+    p_turns devart_private.conversation_turns[], p_rows int, p_is_for_model boolean
+)
+returns json language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_task devart.tasks;
+    v_chunks text[];
+    v_items json[] := '{}';
+    v_bytes bigint := 0;
+begin
+    for v_index in 1..least(cardinality(p_turns), p_rows) loop
+        select t.* into v_task from devart.tasks t where t.id = p_turns[v_index].task_id;
+        v_chunks := devart_private.shown_chunks(v_task.id);
+        v_items := array_append(v_items, json_build_object(
+            'task_id', v_task.id, 'message', coalesce(nullif(v_task.description, ''), v_task.title),
+            'files', devart_private.files_of(v_task.id, 'input'), 'chunks', v_chunks::json[],
+            'output', devart_private.output_of(v_task.id),
+            'tool_calls', case when p_is_for_model then array(
+                select to_json(c) from devart_private.calls_of_turn(v_task.id, v_chunks) c) end,
+            'note', case when p_is_for_model then devart_private.note_on_turn(v_task) end));
+        v_bytes := v_bytes + octet_length(v_items[v_index]::text);
+        exit when v_bytes > 8 << 20;
+    end loop;
+    return json_build_object('items', v_items, 'next_cursor', case
+        when cardinality(v_items) < cardinality(p_turns)
+        then p_turns[cardinality(v_items)].turn::text end);
+end
+$$;
+
+create or replace function devart_private.turns_before(
+    p_task_id uuid, p_before bigint, p_rows int
+)
+returns devart_private.conversation_turns[] language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce((
+        select devart_private.visible_turns(c.key_id, c.turn, p_before, p_rows)
+        from devart_private.conversation_turns c where c.task_id = p_task_id), '{}')
+$$;
+
+-- Errors: 22023, 42501.
+create or replace function devart.conversation_transcripts(
+    conversation text, customer text default null, before bigint default null,
+    max_rows int default 50
+)
+returns json language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_turns devart_private.conversation_turns[];
+begin
+    if not devart_private.sees_project(devart.current_project()) then
+        raise exception 'you do not have access to this project' using errcode = '42501';
+    end if;
+    perform devart_private.check_length('conversation', coalesce(conversation, ''), 200);
+    perform devart_private.check_max_rows(max_rows);
+    v_turns := devart_private.visible_turns(devart_private.concurrency_key_id(
+        devart.current_project(), devart_private.conversation_key(conversation)),
+        null, before, max_rows + 1);
+    -- All turns have the same customer.
+    if customer is not null and customer is distinct from (
+        select t.customer from devart.tasks t where t.id = v_turns[1].task_id
+    ) then
+        v_turns := '{}';
+    end if;
+    perform devart.check_content_access(c.task_id) from unnest(v_turns) c
+    where not (select devart.reads_prompts());
+    return devart_private.transcript_page(v_turns, max_rows, false);
+end
+$$;
+
+-- Errors: those of lock_lease, 22023 max_rows.
+create or replace function devart.earlier_transcripts(
+    task_id uuid, lease_token uuid, before bigint default null, max_rows int default 50
+)
+returns json language plpgsql security definer
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+#variable_conflict use_variable
+declare
+    v_turn devart_private.conversation_turns;
+begin
+    perform devart_private.lock_lease(task_id, lease_token);
+    perform devart_private.check_max_rows(max_rows);
+    update devart_private.conversation_turns c set has_read_transcripts = true
+    where c.task_id = task_id and not c.has_read_transcripts;
+    foreach v_turn in array devart_private.turns_before(task_id, before, max_rows) loop
+        perform devart_private.save_transcript(v_turn.task_id);
+        perform devart_private.mark_external(array[task_id], t.repository)
+        from devart.tasks t where t.id = v_turn.task_id and t.trust = 'external';
+    end loop;
+    return (
+        select devart_private.transcript_page(
+            devart_private.turns_before(task_id, before, max_rows + 1), max_rows, true));
 end
 $$;
 reset role;
@@ -45521,6 +46336,25 @@ begin
 end
 $$;
 
+-- Whether a saved view's query string has the subject, or an erased id, as a value.
+create or replace function devart_private.view_shows_erased(
+    p_erasure devart_private.erasures, p_query text
+)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from regexp_matches(p_query, '(?:^|[?&])(?:customer|tag|text|q)=([^&]+)', 'g')
+            v (parts), lateral (
+            select string_agg(case when m.parts[1] ^@ '%' then decode(substr(m.parts[1], 2), 'hex')
+                else convert_to(replace(m.parts[1], '+', ' '), 'UTF8') end, '' order by m.n)
+            from regexp_matches(v.parts[1], '%[0-9A-Fa-f]{2}|[^%]+', 'g')
+                with ordinality m (parts, n)) d (value), jsonb_each_text(p_erasure.tag) t
+        where d.value = convert_to(
+            case t.key when 'devart:customer' then '' else t.key || '=' end || t.value, 'UTF8')
+    ) or devart_private.mentions_erased(p_erasure.id, to_jsonb(
+        regexp_split_to_array(replace(p_query, '%3A', ':'), '[=&:]')))
+$$;
+
 create or replace function devart_private.next_erased(
     p_erasure_id uuid, p_kind text, p_stage text, p_limit int
 )
@@ -45957,6 +46791,10 @@ begin
             left join devart.tasks t on t.id = n.id
             left join devart_private.task_lines l on l.task_id = t.id offset 0) o
         where c.task_id = o.id$sql$, p_ids);
+    -- A repeated request to create a task leaves its second upload unattached.
+    delete from devart_private.files u using devart_private.files f
+    where f.task_id = any (p_ids) and u.task_id is null
+      and (u.id, u.uploaded_by, u.project_id) = (f.id, f.uploaded_by, f.project_id);
     perform devart_private.forget_tasks(p_ids);
     delete from devart_private.task_copies c where c.original_id = any (p_ids);
     delete from devart_private.rate_limited_requests r where r.task_id = any (p_ids);
@@ -46062,8 +46900,10 @@ begin
         returning a.id
     )
     select array(table budgets union all table requests) into v_ids;
-    perform devart_private.note_erased(p_erasure.id, 'budgets',
-        v_ids || case when p_erasure.kind = 'customer' then p_erasure.subject_id end, 'erased');
+    perform devart_private.note_erased(p_erasure.id, 'records', v_ids, 'erased');
+    perform devart_private.note_erased(
+        p_erasure.id, 'budgets', array[p_erasure.subject_id], 'erased')
+    where p_erasure.kind = 'customer';
     perform devart_private.wake_waiting(n.id) from unnest(v_ids) n (id);
     return true;
 end
@@ -46188,25 +47028,36 @@ begin
         update {source} r set tags = %1$s, customer = %1$s ->> 'devart:customer'
         where {batch} and r.erased_at is not null and r.tags <> %1$s$sql$, v_alias)),
     ('tags of charges', v_has_tags, 'devart.charges', 'id', 'true', format($sql$
-        update {source} r set tags = %s, reason = null
-        where {batch} and %s and r.tags is not null and %s$sql$,
+        with changed as (
+            update {source} r set tags = %s, reason = null
+            where {batch} and %s and r.tags is not null and %s returning r.id
+        )
+        select devart_private.note_erased(($1).id, 'records', array_agg(c.id), 'erased')
+        from changed c where not ($1).counts ?| '{tasks,model_calls,tool_calls}'$sql$,
         v_alias, v_project, v_erased_charge)),
     ('tags of reports', v_has_tags, 'devart_private.report_days', 'day', v_project, format($sql$
         with moved as (
             delete from {source} r where {batch} and r.tags <> %1$s returning r.*, %1$s as aliased
+        ), merged as (
+            insert into {source} as d
+            select m.project_id, m.day, m.service_id, m.user_id, m.key_id,
+                sha256(convert_to(m.aliased::text, 'UTF8')), m.aliased, sum(m.spent_usd),
+                sum(m.calls)
+            from moved m group by 1, 2, 3, 4, 5, 7
+            on conflict on constraint report_days_pkey do update
+                set spent_usd = d.spent_usd + excluded.spent_usd, calls = d.calls + excluded.calls
         )
-        insert into {source} as d
-        select m.project_id, m.day, m.service_id, m.user_id, m.key_id,
-            sha256(convert_to(m.aliased::text, 'UTF8')), m.aliased, sum(m.spent_usd), sum(m.calls)
-        from moved m group by 1, 2, 3, 4, 5, 7
-        on conflict on constraint report_days_pkey do update
-            set spent_usd = d.spent_usd + excluded.spent_usd, calls = d.calls + excluded.calls
+        select devart_private.note_erased(
+            ($1).id, 'records', array_agg(gen_random_uuid()), 'erased')
+        from moved where not ($1).counts ?| '{tasks,model_calls,tool_calls}'
         $sql$, v_alias)),
 
-    ('events', p_erasure.counts ? 'events', 'devart.events', 'touched_at', v_project, $sql$
+    ('events', p_erasure.counts ? 'events' or v_kind <> 'retention' and p_erasure.counts ? 'tasks',
+     'devart.events', 'touched_at', v_project, $sql$
         delete from {source} r
         where {batch}
-          and devart_private.is_erased(($1).id, devart_private.event_digest(r.name, r.key))
+          and (devart_private.is_erased(($1).id, devart_private.event_digest(r.name, r.key))
+               or ($1).kind <> 'retention' and devart_private.is_erased(($1).id, r.task_id))
           and not exists (
               select from devart.task_waits w
               where w.kind = 'event'
@@ -46221,7 +47072,15 @@ begin
           and devart_private.mentions_erased(($1).id, r.payload)$sql$),
     ('webhooks', v_has_ids, 'devart_private.webhook_messages', 'id', 'true', $sql$
         delete from {source} r
-        where {batch} and devart_private.mentions_erased(($1).id, r.data)$sql$),
+        where {batch} and devart_private.mentions_erased(($1).id, case
+            -- A task's message is about that task, although it names its parent and its run.
+            when r.type like 'task.%' then r.data -> 'task_id' else r.data end)$sql$),
+    -- A view belongs to no project, so it goes only if the subject was found in this one.
+    ('saved views', v_kind <> 'retention' and p_erasure.counts - 'budgets' <> '{}',
+     'devart_private.saved_views', 'id', 'true', $sql$
+        delete from {source} r
+        where {batch} and devart_private.view_shows_erased($1, r.query)
+          and devart_private.role_in(($1).project_id, r.user_id) is not null$sql$),
     -- The key stays reserved, so that a retry cannot repeat the request.
     ('stored responses', v_has_ids and v_kind <> 'retention', 'devart_private.idempotency',
      'created_at', 'true', $sql$
@@ -46381,6 +47240,10 @@ begin
         set finished_at = clock_timestamp(), tag = null, quotes = null,
             subject_id = case when e.kind <> 'customer' then e.subject_id end
         where e.id = v_id;
+        update devart.audit_log l set after = l.after || '{"matched": false}'
+        from devart_private.erasures e
+        where e.id = v_id and e.counts - 'budgets' = '{}'
+          and l.table_name = 'erasures' and l.row_id = v_id::text;
     end if;
     return 1;
 end
@@ -46523,11 +47386,40 @@ begin
 end
 $$;
 
+-- records, such as budgets and ledger entries, appear only if there is no task or call to count.
 create or replace function devart_private.erasure_counts(p_counts jsonb)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_object_agg(k, coalesce(p_counts -> k, '0'))
-    from unnest('{tasks,runs,model_calls,tool_calls,approvals,files}'::text[]) k
+    from unnest('{tasks,runs,model_calls,tool_calls,approvals,files,records}'::text[]) k
+    where k <> 'records' or p_counts - 'budgets' - k = '{}' and p_counts ? k
+$$;
+
+-- What the admin may have meant by a customer or a tag that matches nothing. It reads only the
+-- latest tasks and calls.
+create or replace function devart_private.erasure_suggestions(p_erasure devart_private.erasures)
+returns text[] language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with recent as (
+        (select c.project_id, c.tags || jsonb_build_object('devart:customer', c.customer) as tags
+         from devart.model_calls c where c.tags is not null order by c.id desc limit 20000)
+        union
+        (select c.project_id, jsonb_build_object('devart:customer', c.customer)
+         from devart.model_calls c where c.customer is not null order by c.id desc limit 20000)
+        union
+        (select c.project_id, jsonb_build_object('devart:customer', c.customer)
+         from devart_private.customer_tasks c order by c.task_id desc limit 20000)
+    )
+    select array(
+        select distinct format('The %s "%s" exists in the project %s.',
+            case t.key when 'devart:customer' then 'customer' else 'tag' end,
+            case t.key when 'devart:customer' then '' else t.key || '=' end || t.value, p.name)
+        from recent r join devart.projects p on p.id = r.project_id,
+            jsonb_each_text(r.tags) t, jsonb_each_text(p_erasure.tag) given
+        where lower(t.value) = lower(btrim(given.value))
+          and (p.id = p_erasure.project_id or not devart_private.is_api_caller()
+               or devart_private.role_in(p.id, devart.my_user_id()) = 'admin')
+        order by 1 limit 5)
 $$;
 
 -- Searches as devart.erase does, for three seconds at most, and rolls that back.
@@ -46548,6 +47440,8 @@ begin
     select jsonb_build_object(
         'project', p.name, 'counts', devart_private.erasure_counts(e.counts),
         'is_complete', v_is_complete,
+        'suggestions', case when e.counts = '{}' and e.tag is not null
+            then devart_private.erasure_suggestions(e) else '{}' end,
         'open_tasks', (
             select count(*) from devart_private.erased_ids i join devart.tasks t on t.id = i.id
             where i.erasure_id = e.id and i.kind = 'tasks'
@@ -53657,6 +54551,9 @@ drop function if exists devart_private.create_task_as(
 drop function if exists devart_private.create_task_as(
     text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
     boolean, text, text, int, text, int);
+drop function if exists devart_private.create_task_as(
+    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int, text, int, text, text, numeric, uuid[]);
 create or replace function devart_private.create_task_as(
     caller_role text, caller_claims text, title text, description text, priority text,
     payload jsonb, parent_task_id uuid, service_id uuid, required_capabilities text[],
@@ -53665,7 +54562,8 @@ create or replace function devart_private.create_task_as(
     traceparent text, idempotency_key text, timeout_seconds int,
     concurrency_key text default null, concurrency_limit int default null,
     customer text default null, conversation text default null, budget_usd numeric default null,
-    files uuid[] default null
+    files uuid[] default null, replaces uuid default null, on_question text default null,
+    lease_seconds int default null
 )
 returns devart.tasks language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -53681,7 +54579,8 @@ begin
         idempotency_key => idempotency_key, timeout_seconds => timeout_seconds,
         concurrency_key => concurrency_key, concurrency_limit => concurrency_limit,
         customer => customer, conversation => conversation, budget_usd => budget_usd,
-        files => files);
+        files => files, replaces => replaces, on_question => on_question,
+        lease_seconds => lease_seconds);
 end
 $$;
 
@@ -55578,6 +56477,8 @@ select jsonb '{
         "cache_write_1h_price": {"$ref": "#/definitions/price"},
         "web_search_price": {"$ref": "#/definitions/price"},
         "max_output_tokens": {"$ref": "#/definitions/count"},
+        "renamed_from": {"type": "string",
+          "description": "The previous name. The model keeps its spending and its keys."},
         "fallback": {"type": "string"},
         "shared_with": {"$ref": "#/definitions/shared_with"},
         "budget": {"$ref": "#/definitions/budget"},
@@ -55744,7 +56645,7 @@ set search_path = pg_catalog, pg_temp as $$
         when 'projects' then '{}'
         when 'deployments' then m.value - 'limits'
         when 'models' then jsonb_build_object('upstream', m.path[2])
-            || (m.value - '{budget,deployments,fallback,shared_with}'::text[])
+            || (m.value - '{budget,deployments,fallback,shared_with,renamed_from}'::text[])
         else m.value end), '{}')
     from devart_private.config_members(p_config) m, devart_private.config_kind(m.path) k (kind)
     where k.kind = any (case cardinality(m.path) % 2
@@ -56056,6 +56957,40 @@ begin
         '{null,null,null,null}' || v_prices[5:], v_entry, false);
 end
 $$;
+
+-- Renames each model that still has its previous name, also in keys' lists. Returns the changes.
+-- Errors: 22023.
+create or replace function devart_private.rename_config_models(p_models jsonb)
+returns setof jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_new text;
+    v_old text;
+    v_id uuid;
+begin
+    for v_new, v_old in
+        select m.key, m.value ->> 'renamed_from' from jsonb_each(p_models) m
+        where m.value ? 'renamed_from' order by m.key
+    loop
+        select s.id into v_id from devart.service_registry s join devart.models m on m.id = s.id
+        where s.name = v_old;
+        -- The file has been applied before, or the installation is new.
+        continue when v_id is null;
+        if p_models ? v_old then
+            perform devart_private.refuse_config(array['models', v_new, 'renamed_from'],
+                format('the file still has a model named %s', v_old));
+        elsif exists (select from devart.service_registry s where s.name = v_new) then
+            perform devart_private.refuse_config(array['models', v_new, 'renamed_from'], format(
+                'a model or a service named %s exists too, possibly a removed one. Rename it '
+                'first, or omit renamed_from', v_new));
+        end if;
+        perform devart.update_service(v_id, jsonb_build_object('name', v_new));
+        update devart.gateway_keys k set models = array_replace(k.models, v_old, v_new)
+        where v_old = any (k.models) and k.revoked_at is null;
+        return next jsonb_build_object('path', 'models', 'before', v_old, 'after', v_new);
+    end loop;
+end
+$$;
 reset role;
 commit;
 
@@ -56311,6 +57246,15 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
     where a.value is distinct from b.value and coalesce(c.old, c.new) is not null
 $$;
 
+-- The entries at these paths, and those of a model or a project among them. Others can have changed
+-- only in another transaction.
+create or replace function devart_private.config_among(p_state jsonb, p_paths jsonb)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(jsonb_object_agg(e.key, e.value), '{}') from jsonb_each(p_state) e
+    where p_paths ? e.key or p_paths ? (e.key::text[])[:2]::text
+$$;
+
 -- p_entries: those of the file.
 create or replace function devart_private.config_warnings(
     p_entries jsonb, p_before jsonb, p_after jsonb
@@ -56348,6 +57292,26 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
                 select from unnest('{member_budget_usd,customer_budget_usd}'::text[]) f (name)
                 where b.value ? f.name and not p_after -> b.key ? f.name) end
         union
+        select k.path, 'removing a model ends its count of spending, and keys that are limited to '
+            'it lose it. To rename it, set `renamed_from` under its new name'
+        from jsonb_object_keys(p_before) b (key), cast(b.key as text[]) k (path)
+        where devart_private.config_kind(k.path) = 'models' and not p_after ? b.key and (
+            exists (select from devart.gateway_keys g
+                    where k.path[2] = any (g.models) and g.revoked_at is null)
+            or exists (select from entry e
+                       where devart_private.config_kind(e.path) = 'models'
+                         and not p_before ? e.key))
+        union
+        select e.path[:2], format('The gateway has no provider named %s (it has: %s). Correct the '
+            'name, or configure it and restart the gateway', split_part(e.path[4], '/', 1),
+            coalesce(nullif(array_to_string(g.names, ', '), ''), 'none'))
+        from entry e, (
+            select array_remove(array_agg(distinct k.name), null) as names from devart.gateways w
+            left join jsonb_object_keys(w.providers) as k (name) on true
+            where w.online_until > now()) g
+        where e.path[3] = 'deployments' and e.path[1] = 'models'
+          and split_part(e.path[4], '/', 1) <> all (g.names)
+        union
         select array['projects', p.name, 'webhooks', n.name], format(
             'the webhook %s has the same URL, so events that match both arrive twice', o.name)
         from devart_private.webhook_endpoints n join devart.projects p on p.id = n.project_id
@@ -56364,7 +57328,7 @@ begin;
 -- Applying a configuration. It calls the functions behind the single commands, so their rules hold.
 -- It runs as an operator, because it crosses projects and the scope config opens none of them.
 
--- The entries of these kinds that have to change. new is null for one that goes.
+-- The entries of these kinds (null for all) that have to change. new is null for one that goes.
 create or replace function devart_private.config_plan(
     p_state jsonb, p_entries jsonb, p_prune boolean, p_kinds text[]
 )
@@ -56508,13 +57472,21 @@ exception when data_exception or integrity_constraint_violation or no_data_found
 end
 $$;
 
+drop function if exists devart_private.write_config(jsonb, boolean);
+
 -- Each round reads the state again, since the previous one creates and removes what it refers to.
-create or replace function devart_private.write_config(p_entries jsonb, p_prune boolean)
+create or replace function devart_private.write_config(
+    p_entries jsonb, p_prune boolean, p_models jsonb
+)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_renamed jsonb := to_jsonb(array(select devart_private.rename_config_webhooks(p_entries)));
+    v_renamed jsonb := to_jsonb(array(select devart_private.rename_config_webhooks(p_entries)))
+        || to_jsonb(array(select devart_private.rename_config_models(p_models)));
     v_before jsonb := devart_private.config_state();
+    v_planned jsonb := (
+        select coalesce(jsonb_object_agg(c.path::text, true), '{}')
+        from devart_private.config_plan(v_before, p_entries, p_prune, null) c);
     v_after jsonb;
 begin
     perform devart_private.put_config_entries(p_entries, p_prune, '{projects,settings}');
@@ -56533,7 +57505,9 @@ begin
     perform devart_private.put_config_entries(p_entries, p_prune, '{deployments,fallback}');
     perform devart_private.put_config_entries(
         p_entries, p_prune, '{shared_with,budget,budget_defaults,limits}');
-    v_after := devart_private.config_state();
+    v_after := v_before - array(
+        select jsonb_object_keys(devart_private.config_among(v_before, v_planned))
+    ) || devart_private.config_among(devart_private.config_state(), v_planned);
     return jsonb_build_object(
         'changes', v_renamed || devart_private.config_changes(v_before, v_after),
         'warnings', devart_private.config_warnings(p_entries, v_before, v_after));
@@ -56585,9 +57559,11 @@ begin
     -- One apply at a time.
     lock table devart_private.config_applies in exclusive mode;
     insert into devart_private.config_applies values (devart_private.actor());
+    perform set_config('devart.is_dry_run', (dry_run is true)::text, true);
     v_result := devart_private.as_devart(
-        'select devart_private.write_config($1 -> 0, ($1 -> 1)::boolean)',
-        jsonb_build_array(devart_private.config_entries(config), prune is true));
+        'select devart_private.write_config($1 -> 0, ($1 -> 1)::boolean, $1 -> 2)',
+        jsonb_build_array(devart_private.config_entries(config), prune is true,
+            coalesce(nullif(config -> 'models', 'null'), '{}')));
     delete from devart_private.config_applies a where a.actor is not null;
     perform set_config('devart.project', coalesce(v_project, ''), true);
     if devart.my_account_id() is not null then
@@ -58036,6 +59012,8 @@ comment on column devart.budgets.raised_usd is
 comment on column devart.charges.kind is
     'hold (reserved), settle (spent), release (unused part of a hold), overage (spent beyond a '
     'hold) or adjustment (a correction).';
+comment on column devart.events.task_id is
+    'The task that emitted it, if known. Erasing that task erases the event.';
 comment on column devart.events.is_waking is
     'Whether the scheduler still has waiting tasks to wake.';
 comment on column devart.github_rules.event is
@@ -58136,14 +59114,22 @@ comment on function devart.answer_question is
 comment on function devart.conversation_history is
     'Returns the earlier successful turns of a running task''s conversation, newest first. They '
     'are the same in every attempt.';
+comment on function devart.conversation_transcripts is
+    'Returns a page of a conversation''s turns as the customer saw them, newest first, without '
+    'those that were replaced. With customer, the conversation of another customer is empty.';
+comment on function devart.earlier_transcripts is
+    'Returns a page of the turns before a running task, newest first, with their tool calls. It '
+    'includes failed and cancelled turns, but not replaced ones.';
 comment on function devart.upload_file is
     'Stores a file of up to 25 MiB: an output of a running task, or without task_id an input for '
     'create_task. With more, it returns an upload_id to pass with the next part.';
 comment on function devart.task_files is 'Lists the input and output files of a task.';
+comment on function devart.check_content_access is
+    'Raises an error unless the caller may read the files and the stream of a task.';
 comment on function devart.read_task_file is
     'Returns the next bytes of a file from the offset start, and none at its end.';
 comment on function devart.equip_new_task is
-    'Used by create_task to give a task its budget and input files in the same transaction.';
+    'Used by create_task to apply a task''s budget, input files and options as a turn.';
 
 comment on column devart.tasks.customer is
     'The application''s own id of the customer. Children and copies inherit it.';
@@ -58329,7 +59315,7 @@ grant delete on devart.budgets to authenticated;
 grant execute on function
     devart.create_task(
         text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric,
-        uuid[], boolean, text, text, int, text, int, text, text, numeric, uuid[]),
+        uuid[], boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int),
     devart.create_tasks(jsonb),
     devart.task_request_digest(
         text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric,
@@ -58343,7 +59329,7 @@ grant execute on function
     devart.find_charges(uuid, timestamptz, timestamptz, uuid, int),
     devart.acts_to_approve(uuid), devart.why(uuid), devart.waits_for(uuid),
     devart.task_phases(uuid, int), devart.task_children(uuid, int),
-    devart.emit_event(text, jsonb, text), devart.task_pull_request(uuid),
+    devart.emit_event(text, jsonb, text, uuid), devart.task_pull_request(uuid),
     devart.github_feedback(text, int, jsonb, jsonb, jsonb, uuid, uuid, boolean),
     devart.approval_trust(devart.approvals),
     -- Those with vectors by their names: where that type is, installations differ.
@@ -58626,11 +59612,13 @@ grant execute on function devart_private.issue_task_token, devart_private.authen
 -- Applications: streams, questions, conversations, files and access tokens
 grant execute on function
     devart.equip_new_task, devart.task_output, devart.upload_file, devart.task_files,
-    devart.read_task_file
+    devart.read_task_file, devart.check_content_access
     to authenticated, devart_agent;
 grant execute on function devart.create_access_token, devart.answer_question to authenticated;
 grant execute on function devart.write_streams, devart.ask_question, devart.conversation_history
     to devart_agent;
+grant execute on function devart.conversation_transcripts to authenticated;
+grant execute on function devart.earlier_transcripts to devart_agent;
 grant execute on function
     devart_private.poll_streams, devart_private.has_streamed, devart_private.check_access_token,
     devart_private.output_by_token, devart_private.read_file_by_token,

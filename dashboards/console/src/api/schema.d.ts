@@ -11881,7 +11881,7 @@ export interface components {
             model_calls: number;
             /**
              * Format: int64
-             * @description Budgets, ledger entries and saved views. Present only if no task or call matched.
+             * @description Budgets and ledger entries. Present only if no task or call matched.
              */
             records: number | null;
             /** Format: int64 */
