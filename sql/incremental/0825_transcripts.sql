@@ -12,7 +12,8 @@ alter table devart_private.conversation_turns
     -- The number of the turn that replaced it.
     add column replaced_by bigint,
     add column has_read_transcripts boolean not null default false,
-    add column lease_seconds int;
+    add column lease_seconds int
+        constraint conversation_turns_lease_seconds_check check (lease_seconds between 5 and 86400);
 update devart_private.conversation_turns c set has_ended = true
 where (select t.status from devart.tasks t where t.id = c.task_id)
     in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED');

@@ -313,7 +313,7 @@ async fn every_status_that_a_request_can_be_refused_with_is_documented() -> Resu
             .reconnected()
             .request(reqwest::Method::POST, "/api/tasks")
     };
-    let large = "x".repeat(2 * 1024 * 1024);
+    let large = "x".repeat(5 * 1024 * 1024);
     let mut late = connect(&hasty).await?;
     let token = db.person("supervisor").await?.token().context("a token")?;
     late.write_all(

@@ -88,6 +88,7 @@ test("a project is renamed, and deleted while it is empty", async () => {
   await submit("Rename", { "New name": "sales" });
   await admin.waitForURL("**/p/sales/projects");
   await admin.getByRole("button", { name: "Delete" }).click();
+  await admin.getByLabel("to confirm").fill("sales");
   await admin.getByRole("button", { name: "Delete project" }).click();
   await admin.getByText("Settings of default").waitFor();
   assert.equal(sql("select string_agg(name, ' ' order by name) from devart.projects"), "default support");

@@ -88,12 +88,6 @@ async fn the_message_of_a_parent_outlives_its_erased_child() -> Result<()> {
     let parent = world.text("(devart.create_task('parent')).id").await?;
     let child = format!("(devart.create_task('child', parent_task_id => '{parent}')).id");
     let child = world.text(&child).await?;
-    let endpoint = json!({"url": "http://127.0.0.1/hook", "events": ["task.*"]});
-    world
-        .admin
-        .post("/api/webhook-endpoints", endpoint)
-        .await?
-        .expect(201);
     let cancel =
         format!("select devart.cancel_task('{child}'); select devart.cancel_task('{parent}')");
     world.sql(&cancel).await?;

@@ -20,7 +20,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_schema constant jsonb := jsonb_build_object('pattern', p_pattern);
 begin
-    if p_pattern !~ '\(\?<?[=!]|\\[1-9k]'
+    if p_pattern !~ ('[(][?]<?[=!]|' || repeat(chr(92), 2) || '[1-9k]')
        or devart_private.misfit(v_schema, 'null') is not null then
         return false;
     end if;
@@ -39,9 +39,10 @@ set search_path = pg_catalog, pg_temp as $$
     select '^' || case p_format when 'date' then p.day when 'time' then p.clock
         when 'date-time' then p.day || '[Tt ]' || p.clock end || '$'
     from (select
-        '((\d\d(0[48]|[2468][048]|[13579][26])|([02468][048]|[13579][26])00)-02-29|\d{4}-('
-            '(0[1-9]|1[0-2])-(0[1-9]|1\d|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31))',
-        '([01]\d|2[0-3]):[0-5]\d(:[0-5]\d(\.\d+)?)?([Zz]|[+-]([01]\d|2[0-3]):?[0-5]\d)?'
+        '(([0-9]{2}(0[48]|[2468][048]|[13579][26])|([02468][048]|[13579][26])00)-02-29|[0-9]{4}-('
+            '(0[1-9]|1[0-2])-(0[1-9]|1[0-9]|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31))',
+        '([01][0-9]|2[0-3]):[0-5][0-9](:[0-5][0-9]([.][0-9]+)?)?'
+            '([Zz]|[+-]([01][0-9]|2[0-3]):?[0-5][0-9])?'
     ) as p (day, clock)
 $$;
 

@@ -95,6 +95,7 @@ export const freeMembers: ReadonlySet<string> = new Set([
   "before",
   "catalog",
   "chunk",
+  "chunks",
   "config",
   "configuration",
   "default_value",

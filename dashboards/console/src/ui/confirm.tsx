@@ -81,7 +81,7 @@ function ConfirmDialog({ question }: { question: Asked }) {
       description={question.body}
       footer={
         <>
-          <Button autoFocus={!ask} onClick={() => end(null)}>
+          <Button data-first={ask ? undefined : ""} onClick={() => end(null)}>
             {question.back ?? texts.cancel}
           </Button>
           <Button

@@ -81,7 +81,7 @@ function Stay() {
 
 /** People begin with the first field, not with the button that closes. */
 function focusFirstField(event: Event): void {
-  const fields = "form :is(input, textarea, [role=combobox], [role=checkbox])";
+  const fields = "form :is(input, textarea, [role=combobox], [role=checkbox]), [data-first]";
   const dialog = event.target as HTMLElement;
   event.preventDefault();
   // Without a field, no button should look chosen.
