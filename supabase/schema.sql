@@ -7363,7 +7363,8 @@ alter table devart_private.conversation_turns
     -- The number of the turn that replaced it.
     add column replaced_by bigint,
     add column has_read_transcripts boolean not null default false,
-    add column lease_seconds int;
+    add column lease_seconds int
+        constraint conversation_turns_lease_seconds_check check (lease_seconds between 5 and 86400);
 update devart_private.conversation_turns c set has_ended = true
 where (select t.status from devart.tasks t where t.id = c.task_id)
     in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED');
@@ -7382,7 +7383,7 @@ create table devart_private.turn_transcripts (
     chunks text[] not null
 );
 reset role;
-insert into devart_private.migrations (name, sha256) values ('0825_transcripts.sql', '413e5ebee88773cfdc03f7fd65fbcc6af4f980e2ce287e1fcb0823bdca3b0864');
+insert into devart_private.migrations (name, sha256) values ('0825_transcripts.sql', '045ac057e2e3002c856ddbe63900dc7f4a6ad76d1fbe18824b7799d2de06fabb');
 commit;
 
 -- ---- sql/incremental/0830_event_tasks.sql ----
@@ -38747,7 +38748,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_schema constant jsonb := jsonb_build_object('pattern', p_pattern);
 begin
-    if p_pattern !~ '\(\?<?[=!]|\\[1-9k]'
+    if p_pattern !~ ('[(][?]<?[=!]|' || repeat(chr(92), 2) || '[1-9k]')
        or devart_private.misfit(v_schema, 'null') is not null then
         return false;
     end if;
@@ -38766,9 +38767,10 @@ set search_path = pg_catalog, pg_temp as $$
     select '^' || case p_format when 'date' then p.day when 'time' then p.clock
         when 'date-time' then p.day || '[Tt ]' || p.clock end || '$'
     from (select
-        '((\d\d(0[48]|[2468][048]|[13579][26])|([02468][048]|[13579][26])00)-02-29|\d{4}-('
-            '(0[1-9]|1[0-2])-(0[1-9]|1\d|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31))',
-        '([01]\d|2[0-3]):[0-5]\d(:[0-5]\d(\.\d+)?)?([Zz]|[+-]([01]\d|2[0-3]):?[0-5]\d)?'
+        '(([0-9]{2}(0[48]|[2468][048]|[13579][26])|([02468][048]|[13579][26])00)-02-29|[0-9]{4}-('
+            '(0[1-9]|1[0-2])-(0[1-9]|1[0-9]|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31))',
+        '([01][0-9]|2[0-3]):[0-5][0-9](:[0-5][0-9]([.][0-9]+)?)?'
+            '([Zz]|[+-]([01][0-9]|2[0-3]):?[0-5][0-9])?'
     ) as p (day, clock)
 $$;
 
