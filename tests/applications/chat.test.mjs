@@ -80,9 +80,11 @@ async function visit(t, site) {
   const button = (name) => page.getByRole("button", { name, exact: true });
   const shows = async (...expected) => {
     const deadline = Date.now() + 60_000;
-    const read = () => page.locator(".text, .tool summary, .status span, [role=alert]").allTextContents();
-    await eventually(async () => String(await read()) === String(expected) || Date.now() > deadline);
-    assert.deepEqual(await read(), expected);
+    const texts = page.locator(".text, .tool summary, .status span, [role=alert]");
+    // A resumed answer is drawn again from its start, so a second reading could differ.
+    let shown;
+    await eventually(async () => String((shown = await texts.allTextContents())) === String(expected) || Date.now() > deadline);
+    assert.deepEqual(shown, expected);
   };
   const send = async (message) => {
     await page.getByRole("textbox", { name: "Message" }).fill(message);

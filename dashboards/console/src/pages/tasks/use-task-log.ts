@@ -30,7 +30,7 @@ export function useTaskLog({ id, status, attempt }: Task): TaskLog {
         if (signal.aborted) return;
         after.current = items.at(-1)?.seq ?? after.current;
         setLog((old) =>
-          items.length === 0 && old.lines && !old.error
+          items.length === 0 && old.lines && !old.error && old.isTruncated === truncated
             ? old
             : { lines: [...(old.lines ?? []), ...items], isTruncated: truncated },
         );
