@@ -25,6 +25,7 @@ nav:
   - Give agents tools:
       - guides/tools.md
       - guides/tool-servers.md
+      - guides/tool-accounts.md
       - guides/knowledge.md
       - guides/sandboxes.md
   - Queue and coordinate work:

@@ -1,10 +1,13 @@
 //! `agents/examples/chat` in Chromium, with a real API and gateway.
 
 use anyhow::{Context, Result};
+use devart_stack::ports;
 use serde_json::json;
 
 use crate::support::api::Api;
+use crate::support::cli::Folder;
 use crate::support::gateway::{Gateway, MockProvider, add_model};
+use crate::support::notes_server::{NotesServer, OAUTH_KEY};
 use crate::support::{Database, browser, program};
 
 #[tokio::test]
@@ -13,11 +16,22 @@ async fn a_customer_is_refunded_once_despite_a_reload_and_a_crash() -> Result<()
     let db = Database::create().await?;
     add_model(&db.owner, "mock", json!({})).await?;
     let provider = MockProvider::start(0).await?;
-    // As after `make up`.
-    let keyless = [("GATEWAY_PROVIDER_MOCK_KEY", "")];
-    let gateway = Gateway::start_with(&db, &provider.url, &keyless).await?;
-    let variables = [("GATEWAY_URL", gateway.url.as_str())];
-    let api = Api::start_with(&db.authenticator_url(), &variables).await?;
+    let (notes, folder) = (NotesServer::start(false).await?, Folder::new()?);
+    let servers = json!({"mcpServers": {"notes": notes.entry(json!({"account": "customer"}))}});
+    let servers = folder.write("mcp.json", servers.to_string())?;
+    // The API and the gateway need each other's addresses.
+    let bind = format!("127.0.0.1:{}", ports::any_free()?);
+    let gateway_url = format!("http://{bind}");
+    let api = Api::start_with(&db.authenticator_url(), &[("GATEWAY_URL", &gateway_url)]).await?;
+    let variables = [
+        // As after `make up`.
+        ("GATEWAY_PROVIDER_MOCK_KEY", ""),
+        ("GATEWAY_BIND", &bind),
+        ("GATEWAY_MCP_CONFIG", &servers),
+        ("GATEWAY_OAUTH_KEY", OAUTH_KEY),
+        ("API_PUBLIC_URL", &api.url),
+    ];
+    let gateway = Gateway::start_with(&db, &provider.url, &variables).await?;
     let admin = db.person("admin").await?;
     let admin = admin.token().context("a user has a token")?;
     script

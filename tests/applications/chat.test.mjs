@@ -68,12 +68,13 @@ async function slowLink(t) {
 
 /** A new customer's page, which must throw no error. */
 async function visit(t, site) {
-  const page = await browser.newPage({ viewport: { width: 900, height: 900 } });
+  const context = await browser.newContext({ viewport: { width: 900, height: 900 } });
+  const page = await context.newPage();
   page.setDefaultTimeout(60_000);
   const errors = [];
   page.on("pageerror", (error) => errors.push(error));
   t.after(async () => {
-    await page.close();
+    await context.close();
     assert.deepEqual(errors, []);
   });
   await page.goto(site);
@@ -218,8 +219,9 @@ test("the example needs no message store", async (t) => {
   });
 });
 
-test("the example's start runs it, and a message can decline a question", async (t) => {
-  const env = { ...process.env, DEVART_ROOT: root, DEVART_TOKEN: ADMIN_TOKEN, ON_QUESTION: "decline" };
+/** Runs the example's `start`, and returns the chat's address. */
+async function startExample(t, variables) {
+  const env = { ...process.env, DEVART_ROOT: root, DEVART_TOKEN: ADMIN_TOKEN, ...variables };
   // `devart setup` has installed the packages, so a newer checkout must not cause `npm ci`.
   utimesSync(`${cwd}/node_modules/.package-lock.json`, new Date(), new Date());
   // It must stop its two processes before `start` kills it.
@@ -228,12 +230,42 @@ test("the example's start runs it, and a message can decline a question", async 
     await example.closed;
   });
   const example = start(t, "", `${cwd}/start`, [], { env });
-  const [, site] = await example.prints(/The chat is at (\S+)/);
-  const { button, shows, send } = await visit(t, site);
+  return (await example.prints(/The chat is at (\S+)/))[1];
+}
+
+test("the example's start runs it, and a message can decline a question", async (t) => {
+  const { button, shows, send } = await visit(t, await startExample(t, { ON_QUESTION: "decline" }));
   await send("Refund A-6");
   await button("Confirm").waitFor();
   await send("Never mind");
   await shows("Refund A-6", "refund: Not completed", "I have not refunded anything.", "Never mind", "Earlier you wrote: Refund A-6");
+});
+
+test("a customer connects an account, and their link connects no other", async (t) => {
+  const site = await startExample(t, { TOOL_SERVER: "notes" });
+  const [ada, bob] = [await visit(t, site), await visit(t, site)];
+  const consentPage = async () => (await Promise.all([ada.page.context().waitForEvent("page"), ada.button("Connect").click()]))[0];
+  const signIn = async (page, name) => {
+    await page.getByLabel("Name").fill(name);
+    await page.getByRole("button", { name: "Allow" }).click();
+  };
+  await bob.send("Show my notes");
+  await bob.button("Not now").click();
+  await bob.shows("Show my notes", "I cannot read your notes without your account.");
+
+  await ada.send("Show my notes");
+  const forwarded = await consentPage();
+  await forwarded.waitForURL(/sign-in/);
+  await ada.page.screenshot({ path: `${screenshots}/chat-connect.png` });
+  await bob.page.goto(forwarded.url());
+  await signIn(bob.page, "bob");
+  await bob.page.getByText("This link is for someone else").waitFor();
+
+  const tab = await consentPage();
+  await signIn(tab, "ada");
+  await tab.getByText("Your notes account is connected.").waitFor();
+  await ada.shows("Show my notes", "list notes: Done", "The notes of ada: none yet.");
+  await ada.button("Stop").waitFor({ state: "detached" });
 });
 
 test("the guide's code runs", async (t) => {

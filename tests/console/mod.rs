@@ -10,12 +10,15 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use devart_stack::ports;
+use serde_json::json;
 use tokio::sync::Semaphore;
 
 use crate::support::api::Api;
 use crate::support::caller::JWT_SECRET;
+use crate::support::cli::Folder;
 use crate::support::gateway::{Gateway, MockProvider};
 use crate::support::local_runner::LocalRunner;
+use crate::support::notes_server::{NotesServer, OAUTH_KEY};
 use crate::support::{Database, browser, notify, program};
 
 /// Browsers at a time: more of them than processors only wait for each other.
@@ -56,6 +59,7 @@ files! {
     model_calls_are_metered_and_shown: "calls.test.mjs"
     a_complaint_is_traced_to_its_cause: "search.test.mjs"
     tool_calls_are_ruled_approved_and_shown: "tools.test.mjs"
+    a_user_connects_an_account: "connections.test.mjs"
     an_applications_tasks_are_followed_and_limited: "applications.test.mjs"
     a_member_creates_a_key_and_asks_for_more: "keys.test.mjs"
     members_see_only_their_project: "projects.test.mjs"
@@ -146,6 +150,11 @@ async fn passes(file: &str, part: &str) -> Result<()> {
     let gateway_url = gateway.as_ref().map_or(&provider.url, |it| &it.url);
     settings.push(("GATEWAY_URL", gateway_url.as_str()));
     let api = Api::start_with(&db.authenticator_url(), &settings).await?;
+    let notes = match file {
+        "connections.test.mjs" => Some(gateway_with_notes(&db, &provider, &api).await?),
+        _ => None,
+    };
+    let gateway_url = notes.as_ref().map_or(gateway_url, |(it, _)| &it.url);
     script
         .env("PART", part)
         .env("API_URL", &api.url)
@@ -159,6 +168,26 @@ async fn passes(file: &str, part: &str) -> Result<()> {
         .env("REALTIME_DATABASE_URL", db.realtime_url())
         .env("SUPABASE_JWT_SECRET", JWT_SECRET);
     browser::passes(script).await
+}
+
+/// It needs the API's address, to which browsers return.
+async fn gateway_with_notes(
+    db: &Database,
+    provider: &MockProvider,
+    api: &Api,
+) -> Result<(Gateway, NotesServer)> {
+    let (notes, folder) = (NotesServer::start(false).await?, Folder::new()?);
+    let servers = json!({"mcpServers": {"notes": notes.entry(json!({"account": "user"}))}});
+    let servers = folder.write("mcp.json", servers.to_string())?;
+    let variables = [
+        ("GATEWAY_MCP_CONFIG", servers.as_str()),
+        ("GATEWAY_OAUTH_KEY", OAUTH_KEY),
+        ("API_PUBLIC_URL", &api.url),
+    ];
+    Ok((
+        Gateway::start_with(db, &provider.url, &variables).await?,
+        notes,
+    ))
 }
 
 #[test]

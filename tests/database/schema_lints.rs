@@ -156,6 +156,12 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     ),
     (
         DEFINER,
+        "devart.list_tool_connections devart.authorize_tool devart.confirm_tool_consent
+         devart.disconnect_tool",
+        "acts only for a connection's owner, an application or an admin, and returns no token",
+    ),
+    (
+        DEFINER,
         "devart.delete_tool_rule devart.reset_setting devart.set_setting devart.set_tool_rule",
         "refuses all but admins, and checks each value",
     ),

@@ -117,6 +117,10 @@ begin
     perform devart.fork_run(run, 'a');
     perform devart.update_budget(b.id, '{"budget_usd": 60}') from devart.budgets b
     where b.customer = m;
+    perform devart_private.report_tool_server('notes', false, true, null, null, 'customer');
+    insert into devart_private.tool_connections (project_id, server_id, customer, connected_at)
+    select devart.current_project(), s.id, m, now() from devart.tool_servers s
+    on conflict do nothing;
 end
 $$;
 

@@ -48,7 +48,10 @@ impl Gateway {
         provider_url: &str,
         variables: &[(&str, &str)],
     ) -> Result<Self> {
-        let port = ports::any_free()?;
+        let port = match variables.iter().find(|(name, _)| *name == "GATEWAY_BIND") {
+            Some((_, bind)) => bind.parse::<std::net::SocketAddr>()?.port(),
+            None => ports::any_free()?,
+        };
         let url = format!("http://127.0.0.1:{port}");
         let child = Command::new(program::path("devart-gateway")?)
             .env_clear()

@@ -63,6 +63,7 @@ pub mod looks;
 pub mod maintenance;
 pub mod mcp;
 pub mod network;
+pub mod notes_server;
 pub mod notify;
 pub mod openai;
 mod operator;

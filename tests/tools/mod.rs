@@ -7,6 +7,7 @@ mod functions;
 mod keys;
 mod liveness;
 mod money;
+mod oauth;
 mod over_http;
 mod projects;
 mod rate_limits;

@@ -1,7 +1,8 @@
 // A shop's support agent: the AI SDK's tool loop, with devart's conversation as its prompt.
 import { setTimeout } from "node:timers/promises";
+import { createMCPClient } from "@ai-sdk/mcp";
 import { createOpenAI } from "@ai-sdk/openai";
-import { stepCountIs, streamText, tool, wrapLanguageModel } from "ai";
+import { stepCountIs, streamText, tool, type ToolSet, wrapLanguageModel } from "ai";
 import { Agent, type Task } from "devart";
 import { modelMessages } from "devart/ai-sdk";
 import { z } from "zod";
@@ -9,6 +10,7 @@ import { mockScript } from "./mock-script.js";
 
 const MODEL = process.env.DEVART_MODEL || "mock";
 const COURIER_SECONDS = Number(process.env.COURIER_SECONDS ?? 5);
+const TOOL_SERVER = process.env.TOOL_SERVER;
 const PROMPT = "You are a shop's support agent. Be brief. Use ask_customer for anything that is missing.";
 
 const agent = new Agent();
@@ -49,13 +51,28 @@ function toolsFor(task: Task) {
   };
 }
 
+/** Listing a server's tools suspends the task until the customer has connected an account or declined. */
 async function answer(task: Task): Promise<string> {
+  if (!TOOL_SERVER) return respond(task, {});
+  const server = await createMCPClient({ transport: { type: "http", ...(await agent.mcpServer(TOOL_SERVER)) } });
+  try {
+    const tools = await server.tools().catch((error: Error & { data?: { code?: string } }) => {
+      if (error.data?.code === "not_connected") return {};
+      throw error;
+    });
+    return await respond(task, tools);
+  } finally {
+    await server.close();
+  }
+}
+
+async function respond(task: Task, serverTools: ToolSet): Promise<string> {
   let failure: unknown;
   const reply = streamText({
     model,
     instructions: PROMPT,
     messages: await modelMessages(task),
-    tools: toolsFor(task),
+    tools: { ...serverTools, ...toolsFor(task) },
     stopWhen: stepCountIs(10),
     maxOutputTokens: 4000, // The gateway reserves money for this many.
     abortSignal: task.signal,

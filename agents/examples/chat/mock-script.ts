@@ -5,12 +5,12 @@ type Prompt = Parameters<NonNullable<LanguageModelMiddleware["transformParams"]>
 
 export const mockScript: LanguageModelMiddleware = {
   async transformParams({ params }) {
-    const text = direction(params.prompt);
+    const text = direction(params.prompt, params.tools?.some((it) => it.name === "list_notes"));
     return { ...params, prompt: [...params.prompt, { role: "user", content: [{ type: "text", text }] }] };
   },
 };
 
-function direction(prompt: Prompt): string {
+function direction(prompt: Prompt, hasNotes = false): string {
   const results = prompt.flatMap((it) => (it.role === "tool" ? it.content : [])).filter((it) => it.type === "tool-result");
   const refunded = results.flatMap(({ toolName, output }) =>
     toolName === "refund" && output.type === "json" ? [output.value as { order: string; amount: string }] : [],
@@ -22,11 +22,13 @@ function direction(prompt: Prompt): string {
   const result = prompt.at(-1)?.role === "tool" ? results.at(-1) : undefined;
   if (result) {
     const value = result.output.type === "text" ? result.output.value : "";
+    if (result.toolName === "list_notes") return say(/The notes of [^"]*/.exec(JSON.stringify(result.output))?.[0] ?? "I cannot read them.");
     if (result.toolName === "track_parcel") return say(value);
     if (result.toolName === "ask_customer" && /^A-\d+$/.test(value)) return refund(value);
     if (result.output.type !== "json") return say("I have not refunded anything.");
     return say(`Order ${refunded?.order} is refunded. The money will be back in your account within five days.`);
   }
+  if (/notes/i.test(text)) return hasNotes ? call("list_notes", {}) : say("I cannot read your notes without your account.");
   if (/how much/i.test(text) && refunded) return say(`You get ${refunded.amount} back.`);
   if (/refund/i.test(text)) {
     if (refunded && (order ?? refunded.order) === refunded.order) return say(`Order ${refunded.order} is already refunded.`);

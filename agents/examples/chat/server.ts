@@ -30,6 +30,7 @@ app.all("/chats/:chat", (c) =>
     budget_usd: 0.5,
     lease_seconds: 10,
     on_question: process.env.ON_QUESTION ?? "wait",
+    origin: process.env.ORIGIN,
   }),
 );
 

@@ -1,5 +1,6 @@
 import type { AgentOptions } from "./agent.js";
 import { type ChatRouteOptions, serveChat } from "./chat-route.js";
+import { Connections } from "./connections.js";
 import { ApiError } from "./errors.js";
 import { upload } from "./files.js";
 import { taskPath } from "./remote-task.js";
@@ -45,6 +46,7 @@ const MAX_PAGE = 200;
 export class Devart {
   readonly tasks: Tasks;
   readonly workflows: Workflows;
+  readonly connections: Connections;
   readonly #api: Transport;
   readonly #url: string;
 
@@ -60,11 +62,12 @@ export class Devart {
     this.#url = url;
     this.tasks = new Tasks(this.#api);
     this.workflows = new Workflows(this.#api);
+    this.connections = new Connections(this.#api);
   }
 
-  /** Handles all requests of `openChat` for one conversation: its turns, files, tokens and new messages. */
+  /** Handles all requests of `openChat` for one conversation: its turns, files, tokens, messages and accounts. */
   serveChat(request: Request, options: ChatRouteOptions): Promise<Response> {
-    return serveChat(this.tasks, request, { ...options, apiUrl: options.apiUrl ?? this.#url });
+    return serveChat(this, request, { ...options, apiUrl: options.apiUrl ?? this.#url });
   }
 
   /** Emits an event. Returns whether it is the first with its name and key; later ones are ignored. */

@@ -11,6 +11,8 @@ export interface ChatRouteOptions extends Omit<CreateOptions, "files" | "key" | 
   conversation: string;
   /** The API's address, as the browser reaches it. The default is the client's own. */
   apiUrl?: string;
+  /** Your site, such as `https://shop.example`. Connecting an account needs it, except on localhost. */
+  origin?: string;
 }
 
 /** The field `message` of a new turn's form. It is JSON, because a form changes line breaks. */
@@ -20,12 +22,10 @@ export interface ChatMessage {
   replaces?: string;
 }
 
-type Tasks = Devart["tasks"];
-
-export async function serveChat(tasks: Tasks, request: Request, options: ChatRouteOptions): Promise<Response> {
+export async function serveChat(devart: Devart, request: Request, options: ChatRouteOptions): Promise<Response> {
   if (!options.customer || !options.conversation) throw new TypeError("a chat needs customer and conversation");
   try {
-    const response = await respond(tasks, request, options);
+    const response = await respond(devart, request, options);
     response.headers.set("Cache-Control", "no-store");
     return response;
   } catch (error) {
@@ -34,7 +34,11 @@ export async function serveChat(tasks: Tasks, request: Request, options: ChatRou
   }
 }
 
-async function respond(tasks: Tasks, request: Request, { apiUrl, ...options }: ChatRouteOptions): Promise<Response> {
+async function respond(
+  { tasks, connections }: Devart,
+  request: Request,
+  { apiUrl, origin, ...options }: ChatRouteOptions,
+): Promise<Response> {
   const { customer, conversation } = options;
   const query = new URL(request.url).searchParams;
   const taskId = query.get("task");
@@ -44,6 +48,15 @@ async function respond(tasks: Tasks, request: Request, { apiUrl, ...options }: C
     throw new ApiError("not_found", 404, "the chat has no such turn");
   };
   if (request.method === "GET") {
+    const [server, consent] = [query.get("connect"), query.get("tool_consent")];
+    if (consent !== null) {
+      const name = await connections.confirm(consent, { customer });
+      return new Response(`Your ${name} account is connected. You can close this tab.`);
+    }
+    if (server !== null) {
+      const Location = await connections.authorize(server, { customer, returnUrl: ownUrl(request, origin) });
+      return new Response(null, { status: 303, headers: { Location } });
+    }
     if (taskId !== null) return download(await ownTask(), query.get("file"));
     return Response.json({ apiUrl, turns: await tasks.transcripts({ customer, conversation }) });
   }
@@ -53,6 +66,16 @@ async function respond(tasks: Tasks, request: Request, { apiUrl, ...options }: C
   // Sending a message again after a lost response returns the same turn.
   const key = await sha256(JSON.stringify([conversation, id, text, replaces, files.map((it) => [it.name, it.size])]));
   return Response.json((await tasks.create(text, { ...options, files, replaces, key })).id);
+}
+
+/** A forged Host header must not send another person's consent to its sender. */
+function ownUrl(request: Request, origin: string | undefined): string {
+  const asked = new URL(request.url);
+  if (!origin && !["localhost", "127.0.0.1", "[::1]"].includes(asked.hostname)) {
+    throw new TypeError("connecting an account needs the option origin of serveChat");
+  }
+  asked.searchParams.delete("connect");
+  return Object.assign(new URL(origin ?? asked.origin), { pathname: asked.pathname, search: asked.search }).href;
 }
 
 async function readMessage(request: Request): Promise<ChatMessage & { files: File[] }> {

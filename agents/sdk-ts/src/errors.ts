@@ -82,9 +82,9 @@ export function isLeaseGone(error: unknown): error is ApiError {
   return hasStatus(error, 403, 404, 409);
 }
 
-/** Returns whether a request was rejected because its task waits for a user's decision. */
+/** Returns whether a request was rejected because its task waits, as for a decision or an account. */
 export function isSuspension(error: unknown): boolean {
-  return error instanceof ApiError && error.message.includes("AWAITING_APPROVAL");
+  return error instanceof ApiError && /\bA?WAITING/.test(error.message);
 }
 
 /** Returns an error and the errors that it wraps, outermost first. */

@@ -7,12 +7,19 @@ import { uiMessages } from "./ui-messages.js";
 
 /**
  * Loads a conversation from your backend's route, and returns the options of `useChat`.
- * `init` is added to each request, for example for a header.
+ * `init` is added to each request, for example for a header. `connectUrl` returns the link at which the
+ * customer connects the account that a question asks for.
  */
 export async function openChat(
   url: string,
   init: RequestInit = {},
-): Promise<{ id: string; messages: UIMessage[]; transport: DevartChatTransport; resume: true }> {
+): Promise<{
+  id: string;
+  messages: UIMessage[];
+  transport: DevartChatTransport;
+  resume: true;
+  connectUrl: (server: string) => string;
+}> {
   const at = (query: Record<string, string>) =>
     `${url}${url.includes("?") ? "&" : "?"}${String(new URLSearchParams(query))}`;
   const request = async <T>(url: string, method: string, body?: FormData) => {
@@ -34,5 +41,5 @@ export async function openChat(
     readFile: (fileUrl) => fetch(fileUrl, fileUrl.startsWith(at({})) ? init : {}),
   });
   const messages = await uiMessages(turns, (file) => at({ task: file.task_id ?? "", file: file.id }));
-  return { id: url, messages, transport, resume: true };
+  return { id: url, messages, transport, resume: true, connectUrl: (connect) => at({ connect }) };
 }

@@ -3,7 +3,7 @@ import type { Api } from "./schema.js";
 import { serverEvents } from "./server-events.js";
 import type { Transport } from "./transport.js";
 
-/** A question to the customer. One of kind `approval` takes `true` or `false`. */
+/** A question to the customer. One of kind `approval` takes `true` or `false`, and `connection` only `false`. */
 export type Question = Api["Question"];
 
 /** A task's status, open question, result and output files. */

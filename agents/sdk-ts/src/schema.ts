@@ -105,6 +105,14 @@ export interface components {
          * @enum {string}
          */
         ApprovalStatus: "PENDING" | "APPROVED" | "REJECTED" | "EXPIRED";
+        /** @description The account that a task waits for. */
+        AskedConnection: {
+            /** @description `shared`, `user` or `customer`. */
+            account: string;
+            server: string;
+            /** Format: uuid */
+            user_id?: string | null;
+        };
         /** @description A claimed task. */
         ClaimedTask: {
             /** Format: int32 */
@@ -164,6 +172,10 @@ export interface components {
         /** @description The outcome of each completion, in the order of the request. */
         CompletionOutcomes: {
             items: components["schemas"]["CompletionOutcome"][];
+        };
+        /** @description A server at which an account was connected. */
+        ConnectedTool: {
+            server: string;
         };
         /** @description What an event did. */
         EmittedEvent: {
@@ -383,6 +395,22 @@ export interface components {
              */
             traceparent?: string | null;
         };
+        /** @description The account to connect. */
+        NewToolAuthorization: {
+            /** @description For a server that uses customers' accounts. From your own sign-in. */
+            customer?: string | null;
+            /**
+             * @description With `customer`: your page to which the browser returns, with the parameter `tool_consent`.
+             *     Never take it from the customer's request.
+             */
+            return_url?: string | null;
+            server: string;
+            /**
+             * Format: uuid
+             * @description The request is refused unless you are this user.
+             */
+            user_id?: string | null;
+        };
         /** @description A call of a function tool that an agent is about to make. */
         NewToolCall: {
             /** @description Whether a user must approve the call. Implies the effect `once`. */
@@ -487,10 +515,14 @@ export interface components {
         Question: {
             /** @description The tool's exact arguments. */
             arguments?: unknown;
+            connection?: components["schemas"]["AskedConnection"] | null;
             expires_at: components["schemas"]["Timestamp"];
             /** Format: uuid */
             id: string;
-            /** @description `question`, or `approval` to confirm a tool call with true or false. */
+            /**
+             * @description `question`, `approval` to confirm a tool call with true or false, or `connection`, which is
+             *     answered by connecting an account and declined with false.
+             */
             kind: string;
             /** @description The JSON Schema of the answer. Without one, the answer is a string. */
             schema?: unknown;
@@ -809,6 +841,35 @@ export interface components {
              *     the lease has ended, and the task awaits approval or has failed with `error`.
              */
             verdict: string;
+        };
+        /** @description An account at a tool server. */
+        ToolConnection: {
+            /** @description `shared`, `user` or `customer`. */
+            account: string;
+            connected_at?: components["schemas"]["Timestamp"] | null;
+            /** Format: uuid */
+            id: string;
+            /** @description The user's email address, or the customer. */
+            owner?: string | null;
+            server: string;
+            /** @description `connected`, `requested` before the first consent, or `expired` if it needs a new one. */
+            status: string;
+            /** Format: uuid */
+            user_id?: string | null;
+            /** Format: int64 */
+            waiting_tasks: number;
+        };
+        /** @description What the browser has brought back, and who is at the browser. */
+        ToolConsent: {
+            /** @description From your own sign-in. */
+            customer?: string | null;
+            /** @description The parameter of that name in the URL to which the browser returned. */
+            tool_consent: string;
+        };
+        /** @description The authorization server's consent page. It can be used once. */
+        ToolConsentPage: {
+            expires_at: components["schemas"]["Timestamp"];
+            url: string;
         };
         /** @description A turn as its customer saw it. */
         Transcript: {

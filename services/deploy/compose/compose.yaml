@@ -136,6 +136,7 @@ services:
     env_file: [*network, {path: gateway.env, required: false}]
     environment:
       GATEWAY_DATABASE_URL: postgresql://devart_gateway:${DEVART_PASSWORD_GATEWAY}@postgres:5432/devart
+      API_PUBLIC_URL: *public-url
       GATEWAY_MCP_CONFIG: /run/secrets/tool-servers
     secrets: [tool-servers]
     healthcheck:

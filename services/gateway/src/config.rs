@@ -77,6 +77,24 @@ pub struct Config {
     #[arg(long, env = "GATEWAY_MCP_SESSIONS", default_value_t = 100)]
     pub mcp_sessions: usize,
 
+    /// Secrets that encrypt the OAuth tokens of tool servers, comma-separated. The first encrypts,
+    /// and all decrypt.
+    #[arg(long, env = "GATEWAY_OAUTH_KEY", hide_env_values = true)]
+    pub oauth_key: Option<SecretString>,
+
+    /// Private networks in which a tool server's authorization server may be, comma-separated.
+    #[arg(long, env = "GATEWAY_OAUTH_ALLOWED_NETWORKS", default_value = "")]
+    pub oauth_allowed_networks: String,
+
+    /// Reach authorization servers through the proxy even if only the proxy can resolve their host.
+    /// Only safe if the proxy refuses private addresses.
+    #[arg(long, env = "GATEWAY_OAUTH_TRUST_PROXY")]
+    pub oauth_trust_proxy: bool,
+
+    /// Public URL of the API, to which browsers return after connecting an account.
+    #[arg(long, env = "API_PUBLIC_URL", default_value = "http://127.0.0.1:8080")]
+    pub public_url: String,
+
     #[command(flatten)]
     pub pool: PoolArgs,
 

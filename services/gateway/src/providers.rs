@@ -382,15 +382,18 @@ fn base_url(text: &str, kind: Kind) -> Option<Url> {
 
 /// The proxy and timeouts for a provider or a tool server.
 pub(crate) fn client_builder(url: &Url, config: &Config) -> anyhow::Result<ClientBuilder> {
-    let proxy = config.proxy_url.as_ref().map(ExposeSecret::expose_secret);
-    let proxy = proxy.filter(|it| !it.is_empty()).map(Proxy::https);
-    let proxy = proxy
-        .transpose()
-        .ok()
-        .context("GATEWAY_PROXY_URL is not a valid URL")?;
-    Ok(http_client::through(proxy, url.as_str())?
+    Ok(http_client::through(own_proxy(config)?, url.as_str())?
         .connect_timeout(CONNECT_TIMEOUT)
         .read_timeout(Duration::from_secs(config.timeout_seconds)))
+}
+
+pub(crate) fn own_proxy(config: &Config) -> anyhow::Result<Option<Proxy>> {
+    let proxy = config.proxy_url.as_ref().map(ExposeSecret::expose_secret);
+    let proxy = proxy.filter(|it| !it.is_empty()).map(Proxy::https);
+    proxy
+        .transpose()
+        .ok()
+        .context("GATEWAY_PROXY_URL is not a valid URL")
 }
 
 fn client(base: &Url, config: &Config) -> anyhow::Result<Client> {

@@ -6,6 +6,8 @@
 //! HTTPS_PROXY is ignored.
 
 mod error;
+mod guard;
+mod guarded;
 mod proxy;
 mod tls;
 
@@ -21,6 +23,7 @@ use serde::Serialize;
 
 use crate::strong_secret::require_password;
 pub use error::{HttpError, advice, root_cause};
+pub use guarded::GuardedClients;
 pub use proxy::DefaultProxy;
 pub use tls::install_ring;
 

@@ -38,6 +38,10 @@ begin
                 select o.ctid from devart_private.sign_in_codes o
                 where o.expires_at < now() - interval '1 hour'
                 limit p_limit for update skip locked)),
+            ('tool_authorizations', array(
+                select o.ctid from devart_private.tool_authorizations o
+                where o.expires_at < now() - interval '1 hour'
+                limit p_limit for update skip locked)),
             ('github_trips', array(
                 select o.ctid from devart_private.github_trips o
                 where o.expires_at < now()

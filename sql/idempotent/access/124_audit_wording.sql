@@ -59,7 +59,7 @@ set search_path = pg_catalog, pg_temp as $$
             then f.value not in ('null', '[]', '"none"') and (f.key in (
                 'role', 'scopes', 'budget_usd', 'period', 'action', 'reason', 'cron', 'events',
                 'requests_per_minute', 'tokens_per_minute', 'calls_in_flight', 'version',
-                'usd_per_unit')
+                'usd_per_unit', 'account')
                 or p_entry.table_name = 'tasks' and f.key in ('status', 'created_by'))
         else p_entry.before ->> f.key is distinct from p_entry.after ->> f.key and f.key not in (
             'created_at', 'updated_at', 'updated_by', 'alerted_percent', 'next_alert_usd',

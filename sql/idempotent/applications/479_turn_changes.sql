@@ -77,7 +77,7 @@ begin
     for update;
     if found then
         perform devart_private.decide_as_customer(v_approval_id, 'false', devart_private.actor());
-    else
+    elsif devart_private.customers_question(p_task_id) is not null then
         perform devart_private.wake_task(p_task_id, jsonb_build_object(
             'reason', 'declined', 'question_id', w.question_id, 'text', w.question,
             'by', devart_private.actor(), 'at', clock_timestamp()))

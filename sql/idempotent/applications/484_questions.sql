@@ -28,7 +28,7 @@ begin
 end
 $$;
 
--- The question or confirmation that the customer can answer now. It is json, not jsonb, to keep a
+-- The question or confirmation that can be answered now. It is json, not jsonb, to keep a
 -- tool's arguments exactly.
 create or replace function devart_private.open_question(p_task_id uuid)
 returns json language plpgsql stable
@@ -37,18 +37,35 @@ set max_parallel_workers_per_gather = 0 as $$
 begin
     return (
         select to_json(q) from (
-            select w.question_id as id, w.task_id, 'question' as kind, w.question as text,
-                w.answer_schema as schema, null as tool, null::json as arguments, w.expires_at
+            select w.question_id as id, w.task_id,
+                case when w.connection_id is null then 'question' else 'connection' end as kind,
+                w.question as text, w.answer_schema as schema, null as tool,
+                null::json as arguments, w.expires_at,
+                devart_private.asked_connection(w.connection_id) as connection
             from devart.task_waits w where w.task_id = p_task_id and w.question_id is not null
             union all
             select a.id, a.subject_id, 'approval', a.summary, '{"type": "boolean"}',
                 a.detail ->> 'tool', (
                     select c.arguments::json from devart.tool_calls c
-                    where c.id = (a.detail ->> 'tool_call_id')::uuid), a.expires_at
+                    where c.id = (a.detail ->> 'tool_call_id')::uuid), a.expires_at, null
             from devart.approvals a
             where a.subject = 'command' and a.subject_id = p_task_id and a.status = 'PENDING'
               and a.detail ? 'approver' and devart_private.approval_is_current_action(a)
         ) q limit 1);
+end
+$$;
+
+-- The same, unless it asks a user or an admin to connect an account.
+create or replace function devart_private.customers_question(p_task_id uuid)
+returns json language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_account constant text := (
+        select devart_private.asked_connection(w.connection_id) ->> 'account'
+        from devart.task_waits w where w.task_id = p_task_id);
+begin
+    return case when coalesce(v_account, 'customer') = 'customer'
+        then devart_private.open_question(p_task_id) end;
 end
 $$;
 
@@ -75,7 +92,8 @@ begin
         return;
     end if;
     select w.* into v_wait from devart.task_waits w
-    where w.task_id = p_task_id and w.question_id = p_id;
+    where w.task_id = p_task_id and w.question_id = p_id
+      and (p_by <> 'customer' or devart_private.customers_question(p_task_id) is not null);
     if not found or v_wait.expires_at <= clock_timestamp() then
         select s.result ->> 'reason' into v_reason from devart.task_steps s
         where s.task_id = p_task_id and s.effect = 'wait'
@@ -87,6 +105,15 @@ begin
                 or least(v_wait.expires_at, v_approval.expires_at) <= clock_timestamp()
                 then 'The question has expired.'
             else 'The task is not waiting for an answer to this question.' end, '55000');
+    end if;
+    if v_wait.connection_id is not null then
+        if p_answer <> 'false' then
+            perform devart_private.refuse_argument(
+                'answer', 'Connect the account, or answer false to decline.');
+        end if;
+        perform devart_private.wake_task(
+            p_task_id, jsonb_build_object('reason', 'declined', 'by', p_by));
+        return;
     end if;
     v_misfit := devart_private.answer_misfit(
         coalesce(v_wait.answer_schema, '{"type": "string"}'), p_answer);

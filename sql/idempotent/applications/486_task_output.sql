@@ -37,7 +37,7 @@ begin
                 then nullif(devart_private.is_recovering(t.id), false) end,
             'tool_outcomes', case when t.status in ('SKIPPED', 'FAILED', 'CANCELLED')
                 then devart_private.streamed_outcomes(t.id) end)
-        from devart.tasks t, devart_private.open_question(t.id) q (question)
+        from devart.tasks t, devart_private.customers_question(t.id) q (question)
         where t.id = p_task_id);
 end
 $$;

@@ -19,7 +19,23 @@ comment on function devart.set_tool_rule is
     'Sets the action (allow, ask or deny) for the tools that match a pattern, such as '
     'github/create_*. For admins.';
 comment on function devart.delete_tool_rule is 'Deletes a tool rule. For admins.';
+comment on function devart.list_tool_connections is
+    'Lists accounts at tool servers, newest first. Members see their own and the shared ones, '
+    'applications also those of customers, and admins all. status is requested, connected or '
+    'expired.';
+comment on function devart.authorize_tool is
+    'Starts connecting an account at a tool server. The API calls it, and waits for a gateway to '
+    'build the URL of the consent page.';
+comment on function devart.confirm_tool_consent is
+    'Passes the response of an authorization server to the gateway, if the caller or the customer '
+    'is the one who started. The API calls it, and waits for the outcome.';
+comment on function devart.disconnect_tool is
+    'Deletes a connection with its tokens. Tasks that wait for it continue without it.';
 
+comment on column devart.tool_servers.account is
+    'Whose account calls use: shared, user or customer. Null if the server needs no connection.';
+comment on column devart.tool_calls.connection_id is 'The connection whose account the call used.';
+comment on column devart.task_waits.connection_id is 'The connection that the task waits for.';
 comment on table devart.tool_servers is
     'The MCP servers that gateways have reported. Each is also a service, with the same id.';
 comment on table devart.server_tools is 'The tools that each tool server last listed.';

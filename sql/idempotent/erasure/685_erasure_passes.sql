@@ -21,6 +21,9 @@ declare
             devart_private.note_erased(($1).id, 'tasks', array_agg(distinct r.task_id))
         from {source} r
         where {batch} and (r.tags @> ($1).tag or r.user_id = ($1).subject_id)$sql$;
+    v_connections constant text := v_project || case v_kind
+        when 'customer' then $sql$ and r.customer = ($1).tag ->> 'devart:customer'$sql$
+        else ' and r.user_id = ($1).subject_id' end;
     v_alias constant text := 'devart_private.aliased_tags(($1).id, r.tags)';
     v_erased constant text := 'devart_private.is_erased_call($1, %s, r.task_id, r.user_id, r.tags)';
     v_erased_charge constant text := format(v_erased, 'coalesce(r.hold_id, r.id)');
@@ -41,6 +44,12 @@ begin
         where {batch} and (r.customer = ($1).tag ->> 'devart:customer'
             or r.started_by = ($1).subject_id and r.schedule_id is null)$sql$),
     ('cancel', true, null, null, null, 'select devart_private.stop_erased_work(($1).id)'),
+    ('find connections', v_kind in ('customer', 'user'), 'devart_private.tool_connections', 'id',
+     v_connections, $sql$
+        select devart_private.note_erased(($1).id, 'records', array_agg(r.id), 'erased')
+        from {source} r where {batch}$sql$),
+    ('connections', v_kind in ('customer', 'user'), 'devart_private.tool_connections', 'id',
+     v_connections, 'delete from {source} r where {batch}'),
     ('find deleted tasks', v_kind in ('customer', 'user'), 'devart.audit_log', 'id',
      $sql$r.table_name = 'tasks'$sql$, $sql$
         select devart_private.note_erased(($1).id, 'tasks', array_agg(r.row_id::uuid))

@@ -473,8 +473,18 @@ grant execute on function devart.call_numbers to authenticated, devart_agent;
 grant execute on function
     devart_private.report_tool_server, devart_private.gateway_tools,
     devart_private.gateway_tool_servers,
-    devart_private.begin_server_call, devart_private.finish_server_call
+    devart_private.begin_server_call, devart_private.finish_server_call,
+    devart_private.withdraw_server_call, devart_private.gateway_tool_connection,
+    devart_private.take_tool_authorizations, devart_private.advance_tool_authorization,
+    devart_private.read_tool_grant, devart_private.lock_tool_grant, devart_private.save_tool_grant,
+    devart_private.outdated_tool_grants
     to devart_gateway;
+grant execute on function
+    devart.list_tool_connections, devart.authorize_tool, devart.confirm_tool_consent,
+    devart.disconnect_tool
+    to authenticated;
+grant execute on function devart_private.tool_authorization, devart_private.tool_callback_target
+    to authenticator;
 
 -- Relationships that PostgREST embeds by
 grant execute on function

@@ -28,6 +28,8 @@ begin
     when 'standing grant' then
         perform devart.end_grant(g.id) from devart.approval_grants g
         where g.id = p_id::uuid and g.ended_at is null;
+    when 'tool connection' then
+        delete from devart_private.tool_connections c where c.id = p_id::uuid;
     when 'session' then
         update devart_private.sessions s set ended_at = now()
         where s.id = p_id::uuid and s.ended_at is null;

@@ -288,6 +288,7 @@ begin
             v_request, v_lease_token, make_interval(
                 secs => devart_private.setting_number('approval_expiry_seconds')::float8))).id;
     end if;
+    perform devart_private.name_account(p_call.approval_id, p_call.connection_id);
     return devart_private.record_tool_call(
         p_call, case when v_until is null then 'waiting' else 'pending' end, 'waiting');
 end

@@ -311,8 +311,11 @@ set search_path = pg_catalog, pg_temp as $$
                     then ' One of them depends on this task, so neither can continue before '
                         'then.' else '' end
             else case when w.question_id is null then 'Sleeping until %3$s.'
+                when w.connection_id is not null
+                    then 'Waiting for an account at %4$s to be connected, until %3$s.'
                 else 'Waiting for the answer to its question, until %3$s.' end end,
-            w.event_name, ' ' || nullif(w.event_key, ''), devart_private.minute(w.expires_at)))
+            w.event_name, ' ' || nullif(w.event_key, ''), devart_private.minute(w.expires_at),
+            split_part(w.step_key, ':', 2)))
     from (select) o left join devart.task_waits w on w.task_id = p_task.id
 $$;
 
@@ -445,11 +448,12 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     if exists (select from devart_private.budget_waits w where w.task_id = p_task_id) then
         return 'money';
-    elsif devart_private.open_question(p_task_id) is not null then
+    elsif devart_private.customers_question(p_task_id) is not null then
         return 'question';
     end if;
     return coalesce((
         select w.kind from devart.task_waits w
-        where w.task_id = p_task_id and w.kind <> 'approval')::text, 'people');
+        where w.task_id = p_task_id and w.kind <> 'approval' and w.connection_id is null
+    )::text, 'people');
 end
 $$;

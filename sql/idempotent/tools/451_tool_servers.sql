@@ -21,33 +21,39 @@ end
 $$;
 
 -- Records the result of connecting to a server: its tools (an array of name, description and
--- effect), or else the error.
+-- effect), or else the error. With p_account, each owner may be offered other tools. Their names
+-- are collected for the rules, each with its strictest effect and without its description.
+drop function if exists devart_private.report_tool_server(text, boolean, boolean, jsonb, text);
 create or replace function devart_private.report_tool_server(
-    p_name text, p_untrusted boolean, p_replay boolean, p_tools jsonb, p_error text
+    p_name text, p_untrusted boolean, p_replay boolean, p_tools jsonb, p_error text,
+    p_account text default null
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_id uuid := devart_private.tool_server_service(p_name);
 begin
-    insert into devart.tool_servers (id, name, untrusted, replay, last_error)
-    values (v_id, p_name, p_untrusted, p_replay, left(p_error, 2000))
+    insert into devart.tool_servers (id, name, untrusted, replay, last_error, account)
+    values (v_id, p_name, p_untrusted, p_replay, left(p_error, 2000), p_account)
     on conflict (id) do update
         set untrusted = excluded.untrusted, replay = excluded.replay,
-            last_error = excluded.last_error, reported_at = excluded.reported_at;
+            last_error = excluded.last_error, reported_at = excluded.reported_at,
+            account = excluded.account;
     if p_tools is null then
         return;
     end if;
     delete from devart.server_tools t
-    where t.server_id = v_id
+    where t.server_id = v_id and p_account is null
       and t.name not in (select e ->> 'name' from jsonb_array_elements(p_tools) e);
     insert into devart.server_tools as t (server_id, name, description, effect)
-    select distinct on (n.name) v_id, n.name, left(n.description, 1000), n.effect
+    select distinct on (n.name) v_id, n.name,
+        case when p_account is null then left(n.description, 1000) end, n.effect
     from jsonb_to_recordset(p_tools) as n (name text, description text, effect devart.step_effect)
     where char_length(n.name) between 1 and 128
     order by n.name, n.effect desc
     on conflict (server_id, name) do update
-        set description = excluded.description, effect = excluded.effect
+        set description = excluded.description,
+            effect = greatest(excluded.effect, case when p_account is not null then t.effect end)
         where (t.description, t.effect) is distinct from (excluded.description, excluded.effect);
 end
 $$;

@@ -100,13 +100,28 @@ begin
 end
 $$;
 
+-- The verdict that gets the gateway a session: connect, or another one of require_connection.
+create or replace function devart_private.connect_for_call(p_call devart.tool_calls, p_state jsonb)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_verdict constant jsonb := case when p_state ->> 'account' is null
+        then '{"verdict": "connect"}' else devart_private.require_connection(p_call, p_state) end;
+begin
+    return case when v_verdict ->> 'verdict' = 'refused'
+        then devart_private.refuse_server_call(p_call, v_verdict ->> 'error') else v_verdict end;
+end
+$$;
+
 -- Decides about a call. The first three arguments are those of gateway_caller. p_state has tags,
 -- hold_seconds, resumed, connected (the gateway has a session with the server), connect_error (it
--- failed to open one), may_wait and awaited_id (the call_id of an earlier verdict running).
+-- failed to open one), may_wait and awaited_id (the call_id of an earlier verdict running). For a
+-- server with OAuth it also has account, public_url and the session's grant_id.
 --
 -- Returns an object whose verdict is one of those of begin_tool_call, or:
 --   connect          open a session and ask again, so that a server that is down uses no approval
 --   running          ask again soon
+--   awaiting_connection   the task is suspended until an account is connected
 --   wait_for_limit   ask again soon; only if may_wait
 --   refused          with error
 --   unauthenticated
@@ -123,6 +138,8 @@ declare
     v_previous devart.tool_calls;
     v_decision jsonb := '{"verdict": "run"}';
     v_changed jsonb;
+    v_connect jsonb;
+    v_unknown constant text := format('the server %s has no such tool.', p_server);
     v_problem text;
 begin
     if v_caller.project_id is null then
@@ -149,7 +166,7 @@ begin
     v_call.untrusted := v_tool.untrusted;
     v_problem := case
         when p_state ->> 'connect_error' is not null then p_state ->> 'connect_error'
-        when v_tool.id is null then format('the server %s has no such tool.', p_server)
+        when v_tool.id is null then v_unknown
         when v_tool.action = 'deny' then 'a rule denies it.'
         when v_tool.action = 'ask' and p_task_id is null
             then 'it needs approval, and only a task can wait for that. Use a task''s token.'
@@ -164,8 +181,8 @@ begin
     if v_tool.id is null and p_state @> '{"connected": false, "connect_error": null}' then
         -- The server's tools may not have been reported yet.
         if devart_private.gateway_tool_servers(p_task_id, p_key_id, p_secret, array[p_server])
-            <> '{}' then
-            return '{"verdict": "connect"}';
+            <> '{}' and (v_problem = v_unknown or p_state ->> 'account' is null) then
+            return devart_private.connect_for_call(v_call, p_state);
         end if;
     end if;
     if v_problem is not null then
@@ -197,6 +214,15 @@ begin
             devart_private.decide_tool_call(v_call, v_tool.action = 'ask', jsonb_build_object(
                 'replay', v_tool.replay, 'resumed', p_state -> 'resumed')));
         v_decision := devart_private.doubt_restored_call(v_call, v_decision);
+    end if;
+    if p_state ->> 'account' is not null
+       and v_decision ->> 'verdict' in ('run', 'ask', 'ask_again') then
+        v_connect := devart_private.connect_for_call(v_call, p_state);
+        if v_connect ->> 'verdict' <> 'connect' or v_decision ->> 'verdict' = 'run'
+           and v_connect -> 'grant_id' is distinct from p_state -> 'grant_id' then
+            return v_connect;
+        end if;
+        v_call.connection_id := v_connect ->> 'connection_id';
     end if;
     if v_decision ->> 'verdict' in ('ask', 'ask_again') then
         return devart_private.as_devart(

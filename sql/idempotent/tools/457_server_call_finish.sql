@@ -54,6 +54,34 @@ begin
 end
 $$;
 
+-- Takes back a call that the server turned away for its token, so that it can be made again with
+-- the same approval and at no cost. Calling it again changes nothing.
+create or replace function devart_private.withdraw_server_call(p_id uuid, p_reason text)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_call devart.tool_calls;
+begin
+    perform from devart.tasks t
+    where t.id = (select c.task_id from devart.tool_calls c where c.id = p_id) for no key update;
+    update devart.tool_calls c
+    set outcome = 'refused', untrusted = false, cost_usd = 0, finished_at = clock_timestamp(),
+        error = left(format('The tool %s did not run: %s', c.tool, p_reason), 10000)
+    where c.id = p_id and c.outcome in ('running', 'unknown') returning c.* into v_call;
+    if not found then
+        return;
+    end if;
+    update devart.approvals a set consumed_at = null, consumed_by = null
+    where a.id = v_call.approval_id;
+    delete from devart.task_steps s
+    where s.task_id = v_call.task_id and s.key = devart_private.tool_step_key(v_call)
+      and s.hold_id = p_id and s.tries = 1;
+    perform devart_private.end_tool_step(v_call);
+    perform devart_private.settle_model_call(p_id, '{"call": 0}');
+    perform devart_private.end_limited_calls(array[p_id], array['{}'::jsonb]);
+end
+$$;
+
 -- Records that the calls of these holds, which were just presumed spent, were never finished.
 create or replace function devart_private.lose_tool_calls(p_hold_ids uuid[])
 returns void language plpgsql

@@ -456,6 +456,25 @@ pub const CALLS: &[(&str, &str)] = &[
             null, k.key_id, k.key_sha256, 's', 't', '{}', '{\"connected\": true, \"hold_seconds\": 60}') b,
             pg_catalog.jsonb_to_record(b) a (call_id pg_catalog.uuid)
         where k.agent_id operator(pg_catalog.=) '{agent}' and k.revoked_at is null"),
+    ("devart_owner", "select devart_private.withdraw_server_call(a.call_id, 'no token'),
+            devart_private.report_tool_server('s', false, true, '[]', null, 'shared'),
+            devart_private.report_gateway('{agent}', '{}', '{\"tool_servers\": [\"s\"]}'),
+            devart_private.gateway_tool_connection(null, k.key_id, k.key_sha256, 's', '{\"account\": \"shared\"}')
+        from devart_private.agent_api_keys k, devart_private.begin_server_call(
+            null, k.key_id, k.key_sha256, 's', 't', '{}', '{\"connected\": true, \"hold_seconds\": 60}') b,
+            pg_catalog.jsonb_to_record(b) a (call_id pg_catalog.uuid)
+        where k.agent_id operator(pg_catalog.=) '{agent}' and k.revoked_at is null"),
+    ("authenticated", "select devart.authorize_tool('s')"),
+    ("devart_owner", "select devart_private.advance_tool_authorization(a.id, null, 'a', 'http://a.invalid', 'state'),
+            devart_private.tool_authorization(a.id), devart_private.tool_callback_target('s', 'state')
+        from devart_private.take_tool_authorizations('s') a"),
+    ("authenticated", "select devart.confirm_tool_consent('state', 'code')"),
+    ("devart_owner", "select devart_private.advance_tool_authorization(a.id, null, 'a', null, null)
+        from devart_private.take_tool_authorizations('s') a"),
+    ("devart_owner", "select devart_private.lock_tool_grant(g.grant_id, devart_private.read_tool_grant(g.grant_id)),
+            devart_private.save_tool_grant(g.grant_id, g.sealed, 'b')
+        from devart_private.outdated_tool_grants('b', '00000000-0000-0000-0000-000000000000') g"),
+    ("authenticated", "select devart.disconnect_tool(c.id) from devart.list_tool_connections() c"),
     ("devart_owner", "select devart.approve_budget(devart_private.park_task(t.id, null, pg_catalog.jsonb_build_object(
             'service_id', s.id, 'scope_id', s.id, 'needed_usd', 1), false), 2)
         from devart.tool_servers s, devart.create_task('over budget') t"),

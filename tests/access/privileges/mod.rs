@@ -150,6 +150,12 @@ impl World {
              insert into devart_private.webhook_messages
              select id, id, 'webhook.test', '/', jsonb_build_object() from devart.tasks where title = 'own';
              insert into devart.tool_servers select id, 's' from devart.service_registry;
+             update devart.tool_servers set account = 'customer';
+             update devart.gateways set online_until = '2100-01-01', tool_server_ids = array(select id from devart.tool_servers);
+             insert into devart_private.tool_connections (id, project_id, server_id, customer)
+             select t.id, t.project_id, s.id, 'ada' from devart.tasks t, devart.tool_servers s where t.title = 'own';
+             insert into devart_private.tool_authorizations (connection_id, actor, stage, state, expires_at)
+             select id, 'role:x', 'open', 'state', '2100-01-01' from devart_private.tool_connections;
              insert into devart.server_tools select id, 't', null, 'once' from devart.tool_servers;
              insert into devart.tool_rules select id, 's/t', 'ask' from devart.tasks where title = 'own';
              insert into devart.tool_calls (id, task_id, attempt, agent_id, tool, effect, outcome)
@@ -553,6 +559,8 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "sign_in_by_password",
         "sign_up_is_open",
         "signed_in_user",
+        "tool_authorization",
+        "tool_callback_target",
         "write_letter",
     ];
     let github = [
@@ -654,6 +662,7 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "telegram_question_shown",
     ];
     let gateway = [
+        "advance_tool_authorization",
         "begin_model_call",
         "begin_model_calls",
         "begin_server_call",
@@ -662,18 +671,25 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "finish_model_test",
         "finish_server_call",
         "gateway_models",
+        "gateway_tool_connection",
         "gateway_tool_servers",
         "gateway_tools",
         "is_ready",
+        "lock_tool_grant",
         "missing_request_parts",
         "note_client_left",
+        "outdated_tool_grants",
+        "read_tool_grant",
         "readiness",
         "record_refused_call",
         "release_unsent_calls",
         "renew_model_calls",
         "report_gateway",
         "report_tool_server",
+        "save_tool_grant",
+        "take_tool_authorizations",
         "use_provider_objects",
+        "withdraw_server_call",
     ];
     let realtime = ["is_ready", "readiness", "realtime_view", "refuse_title"];
     let login = |role: &str, names: &[&str]| -> Vec<String> {

@@ -1080,6 +1080,24 @@ pub const MAY: &[(&str, &str)] = &[
         "---+-----+-",
     ),
     ("read: select from devart.tool_rules", "-+++----++-"),
+    (
+        "read: select from devart.list_tool_connections()",
+        "---+----++-",
+    ),
+    (
+        "select devart.authorize_tool('s', 'ada', 'http://shop.invalid')",
+        "---+----++-",
+    ),
+    (
+        "select devart.confirm_tool_consent('state', 'code')",
+        "-+++----++-",
+    ),
+    ("select devart.disconnect_tool('{own}')", "---+----++-"),
+    ("select from devart_private.tool_connections", "-----------"),
+    (
+        "select devart_private.read_tool_grant('{own}')",
+        "-----------",
+    ),
     ("read: select from devart.tool_calls", "-++++--+++-"),
     ("select devart.set_tool_rule('a/*', 'allow')", "---+-------"),
     ("select devart.delete_tool_rule('{own}')", "---+-------"),

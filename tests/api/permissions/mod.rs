@@ -164,6 +164,12 @@ async fn every_documented_endpoint_has_its_line_in_the_table_or_a_test_of_its_ow
     ];
     // Not who calls counts there, but what they sign or show: tests/github/webhooks.rs, sandbox_door.rs.
     const BY_SECRET: [&str; 2] = ["post /api/webhooks/github", "post /api/sandboxes/token"];
+    // They need a gateway and a tool server: tests/tools/oauth/consent.rs.
+    const CONSENT: [&str; 3] = [
+        "post /api/tool-connections/authorize",
+        "get /api/tool-callbacks/{name}",
+        "post /api/tool-connections/confirm",
+    ];
     // Its lease is in a header: tests/applications/files.rs.
     const UPLOAD: [&str; 1] = ["post /api/tasks/{id}/files"];
     let db = Database::create().await?;
@@ -176,7 +182,11 @@ async fn every_documented_endpoint_has_its_line_in_the_table_or_a_test_of_its_ow
                 verb.eq_ignore_ascii_case(method) && same_route(route, path)
             });
             let endpoint = format!("{method} {path}");
-            let mut others = BY_SECRET.iter().chain(&SIGNING_IN).chain(&UPLOAD);
+            let mut others = BY_SECRET
+                .iter()
+                .chain(&SIGNING_IN)
+                .chain(&CONSENT)
+                .chain(&UPLOAD);
             if !decided && !others.any(|it| *it == endpoint) {
                 undecided.push(endpoint);
             }

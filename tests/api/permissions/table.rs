@@ -471,6 +471,13 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
         r#"{"pattern": "a/*", "action": "ask"}"#,
         "---+-------",
     ),
+    ("GET", "/api/tool-connections", "", "-+++++++++-"),
+    (
+        "DELETE",
+        "/api/tool-connections/{tool_connection}",
+        "",
+        "---+----++-",
+    ),
     ("DELETE", "/api/tool-rules/{tool_rule}", "", "---+-------"),
     (
         "POST",

@@ -158,6 +158,13 @@ const SINGLE: &[(&str, &str)] = &[
         "select $1::uuid::text from devart.set_member_budget(1000)",
     ),
     (
+        "{tool_connection}",
+        "with s as (insert into devart.tool_servers (id, name, account)
+         values (devart_private.tool_server_service($1::uuid::text), $1::uuid::text, 'customer') returning id)
+         insert into devart_private.tool_connections (project_id, server_id, customer)
+         select devart.default_project(), id, 'ada' from s returning id::text",
+    ),
+    (
         "{tool_rule}",
         "select id::text from devart.set_tool_rule('a/' || $1::uuid, 'ask')",
     ),

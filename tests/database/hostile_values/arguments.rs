@@ -69,6 +69,7 @@ const SENSIBLE: &[(&str, &str)] = &[
     // tools
     ("set_tool_rule.pattern", "'a/*'"),
     ("set_tool_rule.action", "'ask'"),
+    ("connection_id", "<tool connection.id>"),
     ("rule_id", "<tool rule.id>"),
     ("begin_tool_call.tool", "'t'"),
     ("begin_tool_call.arguments", "'{}'"),

@@ -42,6 +42,8 @@ with named (kind, thing) as (
     union all
     select 'tool rule', jsonb_build_object('id', r.id) from devart.tool_rules r
     union all
+    select 'tool connection', jsonb_build_object('id', c.id) from devart_private.tool_connections c
+    union all
     select 'tool call', jsonb_build_object('id', c.id) from devart.tool_calls c
     union all
     select 'task with a tool call', jsonb_build_object(

@@ -49,6 +49,7 @@ const ABOUT: &[(&str, &str, &str)] = &[
     ("/api/webhook-messages", "", "webhook message"),
     ("/api/tool-calls", "", "tool call"),
     ("/api/rate-limits", "", "rate limit"),
+    ("/api/tool-connections/{id}", "", "tool connection"),
     ("/api/tool-rules", "", "tool rule"),
     ("/api/tasks/{id}/tool-calls", "", "task with a tool call"),
     ("/api/tasks/{id}/steps", "/confirm", "asked step"),

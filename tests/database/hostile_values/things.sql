@@ -145,6 +145,12 @@ from generate_series(1, 30) n,
 select devart.set_rate_limit('agent', a.id, 1000) from devart.agents a where a.name like 'named %';
 select devart.set_tool_rule('server/tool' || n, 'ask') from generate_series(1, 30) n;
 insert into devart.tool_servers select id, name from devart.service_registry;
+insert into devart_private.tool_connections (project_id, server_id, customer)
+select devart.current_project(), s.id, 'text' || n
+from (select id from devart.tool_servers order by id limit 1) s, generate_series(1, 30) n
+union all select devart.current_project(), min(id::text)::uuid, 'text' from devart.tool_servers;
+insert into devart_private.tool_authorizations (connection_id, actor, stage, state)
+select id, 'role:x', 'open', 'text' from devart_private.tool_connections where customer = 'text';
 insert into devart.server_tools select id, 't', null, 'once' from devart.tool_servers;
 -- Finished, since no task can wait while a call runs.
 select devart.finish_tool_call(t.id, l.token, c.call_id)

@@ -20,10 +20,11 @@ const WAITS: Record<string, string> = {
 interface Props {
   message: UIMessage;
   task: RemoteTask;
+  connectUrl: (server: string) => string;
   onRegenerate: () => void;
 }
 
-export function Answer({ message, task, onRegenerate }: Props) {
+export function Answer({ message, task, connectUrl, onRegenerate }: Props) {
   const [problem, setProblem] = useState("");
   const attempt = (action: Promise<void>) =>
     action.then(() => setProblem(""), (error: Error) => setProblem(error.message));
@@ -39,6 +40,7 @@ export function Answer({ message, task, onRegenerate }: Props) {
         <QuestionForm
           key={question.id}
           question={question}
+          connectUrl={connectUrl}
           onAnswer={(answer) => attempt(task.answer(question, answer))}
         />
       )}

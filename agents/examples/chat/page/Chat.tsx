@@ -6,7 +6,7 @@ import { Sent } from "./Sent.js";
 
 const SUGGESTIONS = ["I would like a refund", "Where is order A-1001?"];
 
-export function Chat(options: Awaited<ReturnType<typeof openChat>>) {
+export function Chat({ connectUrl, ...options }: Awaited<ReturnType<typeof openChat>>) {
   const { messages, sendMessage, regenerate, status, error } = useChat(options);
   return (
     <main>
@@ -34,6 +34,7 @@ export function Chat(options: Awaited<ReturnType<typeof openChat>>) {
                 key={it.id}
                 message={it}
                 task={options.transport.task(it.id)}
+                connectUrl={connectUrl}
                 onRegenerate={() => regenerate({ messageId: it.id })}
               />
             ),

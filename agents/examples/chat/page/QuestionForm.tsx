@@ -3,13 +3,26 @@ import { Fragment, useState, useTransition } from "react";
 
 interface Props {
   question: Question;
+  connectUrl: (server: string) => string;
   onAnswer: (answer: unknown) => Promise<void>;
 }
 
-export function QuestionForm({ question, onAnswer }: Props) {
+export function QuestionForm({ question, connectUrl, onAnswer }: Props) {
   const [text, setText] = useState("");
   const [isSending, startSending] = useTransition();
   const send = (answer: unknown) => startSending(() => onAnswer(answer));
+  if (question.connection) {
+    const url = connectUrl(question.connection.server);
+    return (
+      <section className="question">
+        <h2>{question.text}</h2>
+        <fieldset disabled={isSending}>
+          <button className="primary" onClick={() => open(url, "_blank", "noopener")}>Connect</button>
+          <button onClick={() => send(false)}>Not now</button>
+        </fieldset>
+      </section>
+    );
+  }
   if (question.kind === "approval") {
     return (
       <section className="question">

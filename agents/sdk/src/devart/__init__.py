@@ -13,6 +13,7 @@ A whole agent::
 
 from devart._application.async_client import AsyncDevart, AsyncTaskHandle
 from devart._application.client import Devart
+from devart._application.connections import Connection, Connections
 from devart._application.events import Question, StreamEvent
 from devart._application.tasks import TaskHandle, Tasks
 from devart._application.workflows import WorkflowRun, Workflows
@@ -92,6 +93,8 @@ __all__ = [
     "Client",
     "CommandResult",
     "Conflict",
+    "Connection",
+    "Connections",
     "Devart",
     "DevartError",
     "Event",

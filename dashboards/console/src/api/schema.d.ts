@@ -8503,6 +8503,40 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/tool-callbacks/{name}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Return from an authorization server */
+        get: {
+            parameters: {
+                query: {
+                    code?: string;
+                    error?: string;
+                    iss?: string;
+                    state: string;
+                };
+                header?: never;
+                path: {
+                    /** @description The server's name */
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: never;
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/tool-calls": {
         parameters: {
             query?: never;
@@ -8574,6 +8608,163 @@ export interface paths {
         };
         put?: never;
         post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tool-connections": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List connections */
+        get: {
+            parameters: {
+                query?: {
+                    /** @description `next_cursor` of the previous page. */
+                    cursor?: string;
+                    customer?: string;
+                    limit?: number;
+                    /** @description Only yours and the shared ones. */
+                    own?: boolean;
+                    server?: string;
+                };
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Page_ToolConnection"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tool-connections/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /** Disconnect an account */
+        delete: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Disconnected */
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tool-connections/authorize": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Start connecting an account */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["NewToolAuthorization"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["ToolConsentPage"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tool-connections/confirm": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Finish connecting an account */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["ToolConsent"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["ConnectedTool"];
+                    };
+                };
+            };
+        };
         delete?: never;
         options?: never;
         head?: never;
@@ -11253,6 +11444,14 @@ export interface components {
          * @description A `tar` archive, streamed as bytes.
          */
         Archive: string;
+        /** @description The account that a task waits for. */
+        AskedConnection: {
+            /** @description `shared`, `user` or `customer`. */
+            account: string;
+            server: string;
+            /** Format: uuid */
+            user_id: string | null;
+        };
         /** @description What an attempt of a task cost. */
         AttemptCosts: {
             /**
@@ -11634,6 +11833,10 @@ export interface components {
         ConfigWarning: {
             message: string;
             path: string;
+        };
+        /** @description A server at which an account was connected. */
+        ConnectedTool: {
+            server: string;
         };
         /** @description A charge that was corrected. */
         Correction: {
@@ -13373,6 +13576,22 @@ export interface components {
              */
             traceparent?: string | null;
         };
+        /** @description The account to connect. */
+        NewToolAuthorization: {
+            /** @description For a server that uses customers' accounts. From your own sign-in. */
+            customer?: string | null;
+            /**
+             * @description With `customer`: your page to which the browser returns, with the parameter `tool_consent`.
+             *     Never take it from the customer's request.
+             */
+            return_url?: string | null;
+            server: string;
+            /**
+             * Format: uuid
+             * @description The request is refused unless you are this user.
+             */
+            user_id?: string | null;
+        };
         /** @description A call of a function tool that an agent is about to make. */
         NewToolCall: {
             /** @description Whether a user must approve the call. Implies the effect `once`. */
@@ -14971,6 +15190,29 @@ export interface components {
             search: components["schemas"]["SearchReport"] | null;
         };
         /** @description One page of a list. */
+        Page_ToolConnection: {
+            /** @description At most `limit`; fewer where they are large. */
+            items: {
+                /** @description `shared`, `user` or `customer`. */
+                account: string;
+                connected_at: components["schemas"]["Timestamp"] | null;
+                /** Format: uuid */
+                id: string;
+                /** @description The user's email address, or the customer. */
+                owner: string | null;
+                server: string;
+                /** @description `connected`, `requested` before the first consent, or `expired` if it needs a new one. */
+                status: string;
+                /** Format: uuid */
+                user_id: string | null;
+                /** Format: int64 */
+                waiting_tasks: number;
+            }[];
+            /** @description Pass it as `cursor` for the next page; null on the last one. */
+            next_cursor: string | null;
+            search: components["schemas"]["SearchReport"] | null;
+        };
+        /** @description One page of a list. */
         Page_Usage: {
             /** @description At most `limit`; fewer where they are large. */
             items: {
@@ -15357,10 +15599,14 @@ export interface components {
         Question: {
             /** @description The tool's exact arguments. */
             arguments: unknown;
+            connection: components["schemas"]["AskedConnection"] | null;
             expires_at: components["schemas"]["Timestamp"];
             /** Format: uuid */
             id: string;
-            /** @description `question`, or `approval` to confirm a tool call with true or false. */
+            /**
+             * @description `question`, `approval` to confirm a tool call with true or false, or `connection`, which is
+             *     answered by connecting an account and declined with false.
+             */
             kind: string;
             /** @description The JSON Schema of the answer. Without one, the answer is a string. */
             schema: unknown;
@@ -16921,6 +17167,35 @@ export interface components {
             servers: components["schemas"]["ToolServer"][];
             tools: components["schemas"]["Tool"][];
         };
+        /** @description An account at a tool server. */
+        ToolConnection: {
+            /** @description `shared`, `user` or `customer`. */
+            account: string;
+            connected_at?: components["schemas"]["Timestamp"] | null;
+            /** Format: uuid */
+            id: string;
+            /** @description The user's email address, or the customer. */
+            owner?: string | null;
+            server: string;
+            /** @description `connected`, `requested` before the first consent, or `expired` if it needs a new one. */
+            status: string;
+            /** Format: uuid */
+            user_id?: string | null;
+            /** Format: int64 */
+            waiting_tasks: number;
+        };
+        /** @description What the browser has brought back, and who is at the browser. */
+        ToolConsent: {
+            /** @description From your own sign-in. */
+            customer?: string | null;
+            /** @description The parameter of that name in the URL to which the browser returned. */
+            tool_consent: string;
+        };
+        /** @description The authorization server's consent page. It can be used once. */
+        ToolConsentPage: {
+            expires_at: components["schemas"]["Timestamp"];
+            url: string;
+        };
         /** @description A rule for the tools that match a pattern. */
         ToolRule: {
             action: components["schemas"]["ToolAction"];
@@ -16931,6 +17206,8 @@ export interface components {
         };
         /** @description An MCP server behind the gateway. */
         ToolServer: {
+            /** @description Whose connection its calls need: `shared`, `user` or `customer`. Null: none. */
+            account: string | null;
             /**
              * Format: uuid
              * @description Also the id of its service, which has its price, budget and pause.

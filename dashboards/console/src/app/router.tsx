@@ -46,6 +46,12 @@ export function makeRouter(pages: readonly PageDefinition[]) {
     component: lazyRouteComponent(() => import("@/session/device")),
     beforeLoad: requireSession,
   });
+  const connect = createRoute({
+    getParentRoute: () => root,
+    path: "/connect",
+    component: lazyRouteComponent(() => import("@/session/connect")),
+    beforeLoad: requireSession,
+  });
   const frame = createRoute({
     getParentRoute: () => root,
     id: "frame",
@@ -97,7 +103,7 @@ export function makeRouter(pages: readonly PageDefinition[]) {
   const hasStart = pages.some((page) => page.path === "/");
   const inFrame = hasStart ? shown : [start, ...shown];
   return createRouter({
-    routeTree: root.addChildren([signIn, account, device, frame.addChildren(inFrame)]),
+    routeTree: root.addChildren([signIn, account, device, connect, frame.addChildren(inFrame)]),
     basepath: withBase("") || "/",
     parseSearch,
     stringifySearch,

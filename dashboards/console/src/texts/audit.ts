@@ -34,6 +34,7 @@ export const texts = {
     project_members: "member",
     project_retention: "retention",
     projects: "project",
+    tool_connections: "tool connection",
     suspended_users: "suspension",
     budgets: "budget",
     knowledge_base: "document",

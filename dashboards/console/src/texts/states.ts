@@ -76,6 +76,7 @@ export const texts = {
     stuck: "Stuck task",
   },
   confirmation: "Customer confirmation",
+  connection: "Account needed",
   callLimit: "Limit on calls",
   toolCall: "Tool call",
   mayRepeat: (tool: string) => `Call the tool ${tool} again?`,

@@ -75,6 +75,7 @@ export function callLimitOf({ approval }: Pick<InboxItem, "approval">): number |
 
 export function matterWord(item: Pick<InboxItem, "kind" | "approval" | "question">): string {
   if (item.question?.kind === "approval") return texts.confirmation;
+  if (item.question?.connection) return texts.connection;
   if (callLimitOf(item)) return texts.callLimit;
   if (differencesOf(item).length > 0) return texts.changedAttempt;
   if (repeatedCalls(item).length > 0) return texts.repeatedCall;

@@ -110,22 +110,30 @@ pub fn of_realtime(mut settings: Settings) -> Settings {
 
 /// What the gateway is given: its own settings, the providers' keys, and the mock provider.
 pub fn of_gateway(mut settings: Settings, mock_url: String) -> Settings {
+    let public_url = public_url(&settings);
     settings.retain(|name, _| {
         gateway::owns(name) || gateway::SHARED.contains(&name.as_str()) || is_everybodys(name)
     });
     settings.insert(gateway::MOCK_URL.to_owned(), mock_url);
+    settings.extend(public_url);
     settings
+}
+
+/// The setting of services that link to the API.
+fn public_url(settings: &Settings) -> Option<(String, String)> {
+    let chosen = settings.get("API_PUBLIC_URL").filter(|it| !it.is_empty());
+    let url = chosen.or(settings.get("API_URL"))?;
+    Some(("API_PUBLIC_URL".to_owned(), url.clone()))
 }
 
 /// What a bridge is given: its own settings, its login and address under the names that all
 /// bridges have.
 pub fn of_bridge(bridge: &Bridge, mut settings: Settings) -> Settings {
     let is_own = |name: &str| bridge.owns(name) && !is_apis(name) && !is_of_no_service(name);
-    let public_url = settings.get("API_PUBLIC_URL").filter(|it| !it.is_empty());
-    let public_url = public_url.or(settings.get("API_URL")).cloned();
+    let public_url = public_url(&settings);
     settings.retain(|name, _| is_own(name) || is_everybodys(name));
     if bridge.name == "notify" {
-        settings.extend(public_url.map(|url| ("API_PUBLIC_URL".to_owned(), url)));
+        settings.extend(public_url);
         settings
             .entry("WEBHOOK_ALLOWED_NETWORKS".to_owned())
             .or_insert_with(|| "127.0.0.0/8,::1".to_owned());

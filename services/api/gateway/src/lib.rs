@@ -25,6 +25,11 @@ mod tool_calls {
     mod model;
     pub mod routes;
 }
+mod tool_connections {
+    mod data;
+    mod model;
+    pub mod routes;
+}
 mod tools {
     mod data;
     mod model;
@@ -39,6 +44,7 @@ use utoipa_axum::router::OpenApiRouter;
 pub fn router() -> OpenApiRouter<AppState> {
     routing::merge(&[
         tool_calls::routes::router,
+        tool_connections::routes::router,
         tools::routes::router,
         models::routes::router,
         deployments::routes::router,

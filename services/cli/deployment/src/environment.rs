@@ -126,6 +126,7 @@ impl Environment<'_> {
         let gateway = vec![
             self.login(gateway::DATABASE_URL, gateway::ROLE),
             self.addresses.bind(gateway::BIND, 8100),
+            self.public_url(),
         ];
         let realtime = vec![
             self.login(realtime::DATABASE_URL, realtime::ROLE),
@@ -159,6 +160,13 @@ impl Environment<'_> {
 
     fn login(&self, name: &str, role: &str) -> Line {
         self.server.login(name, role, &self.passwords[role])
+    }
+
+    /// For services that link to the API.
+    fn public_url(&self) -> Line {
+        let local = crate::probe::local_url(8080);
+        let default = given(&self.stored_public_url).unwrap_or(&local);
+        Line::or_default("API_PUBLIC_URL", given(&self.addresses.public_url), default)
     }
 
     fn api(&self) -> Vec<Line> {
@@ -207,13 +215,7 @@ impl Environment<'_> {
                     let url = url.map(|url| Line::set("RABBITMQ_URL", url));
                     services.push((bridge.name, lines(url)));
                 }
-                "notify" => {
-                    let chosen = given(&self.addresses.public_url);
-                    let local = crate::probe::local_url(8080);
-                    let default = given(&self.stored_public_url).unwrap_or(&local);
-                    let url = Line::or_default("API_PUBLIC_URL", chosen, default);
-                    services.push((bridge.name, lines(Some(url))));
-                }
+                "notify" => services.push((bridge.name, lines(Some(self.public_url())))),
                 name => services.push((name, lines(None))),
             }
         }

@@ -7,6 +7,7 @@
 extern crate devart_common;
 
 pub mod api;
+mod browser;
 pub mod columns;
 pub mod commands;
 pub mod coverage;

@@ -138,6 +138,7 @@ services:
 
 # The gateway's tool servers, by name, as in an `mcpServers` file:
 #   search: {url: "https://search.example.org/mcp"}
+# A server with OAuth needs GATEWAY_OAUTH_KEY in services.gateway.existingSecret.
 mcpServers: {}
 
 # KEDA scalers for your agents' Deployments in this namespace, by Deployment name:

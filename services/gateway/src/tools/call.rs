@@ -10,6 +10,7 @@ use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
 use super::http;
+use super::secrets::Secrets;
 use super::server::Server;
 use super::session::Session;
 use super::store::{CallState, Reply, Verdict};
@@ -19,7 +20,7 @@ use crate::state::Gateway;
 use crate::tags::Tags;
 
 const LARGEST_RESULT: usize = 8 * 1024 * 1024;
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
+pub const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The longest wait for a rate limit. MCP clients have short timeouts.
 const LIMIT_WAIT: Duration = Duration::from_secs(10);
@@ -42,17 +43,29 @@ pub struct Call {
 }
 
 impl Call {
+    /// What the database first needs to know about this request.
+    pub async fn state(&self) -> Result<CallState, GatewayError> {
+        let account = self.server.account_kind();
+        if account.is_some() {
+            let announced = self.server.announce_once().await;
+            announced.map_err(|it| GatewayError::database(&it))?;
+        }
+        Ok(CallState {
+            hold_seconds: self.gateway.store.hold_seconds,
+            resumed: self.resumed,
+            tags: self.tags.clone(),
+            account,
+            public_url: self.server.oauth.as_ref().map(|it| it.public_url.clone()),
+            ..CallState::default()
+        })
+    }
+
     pub async fn run(self, tool: String, arguments: JsonObject) -> Result<Reply, GatewayError> {
         let Self { server, caller, .. } = &self;
         // A `Value` is written with sorted keys and no spaces.
         let canonical = json!(arguments).to_string();
-        let (mut session, started) = (server.session(caller), Instant::now());
-        let mut state = CallState {
-            hold_seconds: self.gateway.store.hold_seconds,
-            resumed: self.resumed,
-            tags: self.tags.clone(),
-            ..CallState::default()
-        };
+        let (mut session, started) = (server.session(caller, None), Instant::now());
+        let mut state = self.state().await?;
         let error = loop {
             state.connected = session.is_some();
             state.may_wait = started.elapsed() < LIMIT_WAIT.min(self.gateway.hold_wait);
@@ -63,14 +76,29 @@ impl Call {
                 Verdict::Unauthenticated => return Err(caller.rejected()),
                 Verdict::Respond(reply) => return Ok(reply),
                 Verdict::Run { call_id } => {
-                    let session = session.expect("only a connected call is admitted");
-                    let request = CallToolRequestParams::new(tool).with_arguments(arguments);
-                    return Ok(self.send_and_record(call_id, &session, request).await);
+                    let session = session.take().expect("only a connected call is admitted");
+                    let request = CallToolRequestParams::new(tool.clone());
+                    let request = request.with_arguments(arguments.clone());
+                    match self.send_and_record(call_id, &session, request).await {
+                        Ok(reply) => return Ok(reply),
+                        // The database now asks for a new connection.
+                        Err(_) if session.account.as_ref().is_some_and(|it| it.has_ended()) => {}
+                        Err(cause) => break format!("The tool {tool} did not run: {cause}"),
+                    }
                 }
-                Verdict::Connect => match server.open_session(caller).await {
-                    Ok(opened) => session = Some(opened),
-                    Err(error) => state.connect_error = Some(error),
-                },
+                Verdict::Connect { grant_id } => {
+                    state.grant_id = grant_id;
+                    match server.open_session(caller, grant_id).await {
+                        Ok(opened) => session = opened,
+                        Err(error) => state.connect_error = Some(error),
+                    }
+                }
+                Verdict::AwaitingConnection => {
+                    break format!(
+                        "The tool {tool} did not run yet. The task is waiting for an account to be \
+                         connected. Stop now, and repeat this call when the task continues."
+                    );
+                }
                 Verdict::Waiting { approval_id } => {
                     break format!(
                         "The tool {tool} did not run yet. The task is waiting for approval \
@@ -82,8 +110,8 @@ impl Call {
                 }
                 Verdict::Busy => {
                     break format!(
-                        "The tool {tool} did not run. It needs approval, which cannot be requested \
-                         while another step of the task is running. Call it again."
+                        "The tool {tool} did not run. It needs approval or an account, which cannot \
+                         be requested while another step of the task is running. Call it again."
                     );
                 }
                 Verdict::WaitForLimit => {
@@ -104,23 +132,25 @@ impl Call {
         Ok(Reply::error(error))
     }
 
-    /// The client gets no result before it is stored, so that a replay gives it the same.
+    /// The client gets no result before it is stored, so that a replay gives it the same. An error
+    /// says why the call reached no tool.
     async fn send_and_record(
         &self,
         call_id: Uuid,
         session: &Session,
         request: CallToolRequestParams,
-    ) -> Reply {
-        let flight = self.gateway.in_flight.add(call_id);
-        let (outcome, reply) = self.send(session, request, &flight.unwanted).await;
+    ) -> Result<Reply, String> {
+        let (flight, store) = (self.gateway.in_flight.add(call_id), &self.server.store);
+        let sent = self.send(session, request, &flight.unwanted).await;
+        let sent = sent
+            .map_err(|cause| format!("the server {} is unavailable: {cause}", self.server.name));
         for _ in 0..FINISH_ATTEMPTS {
             let abandoned = self.abandoned.is_cancelled();
-            match self
-                .server
-                .store
-                .finish(call_id, outcome, &reply, abandoned)
-                .await
-            {
+            let recorded = match &sent {
+                Ok((outcome, reply)) => store.finish(call_id, outcome, reply, abandoned).await,
+                Err(cause) => store.withdraw(call_id, cause).await,
+            };
+            match recorded {
                 Ok(()) => break,
                 Err(error) => {
                     tracing::warn!(%call_id, %error, "cannot record a tool call: {error}")
@@ -128,7 +158,7 @@ impl Call {
             }
             tokio::time::sleep(Duration::from_secs(1)).await;
         }
-        reply
+        sent.map(|(_, reply)| reply)
     }
 
     async fn send(
@@ -136,21 +166,32 @@ impl Call {
         session: &Session,
         request: CallToolRequestParams,
         unwanted: &CancellationToken,
-    ) -> (&'static str, Reply) {
+    ) -> Result<(&'static str, Reply), String> {
         let (server, seconds) = (&self.server, self.server.timeout.as_secs());
+        let account = session.account.as_deref();
+        if let Some(account) = account {
+            // Before the timeout starts, after which the outcome would count as unknown.
+            let token = account.token(None).await;
+            token.map_err(|error| server.explain(&error, Some(account)))?;
+        }
         let stop = async {
             match tokio::time::timeout(server.timeout, unwanted.cancelled()).await {
                 Ok(()) => "the task was stopped".to_owned(),
                 Err(_) => format!("it did not respond within {seconds} s"),
             }
         };
-        match session.call(request, stop).await {
-            Ok(result) => self.received(&result),
+        let result = session.call(request, stop).await;
+        let secrets = server.secrets(account);
+        Ok(match result {
+            Ok(result) => received(&result, &secrets),
+            Err(error) if http::was_turned_away(&error) => {
+                return Err(server.explain(&error.into(), account));
+            }
             Err(ServiceError::McpError(error)) if http::is_interruption(&error) => {
                 self.unknown("its session ended during the call")
             }
             Err(ServiceError::McpError(error)) => {
-                let mut reply = Reply::error(server.config.secrets.redact(&error.message));
+                let mut reply = Reply::error(secrets.redact(&error.message));
                 reply.had_no_effect = error.code == ErrorCode::INVALID_PARAMS;
                 ("failed", reply)
             }
@@ -158,46 +199,44 @@ impl Call {
                 self.unknown("it exited or closed the connection")
             }
             Err(ServiceError::ResponseTooLarge { .. }) => too_large(),
-            Err(ServiceError::Cancelled { reason: Some(it) }) => {
-                self.unknown(&server.config.secrets.redact(&it))
-            }
-            Err(error) => self.unknown(&server.explain(&error.into())),
-        }
-    }
-
-    fn received(&self, result: &CallToolResult) -> (&'static str, Reply) {
-        let mut json = json!(result);
-        self.server.config.secrets.redact_json(&mut json);
-        let text = json.to_string();
-        if text.len() > LARGEST_RESULT {
-            return too_large();
-        }
-        let error = (result.is_error == Some(true)).then(|| {
-            let message = json.pointer("/content/0/text").and_then(Value::as_str);
-            message.unwrap_or("The tool failed.").replace('\0', "")
-        });
-        let outcome = if error.is_some() {
-            "failed"
-        } else {
-            "succeeded"
-        };
-        (
-            outcome,
-            Reply {
-                result: Some(text),
-                had_no_effect: error.as_deref().is_some_and(is_about_arguments),
-                error,
-            },
-        )
+            Err(ServiceError::Cancelled { reason: Some(it) }) => self.unknown(&secrets.redact(&it)),
+            Err(error) => self.unknown(&server.explain(&error.into(), account)),
+        })
     }
 
     /// The next call gets a new session, since this one may be stuck.
     fn unknown(&self, cause: &str) -> (&'static str, Reply) {
-        self.server.close_session(&self.caller);
+        self.server.close_sessions(&self.caller);
         let name = &self.server.name;
         let text = format!("The server {name} returned no result: {cause}. The tool may have run.");
         ("unknown", Reply::error(text))
     }
+}
+
+fn received(result: &CallToolResult, secrets: &Secrets) -> (&'static str, Reply) {
+    let mut json = json!(result);
+    secrets.redact_json(&mut json);
+    let text = json.to_string();
+    if text.len() > LARGEST_RESULT {
+        return too_large();
+    }
+    let error = (result.is_error == Some(true)).then(|| {
+        let message = json.pointer("/content/0/text").and_then(Value::as_str);
+        message.unwrap_or("The tool failed.").replace('\0', "")
+    });
+    let outcome = if error.is_some() {
+        "failed"
+    } else {
+        "succeeded"
+    };
+    (
+        outcome,
+        Reply {
+            result: Some(text),
+            had_no_effect: error.as_deref().is_some_and(is_about_arguments),
+            error,
+        },
+    )
 }
 
 /// The official SDKs for TypeScript and Python report invalid arguments as the tool's own error.

@@ -7,6 +7,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::jsonc;
+use super::oauth::OAuthConfig;
 use super::secrets::Secrets;
 
 /// Where clients keep their servers.
@@ -33,6 +34,8 @@ pub struct ServerConfig {
     /// Its results are untrusted input.
     pub untrusted: bool,
     pub replay: Option<bool>,
+    #[serde(skip)]
+    pub oauth: Option<OAuthConfig>,
     r#type: String,
     #[serde(skip)]
     pub secrets: Secrets,
@@ -76,6 +79,12 @@ fn parse(bytes: &[u8], variables: Variables) -> Result<BTreeMap<String, ServerCo
                     "ignoring {member} in GATEWAY_MCP_CONFIG: use {instead}"
                 );
             }
+        }
+        if entry["oauth"].is_object() && entry["oauth"]["account"].is_null() {
+            tracing::warn!(
+                server = name,
+                "ignoring oauth in GATEWAY_MCP_CONFIG: set its account to shared, user or customer"
+            );
         }
         let server = ServerConfig::of(entry, variables).unwrap_or_else(|error| ServerConfig {
             problem: Some(format!("its entry in GATEWAY_MCP_CONFIG {error}")),
@@ -154,6 +163,21 @@ impl ServerConfig {
                 Some((name, value)) => secrets.add_setting(name, value),
                 None if value.starts_with('-') => option = value,
                 None => {}
+            }
+        }
+        server.oauth = OAuthConfig::of(&entry["oauth"])?;
+        if let Some(oauth) = &mut server.oauth {
+            let is_authorization = |name: &String| name.eq_ignore_ascii_case("authorization");
+            ensure!(
+                server.url.is_some() && !server.headers.keys().any(is_authorization),
+                "has oauth, which needs a url and no Authorization header"
+            );
+            if let Some(id) = &mut oauth.client_id {
+                *id = expand(id, variables, &mut Secrets::default())?;
+            }
+            if let Some(secret) = &mut oauth.client_secret {
+                *secret = expand(secret, variables, &mut secrets)?;
+                secrets.add(secret);
             }
         }
         Ok(Self { secrets, ..server })
@@ -264,6 +288,40 @@ mod tests {
                         .is_some_and(|it| it.contains(cause))
                 );
             }
+        }
+        Ok(())
+    }
+
+    #[test]
+    fn oauth_is_opt_in_and_its_mistakes_are_named() -> Result<()> {
+        let server = |oauth: &str| {
+            let entry = format!(r#"{{"url": "https://a.invalid", "oauth": {oauth}}}"#);
+            let mut all = servers(format!(r#"{{"servers": {{"a": {entry}}}}}"#).as_bytes())?;
+            all.remove("a").context("the server")
+        };
+        let of_an_editor = server(r#"{"clientId": "x", "callbackPort": 1}"#)?;
+        assert!(of_an_editor.oauth.is_none() && of_an_editor.problem.is_none());
+        let good =
+            r#"{"account": "user", "clientId": 7, "clientSecret": "${SET}", "scopes": "a b"}"#;
+        let good = server(good)?;
+        assert_eq!(good.secrets.redact("from-a-variable"), "[redacted]");
+        assert_eq!(good.oauth.context("oauth")?.scopes, ["a", "b"]);
+        for (oauth, cause) in [
+            (r#"{"account": "users"}"#, "shared, user or customer"),
+            (
+                r#"{"account": "user", "client_id": "x"}"#,
+                "oauth.client_id",
+            ),
+            (r#"{"account": "user", "clientSecret": "x"}"#, "clientId"),
+            (
+                r#"{"account": "user", "grant": "client_credentials"}"#,
+                "shared",
+            ),
+        ] {
+            assert!(
+                server(oauth)?.problem.is_some_and(|it| it.contains(cause)),
+                "{oauth}"
+            );
         }
         Ok(())
     }

@@ -40,8 +40,11 @@ impl ServerHandler for Handler {
         _: RequestContext<RoleServer>,
     ) -> Result<ListToolsResult, ErrorData> {
         let Call { server, caller, .. } = &self.call;
-        let tools = server.tools().await;
-        let tools = tools.map_err(|error| ErrorData::internal_error(error, None))?;
+        let tools = self
+            .call
+            .list()
+            .await
+            .map_err(|error| self.refuse(error))??;
         let offered = server.store.offered_tools(caller, &server.name).await;
         let offered = offered.map_err(|error| self.refuse(GatewayError::database(&error)))?;
         let offered = offered.ok_or_else(|| self.refuse(caller.rejected()))?;

@@ -1,7 +1,8 @@
 //! The HTTP client for tool servers.
 //!
 //! The protocol prescribes 404 for a session that a server has forgotten, and `rmcp` then opens a
-//! new one. Many servers respond with 400 instead, which this client translates.
+//! new one. Many servers respond with 400 instead, which this client translates. With an account,
+//! it adds the token, and after a 401 sends the request once more with a new one.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -12,6 +13,8 @@ use reqwest::{Client, StatusCode, Url};
 use rmcp::model::{
     ClientJsonRpcMessage, ClientRequest, ErrorData, JsonRpcMessage, PingRequest, RequestId,
 };
+use rmcp::service::ServiceError;
+use rmcp::transport::auth::AuthError;
 use rmcp::transport::common::client_side_sse::BoxedSseResponse;
 use rmcp::transport::streamable_http_client::{
     StreamableHttpClient, StreamableHttpError, StreamableHttpPostResponse as Posted,
@@ -19,6 +22,7 @@ use rmcp::transport::streamable_http_client::{
 };
 use uuid::Uuid;
 
+use super::oauth::Account;
 use crate::config::Config;
 use crate::providers::client_builder;
 
@@ -31,13 +35,76 @@ pub type Error = StreamableHttpError<reqwest::Error>;
 type Headers = HashMap<HeaderName, HeaderValue>;
 
 #[derive(Clone)]
-pub struct Http(Client);
+pub struct Http {
+    client: Client,
+    account: Option<Arc<Account>>,
+}
 
 impl Http {
     pub fn new(url: &str, config: &Config) -> anyhow::Result<Self> {
         let builder = client_builder(&Url::parse(url)?, config)?;
-        Ok(Self(builder.redirect(Policy::custom(redirect)).build()?))
+        Ok(Self {
+            client: builder.redirect(Policy::custom(redirect)).build()?,
+            account: None,
+        })
     }
+
+    pub fn with_account(&self, account: Option<Arc<Account>>) -> Self {
+        Self {
+            client: self.client.clone(),
+            account,
+        }
+    }
+
+    fn last_token(&self) -> Option<String> {
+        self.account.as_ref()?.last_token()
+    }
+
+    async fn post_with_token<F: Future<Output = Result<Posted, Error>>>(
+        &self,
+        post: impl Fn(Option<String>) -> F,
+    ) -> Result<Posted, Error> {
+        let Some(account) = &self.account else {
+            return post(None).await;
+        };
+        let turned_away = |cause: String| Error::Auth(AuthError::OAuthError(cause));
+        let mut refused = None;
+        for _ in 0..2 {
+            let token = account.token(refused.as_deref()).await;
+            let token = token.map_err(|error| turned_away(error.to_string()))?;
+            match post(Some(token.clone())).await {
+                Err(error) if is_unauthorized(&error) => refused = Some(token),
+                Err(Error::InsufficientScope(error)) => {
+                    let scope = error
+                        .required_scope
+                        .map(|it| format!(" It needs the scope {it}."));
+                    return Err(turned_away(format!(
+                        "the account may not do this.{} Check oauth.scopes, and connect the account \
+                         again",
+                        scope.unwrap_or_default()
+                    )));
+                }
+                other => return other,
+            }
+        }
+        Err(turned_away(
+            "it also refuses a new token of the account".to_owned(),
+        ))
+    }
+}
+
+pub fn is_unauthorized(error: &Error) -> bool {
+    match error {
+        Error::AuthRequired(_) => true,
+        Error::UnexpectedServerResponse(it) => it.starts_with("HTTP 401"),
+        _ => false,
+    }
+}
+
+/// Whether a request reached no tool, because it had no token that the server accepts.
+pub fn was_turned_away(error: &ServiceError) -> bool {
+    matches!(error, ServiceError::TransportSend(it)
+        if matches!(it.error.downcast_ref(), Some(Error::Auth(_))))
 }
 
 /// Another origin must not get the credentials, and other statuses would drop the request's body.
@@ -88,21 +155,24 @@ impl StreamableHttpClient for Http {
         uri: Arc<str>,
         message: ClientJsonRpcMessage,
         session: Option<Arc<str>>,
-        token: Option<String>,
+        _: Option<String>,
         headers: Headers,
     ) -> Result<Posted, Error> {
-        let post = |message| {
+        let send = |message, token| {
             let mut limits = Limits::default();
             limits.max_sse_event_size = LARGEST_MESSAGE;
             limits.max_json_response_size = LARGEST_MESSAGE;
-            self.0.post_message_with_response_limits(
+            self.client.post_message_with_response_limits(
                 uri.clone(),
                 message,
                 session.clone(),
-                token.clone(),
+                token,
                 headers.clone(),
                 limits,
             )
+        };
+        let post = |message: ClientJsonRpcMessage| {
+            self.post_with_token(move |token| send(message.clone(), token))
         };
         let id = match &message {
             JsonRpcMessage::Request(request) => Some(request.id.clone()),
@@ -129,14 +199,14 @@ impl StreamableHttpClient for Http {
         uri: Arc<str>,
         session: Option<Arc<str>>,
         last_event: Option<String>,
-        token: Option<String>,
+        _: Option<String>,
         headers: Headers,
     ) -> Result<BoxedSseResponse, Error> {
-        let stream = self.0.get_stream_with_max_sse_event_size(
+        let stream = self.client.get_stream_with_max_sse_event_size(
             uri,
             session,
             last_event,
-            token,
+            self.last_token(),
             headers,
             LARGEST_MESSAGE,
         );
@@ -153,9 +223,11 @@ impl StreamableHttpClient for Http {
         &self,
         uri: Arc<str>,
         session: Arc<str>,
-        token: Option<String>,
+        _: Option<String>,
         headers: Headers,
     ) -> Result<(), Error> {
-        self.0.delete_session(uri, session, token, headers).await
+        self.client
+            .delete_session(uri, session, self.last_token(), headers)
+            .await
     }
 }

@@ -12,6 +12,8 @@ mod config_file;
 mod handler;
 mod http;
 mod jsonc;
+mod listing;
+mod oauth;
 mod routes;
 mod secrets;
 mod server;

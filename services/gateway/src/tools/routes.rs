@@ -67,12 +67,26 @@ pub fn router(
     for (name, entry) in path.map(config_file::read).transpose()?.unwrap_or_default() {
         servers.insert(
             name.clone(),
-            Arc::new(Server::new(name, entry, store.clone(), config)),
+            Arc::new(Server::new(
+                name,
+                entry,
+                store.clone(),
+                gateway.tasks.clone(),
+                config,
+            )),
         );
     }
     let names = servers.keys().cloned().collect();
+    let mut maintenance: JoinSet<()> = servers.values().cloned().map(Server::maintain).collect();
+    let clients = servers.values().filter_map(|it| it.oauth.clone());
+    for (index, oauth) in clients.filter(|it| it.account().is_some()).enumerate() {
+        if index == 0 {
+            maintenance.spawn(Arc::clone(&oauth).rotate_key());
+        }
+        maintenance.spawn(oauth.serve_authorizations(gateway.tasks.clone()));
+    }
     let proxy = Proxy {
-        _maintenance: servers.values().cloned().map(Server::maintain).collect(),
+        _maintenance: maintenance,
         gateway,
         store,
         servers,
@@ -125,7 +139,9 @@ impl Proxy {
             Some(server) if envelope.method == "tools/call" => server,
             _ => self.server_for(&caller, name).await?,
         };
-        if matches!(&*envelope.method, "initialize" | "server/discover") {
+        if matches!(&*envelope.method, "initialize" | "server/discover")
+            && server.account_kind().is_none()
+        {
             // For its instructions. If the server is down, listing its tools reports that.
             let _ = server.tools().await;
         }

@@ -20,7 +20,7 @@ const NAME_PARTS: [&str; 7] = [
 ];
 
 /// The values to remove, longest first.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Secrets(Vec<String>);
 
 impl Secrets {

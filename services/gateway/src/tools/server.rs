@@ -1,18 +1,25 @@
-//! A tool server: its list of tools, and its sessions, one for each gateway key. A task's key lasts
-//! for one attempt, so no attempt sees the state that another one left.
+//! A tool server: its list of tools, and its sessions, one for each gateway key and grant. A task's
+//! key lasts for one attempt, so no attempt sees the state that another one left.
 
+use std::borrow::Cow;
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use devart_kit::http_client::root_cause;
 use rmcp::model::Tool;
 use rmcp::service::{ClientInitializeError, ServiceError};
+use rmcp::transport::auth::AuthError;
 use tokio::sync::OnceCell;
+use tokio_util::task::TaskTracker;
+use uuid::Uuid;
 
 use super::config_file::ServerConfig;
 use super::http::{self, Http};
+use super::oauth::{Account, OAuth};
+use super::secrets::Secrets;
 use super::session::Session;
 use super::store::Store;
 use crate::config::Config;
@@ -27,6 +34,9 @@ pub struct Server {
     pub store: Store,
     /// For connecting, and for each call.
     pub timeout: Duration,
+    pub oauth: Option<Arc<OAuth>>,
+    tasks: TaskTracker,
+    is_announced: AtomicBool,
     max_sessions: usize,
     http: Option<Http>,
     state: Mutex<State>,
@@ -36,11 +46,16 @@ pub struct Server {
 
 #[derive(Default)]
 struct State {
-    /// As the latest session listed them.
+    /// As the latest session listed them. Unused if each owner has an account.
     tools: Option<Arc<[Tool]>>,
     instructions: Option<String>,
-    slots: HashMap<[u8; 32], Slot>,
+    slots: HashMap<SlotKey, Slot>,
+    /// By grant. The sessions of one account share its token.
+    accounts: HashMap<Option<Uuid>, Weak<Account>>,
 }
+
+/// A caller's secret, and the grant with which it calls.
+type SlotKey = ([u8; 32], Option<Uuid>);
 
 struct Slot {
     caller: Arc<Credential>,
@@ -56,13 +71,26 @@ impl Slot {
 }
 
 impl Server {
-    pub fn new(name: String, mut config: ServerConfig, store: Store, gateway: &Config) -> Self {
+    pub fn new(
+        name: String,
+        mut config: ServerConfig,
+        store: Store,
+        tasks: TaskTracker,
+        gateway: &Config,
+    ) -> Self {
         let client = |url: &str| Http::new(url, gateway).ok();
         let http = config.url.as_deref().and_then(client);
         if config.url.is_some() && http.is_none() {
             config.problem = Some("its url in GATEWAY_MCP_CONFIG is not valid".to_owned());
         }
+        let oauth = OAuth::new(&name, &config, store.0.clone(), gateway).unwrap_or_else(|error| {
+            config.problem = Some(error.to_string());
+            None
+        });
         Self {
+            oauth,
+            tasks,
+            is_announced: AtomicBool::new(false),
             name,
             config: Arc::new(config),
             store,
@@ -74,11 +102,54 @@ impl Server {
         }
     }
 
-    /// The tools. They stay listed while the server is down, so that a replay needs no server.
+    /// Whose connection its calls need, if any.
+    pub fn account_kind(&self) -> Option<&'static str> {
+        self.oauth.as_ref()?.account()
+    }
+
+    /// The account of a grant, or that of the server's client credentials.
+    pub fn account(&self, grant_id: Option<Uuid>) -> Option<Arc<Account>> {
+        let oauth = Arc::clone(self.oauth.as_ref()?);
+        let mut state = self.state();
+        let known = state.accounts.entry(grant_id).or_default();
+        let account = known
+            .upgrade()
+            .unwrap_or_else(|| Account::new(oauth, grant_id, self.tasks.clone()));
+        *known = Arc::downgrade(&account);
+        Some(account)
+    }
+
+    /// What must not be passed on from a session with this account.
+    pub fn secrets(&self, account: Option<&Account>) -> Cow<'_, Secrets> {
+        account.map_or(Cow::Borrowed(&self.config.secrets), |it| {
+            Cow::Owned(it.secrets())
+        })
+    }
+
+    /// Tells the database of a server with connections, which cannot be listed without one.
+    pub async fn announce(&self) -> sqlx::Result<()> {
+        let (name, account) = (&self.name, self.account_kind());
+        self.store
+            .report(name, &self.config, account, Ok(&[]))
+            .await?;
+        self.is_announced.store(true, Ordering::Relaxed);
+        Ok(())
+    }
+
+    /// Makes sure that the database knows a server with connections.
+    pub async fn announce_once(&self) -> sqlx::Result<()> {
+        match self.is_announced.load(Ordering::Relaxed) {
+            true => Ok(()),
+            false => self.announce().await,
+        }
+    }
+
+    /// The tools of a server without connections. They stay listed while it is down, so that a
+    /// replay needs no server.
     pub async fn tools(&self) -> Result<Arc<[Tool]>, String> {
         let _discovery = self.discovery.lock().await;
         if self.state().tools.is_none() {
-            self.connect().await?;
+            self.connect(self.account(None)).await?;
         }
         Ok(self.state().tools.clone().unwrap_or_default())
     }
@@ -89,52 +160,77 @@ impl Server {
     }
 
     /// The caller's session, if it has one that is still open.
-    pub fn session(&self, caller: &Credential) -> Option<Arc<Session>> {
-        let mut state = self.state();
-        let slot = state.slots.get_mut(&caller.secret)?;
+    pub fn session(&self, caller: &Credential, grant_id: Option<Uuid>) -> Option<Arc<Session>> {
+        let (mut state, key) = (self.state(), (caller.secret, grant_id));
+        let slot = state.slots.get_mut(&key)?;
         slot.used_at = Instant::now();
         let session = Arc::clone(slot.session.get()?);
         if session.client.is_transport_closed() {
-            state.slots.remove(&caller.secret);
+            state.slots.remove(&key);
             return None;
         }
         Some(session)
     }
 
-    /// Opens a session for a caller that the database has authenticated.
-    pub async fn open_session(&self, caller: &Arc<Credential>) -> Result<Arc<Session>, String> {
-        let cell = self.slot_for(caller)?;
-        cell.get_or_try_init(|| self.connect()).await.cloned()
+    /// The session of a caller that the database has authenticated, opened if it has none. `None` if
+    /// the grant turned out to have ended.
+    pub async fn open_session(
+        &self,
+        caller: &Arc<Credential>,
+        grant_id: Option<Uuid>,
+    ) -> Result<Option<Arc<Session>>, String> {
+        if let Some(session) = self.session(caller, grant_id) {
+            return Ok(Some(session));
+        }
+        let (cell, account) = (self.slot_for(caller, grant_id)?, self.account(grant_id));
+        match cell.get_or_try_init(|| self.connect(account.clone())).await {
+            Ok(session) => Ok(Some(Arc::clone(session))),
+            Err(_) if account.is_some_and(|it| it.has_ended()) => Ok(None),
+            Err(error) => Err(error),
+        }
     }
 
-    /// Closes the caller's session once its calls have finished.
-    pub fn close_session(&self, caller: &Credential) {
-        self.state().slots.remove(&caller.secret);
+    /// Closes the caller's sessions once their calls have finished.
+    pub fn close_sessions(&self, caller: &Credential) {
+        self.state()
+            .slots
+            .retain(|(secret, _), _| *secret != caller.secret);
     }
 
     /// Lists the tools, and then closes sessions that are idle or whose attempt has ended, forever.
     pub async fn maintain(self: Arc<Self>) {
-        let _ = self.tools().await;
+        if self.account_kind().is_none() {
+            let _ = self.tools().await;
+        }
         loop {
+            // During a deploy, a gateway with the earlier entry may have reported since.
+            if self.account_kind().is_some() {
+                let _ = self.announce().await;
+            }
             tokio::time::sleep(SWEEP_INTERVAL).await;
             let is_kept = |slot: &Slot| !slot.is_idle() || slot.used_at.elapsed() < IDLE_TIMEOUT;
             self.state().slots.retain(|_, slot| is_kept(slot));
+            self.state().accounts.retain(|_, it| it.strong_count() > 0);
             let callers = Vec::from_iter(self.state().slots.values().map(|it| it.caller.clone()));
             for caller in callers {
                 if let Ok(None) = self.store.offered_tools(&caller, "").await {
-                    self.close_session(&caller);
+                    self.close_sessions(&caller);
                 }
             }
         }
     }
 
     /// The root cause of an error, without credentials and without the URL, which may hold one.
-    pub fn explain(&self, error: &anyhow::Error) -> String {
+    pub fn explain(&self, error: &anyhow::Error, account: Option<&Account>) -> String {
         let transport = match (error.downcast_ref(), error.downcast_ref()) {
             (Some(ClientInitializeError::TransportError { error, .. }), _)
             | (_, Some(ServiceError::TransportSend(error))) => match error.error.downcast_ref() {
                 // This variant does not report its source.
                 Some(http::Error::Client(error)) => Some(root_cause(error)),
+                Some(http::Error::Auth(AuthError::OAuthError(cause))) => Some(cause.clone()),
+                Some(http::Error::AuthRequired(_)) => {
+                    Some("it returned 401. Give it a valid header, or set oauth.account".to_owned())
+                }
                 _ => Some(root_cause(error)),
             },
             _ => None,
@@ -143,17 +239,21 @@ impl Server {
         if let Some(url) = self.config.url.as_deref().filter(|_| self.http.is_some()) {
             text = text.replace(url, &self.name);
         }
-        self.config
-            .secrets
+        self.secrets(account)
             .redact(&text)
             .chars()
             .take(1000)
             .collect()
     }
 
-    fn slot_for(&self, caller: &Arc<Credential>) -> Result<Arc<OnceCell<Arc<Session>>>, String> {
+    fn slot_for(
+        &self,
+        caller: &Arc<Credential>,
+        grant_id: Option<Uuid>,
+    ) -> Result<Arc<OnceCell<Arc<Session>>>, String> {
+        let key = (caller.secret, grant_id);
         let slots = &mut self.state().slots;
-        if slots.len() >= self.max_sessions && !slots.contains_key(&caller.secret) {
+        if slots.len() >= self.max_sessions && !slots.contains_key(&key) {
             let idle = slots.iter().filter(|(_, slot)| slot.is_idle());
             let Some((&oldest, _)) = idle.min_by_key(|(_, slot)| slot.used_at) else {
                 let name = &self.name;
@@ -163,7 +263,7 @@ impl Server {
             };
             slots.remove(&oldest);
         }
-        let slot = slots.entry(caller.secret).or_insert_with(|| Slot {
+        let slot = slots.entry(key).or_insert_with(|| Slot {
             caller: Arc::clone(caller),
             session: Arc::default(),
             used_at: Instant::now(),
@@ -171,37 +271,56 @@ impl Server {
         Ok(Arc::clone(&slot.session))
     }
 
-    /// Opens a connection, and reports the server's tools or the error to the database.
-    async fn connect(&self) -> Result<Arc<Session>, String> {
-        let (name, seconds) = (&self.name, self.timeout.as_secs());
-        let opened = match tokio::time::timeout(self.timeout, self.open_and_list()).await {
-            Ok(opened) => opened.map_err(|error| self.explain(&error)),
+    /// Opens a connection, and reports the server's tools or the error to the database. The error of
+    /// one owner's account is neither reported nor logged.
+    async fn connect(&self, account: Option<Arc<Account>>) -> Result<Arc<Session>, String> {
+        let (name, seconds, kind) = (&self.name, self.timeout.as_secs(), self.account_kind());
+        let opened = match tokio::time::timeout(self.timeout, self.open_and_list(&account)).await {
+            Ok(opened) => opened.map_err(|error| self.explain(&error, account.as_deref())),
             Err(_) => Err(format!("it did not respond within {seconds} s")),
         };
-        let tools = opened.as_ref().map(|(_, tools)| &tools[..]);
-        let reported = self.store.report(name, &self.config, tools).await;
-        let (session, tools) = opened
-            .map_err(|cause| format!("the server {name} is unavailable: {cause}"))
+        let unavailable = |cause: &String| format!("the server {name} is unavailable: {cause}");
+        let tools = opened.as_ref().map(|session| &session.tools[..]);
+        if let (Err(cause), Some(_)) = (tools, kind) {
+            return Err(unavailable(cause));
+        }
+        let reported = self.store.report(name, &self.config, kind, tools).await;
+        let session = opened
+            .map_err(|cause| unavailable(&cause))
             .inspect_err(|error| tracing::warn!(server = name, "{error}"))?;
         if let Err(error) = reported {
             tracing::warn!(server = name, %error, "cannot record a server's tools: {error}");
             return Err("devart's database is unavailable".to_owned());
         }
-        let instructions = session
-            .client
-            .peer_info()
-            .and_then(|it| it.instructions.clone());
-        self.state().instructions = instructions.map(|it| self.config.secrets.redact(&it));
-        self.state().tools = Some(tools.into());
+        if kind.is_none() {
+            let instructions = session
+                .client
+                .peer_info()
+                .and_then(|it| it.instructions.clone());
+            let secrets = self.secrets(account.as_deref());
+            self.state().instructions = instructions.map(|it| secrets.redact(&it));
+            self.state().tools = Some(Arc::clone(&session.tools));
+        }
         Ok(Arc::new(session))
     }
 
-    async fn open_and_list(&self) -> anyhow::Result<(Session, Vec<Tool>)> {
-        let session = Session::open(&self.name, &self.config, self.http.as_ref()).await?;
+    async fn open_and_list(&self, account: &Option<Arc<Account>>) -> anyhow::Result<Session> {
+        if let Some(account) = account {
+            // Both handshakes would otherwise try to get one.
+            account.token(None).await?;
+        }
+        let http = self
+            .http
+            .as_ref()
+            .map(|it| it.with_account(account.clone()));
+        let mut session = Session::open(&self.name, &self.config, http.as_ref()).await?;
         let mut tools = serde_json::to_value(session.client.list_all_tools().await?)?;
-        self.config.secrets.redact_json(&mut tools);
-        let tools = serde_json::from_value(tools).context("reading the list of tools")?;
-        Ok((session, tools))
+        self.secrets(account.as_deref()).redact_json(&mut tools);
+        let tools: Vec<Tool> =
+            serde_json::from_value(tools).context("reading the list of tools")?;
+        session.tools = tools.into();
+        session.account.clone_from(account);
+        Ok(session)
     }
 
     fn state(&self) -> MutexGuard<'_, State> {

@@ -11,7 +11,7 @@ use nix::unistd::Pid;
 use rmcp::RoleClient;
 use rmcp::model::{
     CallToolRequest, CallToolRequestParams, CallToolResult, CancelledNotificationParam,
-    ClientConfig, ClientRequest, Implementation, ProtocolVersion, ServerResult,
+    ClientConfig, ClientRequest, Implementation, ProtocolVersion, ServerResult, Tool,
 };
 use rmcp::service::{
     ClientLifecycleMode, ClientServiceExt, PeerRequestOptions, RunningService, ServiceError,
@@ -24,6 +24,7 @@ use tokio::process::{Child, ChildStderr, Command};
 
 use super::config_file::ServerConfig;
 use super::http::{Http, LARGEST_MESSAGE};
+use super::oauth::Account;
 
 /// The only variables of the gateway that a child process inherits. `npx` and `uvx` need them.
 const INHERITED: [&str; 4] = ["PATH", "HOME", "LANG", "TMPDIR"];
@@ -36,6 +37,9 @@ const LONGEST_LOG_LINE: u64 = 64 * 1024;
 /// Dropping it closes the connection and ends the process.
 pub struct Session {
     pub client: RunningService<RoleClient, ClientConfig>,
+    /// As the server listed them for this session.
+    pub tools: Arc<[Tool]>,
+    pub account: Option<Arc<Account>>,
     _process: Option<ProcessGroup>,
 }
 
@@ -107,7 +111,12 @@ impl Session {
             };
             (client, Some(process))
         };
-        Ok(Self { client, _process })
+        Ok(Self {
+            client,
+            tools: Arc::default(),
+            account: None,
+            _process,
+        })
     }
 }
 

@@ -11,10 +11,12 @@ use super::config_file::ServerConfig;
 use crate::credential::Credential;
 use crate::tags::Tags;
 
-const REPORT: &str = "select devart_private.report_tool_server($1, $2, $3, $4, $5)";
+const REPORT: &str = "select devart_private.report_tool_server($1, $2, $3, $4, $5, $6)";
 const OFFERED: &str = "select devart_private.gateway_tools($1, $2, $3, $4)";
 const SERVERS: &str = "select devart_private.gateway_tool_servers($1, $2, $3, $4)";
 const BEGIN: &str = "select devart_private.begin_server_call($1, $2, $3, $4, $5, $6, $7)";
+const CONNECTION: &str = "select devart_private.gateway_tool_connection($1, $2, $3, $4, $5)";
+const WITHDRAW: &str = "select devart_private.withdraw_server_call($1, $2)";
 const FINISH: &str = "select devart_private.finish_server_call($1, $2, $3, $4, $5, $6)";
 
 /// What `begin_server_call` needs to know about the gateway's side of a call.
@@ -27,6 +29,10 @@ pub struct CallState {
     pub may_wait: bool,
     pub connect_error: Option<String>,
     pub awaited_id: Option<Uuid>,
+    pub account: Option<&'static str>,
+    pub public_url: Option<String>,
+    /// That of the session.
+    pub grant_id: Option<Uuid>,
 }
 
 /// What `begin_server_call` decides.
@@ -46,7 +52,10 @@ pub enum Verdict {
     },
     Busy,
     WaitForLimit,
-    Connect,
+    Connect {
+        grant_id: Option<Uuid>,
+    },
+    AwaitingConnection,
     Unauthenticated,
 }
 
@@ -80,6 +89,7 @@ impl Store {
         &self,
         name: &str,
         config: &ServerConfig,
+        account: Option<&str>,
         tools: Result<&[Tool], &String>,
     ) -> sqlx::Result<()> {
         let describe = |tool: &Tool| {
@@ -96,6 +106,7 @@ impl Store {
                     .map(|all| Value::from_iter(all.iter().map(describe))),
             )
             .bind(tools.err())
+            .bind(account)
             .execute(OneTrip::Alone(&self.0))
             .await
             .map(drop)
@@ -150,6 +161,30 @@ impl Store {
             .fetch_one(OneTrip::Alone(&self.0))
             .await?;
         Ok(verdict)
+    }
+
+    /// Finds the caller's connection, for a listing.
+    pub async fn connection(
+        &self,
+        caller: &Credential,
+        server: &str,
+        state: &CallState,
+    ) -> sqlx::Result<Verdict> {
+        let Json(verdict) = sqlx::query_scalar(CONNECTION)
+            .bind(caller.task_id)
+            .bind(&caller.key_id)
+            .bind(&caller.secret[..])
+            .bind(server)
+            .bind(Json(state))
+            .fetch_one(OneTrip::Alone(&self.0))
+            .await?;
+        Ok(verdict)
+    }
+
+    /// Takes back a call that reached no tool. Safe to repeat.
+    pub async fn withdraw(&self, call_id: Uuid, reason: &str) -> sqlx::Result<()> {
+        let withdraw = sqlx::query(WITHDRAW).bind(call_id).bind(reason);
+        withdraw.execute(OneTrip::Alone(&self.0)).await.map(drop)
     }
 
     /// Settles and records a call. Safe to repeat.

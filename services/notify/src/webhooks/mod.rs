@@ -1,9 +1,7 @@
 //! Outgoing webhooks. Each endpoint with due messages gets a task of its own, so a slow one delays
 //! no other. The database decides about retries and disabling (sql/idempotent/webhooks).
 
-mod guard;
 mod message;
-mod route;
 mod sender;
 mod store;
 
@@ -11,6 +9,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use devart_kit::http_client::GuardedClients;
 use devart_kit::sidecar::Sidecar;
 use futures::{StreamExt, stream};
 use tokio::task::JoinSet;
@@ -19,7 +18,6 @@ use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
 use crate::config::Config;
-use route::Routes;
 use sender::{Delivery, Sender};
 use store::{Batch, Store};
 
@@ -37,7 +35,15 @@ pub(crate) async fn run(config: &Config, sidecar: &Sidecar) -> anyhow::Result<()
     devart_kit::descriptors::raise_limit();
     let worker = Arc::new(Worker {
         store: Store(sidecar.database.pool.clone()),
-        sender: Sender::new(Routes::new(config)?, config.links.clone()),
+        sender: Sender::new(
+            GuardedClients::new(
+                "WEBHOOK",
+                &config.webhook_allowed_networks,
+                config.webhook_trust_proxy,
+                None,
+            )?,
+            config.links.clone(),
+        ),
         shutdown: sidecar.shutdown.clone(),
     });
     let options = config.sidecar.outbox;

@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Result, anyhow};
 use devart_kit::http_client;
+use devart_kit::http_client::GuardedClients;
 use reqwest::Response;
 use reqwest::header::{CONTENT_TYPE, RETRY_AFTER};
 use serde::Serialize;
@@ -13,7 +14,6 @@ use url::Url;
 use uuid::Uuid;
 
 use super::message::{Message, signature};
-use super::route::Routes;
 use super::store::Batch;
 use crate::links::Links;
 
@@ -47,12 +47,12 @@ enum Outcome {
 }
 
 pub struct Sender {
-    routes: Routes,
+    routes: GuardedClients,
     links: Links,
 }
 
 impl Sender {
-    pub fn new(routes: Routes, links: Links) -> Self {
+    pub fn new(routes: GuardedClients, links: Links) -> Self {
         Self { routes, links }
     }
 

@@ -8,6 +8,7 @@ from collections.abc import AsyncGenerator, Callable, Coroutine
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
 from devart._application.client import Devart, environment
+from devart._application.connections import Connections
 from devart._application.events import Events, StreamEvent
 from devart._application.tasks import TaskHandle, Tasks
 from devart._application.workflows import WorkflowRun, Workflows, completed
@@ -101,6 +102,18 @@ class AsyncWorkflows:
         return completed(row)
 
 
+class AsyncConnections:
+    """`Connections` with methods to await."""
+
+    def __init__(self, blocking: Connections) -> None:
+        self._blocking = blocking
+
+    authorize = _awaited(Connections.authorize)
+    confirm = _awaited(Connections.confirm)
+    disconnect = _awaited(Connections.disconnect)
+    list = _awaited(Connections.list)
+
+
 class AsyncDevart:
     """`Devart` for asyncio programs, with the same arguments and methods, awaited."""
 
@@ -118,6 +131,7 @@ class AsyncDevart:
         )
         self.tasks = AsyncTasks(self._blocking.tasks)
         self.workflows = AsyncWorkflows(self._blocking.workflows)
+        self.connections = AsyncConnections(self._blocking.connections)
 
     @classmethod
     def from_env(cls: type[_AppT]) -> _AppT:

@@ -6,6 +6,7 @@ import os
 from typing import Any, TypeVar
 
 from devart._application.api import Api
+from devart._application.connections import Connections
 from devart._application.tasks import Tasks
 from devart._application.workflows import Workflows
 from devart._core import arguments
@@ -16,7 +17,9 @@ _AppT = TypeVar("_AppT", bound="Devart")
 
 
 class Devart:
-    """An application's connection to devart, with `tasks` and `workflows`. Thread-safe.
+    """An application's connection to devart, with `tasks`, `workflows` and `connections`.
+
+    It is thread-safe.
 
     ::
 
@@ -50,6 +53,7 @@ class Devart:
         self._api = Api(transport, patience)
         self.tasks = Tasks(self._api)
         self.workflows = Workflows(self._api)
+        self.connections = Connections(self._api)
 
     @classmethod
     def from_env(cls: type[_AppT]) -> _AppT:

@@ -24,10 +24,12 @@ class Question:
     """A question of a task, or its request that the customer confirm a tool call.
 
     Attributes:
-        kind: `question`, or `approval`, whose answer is True or False.
+        kind: `question`, `approval`, whose answer is True or False, or `connection`, which
+            `app.connections` answers and False declines.
         schema: a JSON Schema for the answer; None for a string.
         tool: the tool to confirm.
         arguments: that call's exact arguments.
+        server: the tool server at which an account must be connected.
     """
 
     id: str
@@ -37,6 +39,7 @@ class Question:
     tool: str | None
     arguments: Mapping[str, Any] | None
     expires_at: datetime | None
+    server: str | None = None
 
     @classmethod
     def from_json(cls, row: Mapping[str, Any]) -> Question:
@@ -49,6 +52,7 @@ class Question:
             tool=row["tool"],
             arguments=row["arguments"],
             expires_at=row["expires_at"] and parse_time(row["expires_at"]),
+            server=row.get("connection", {}).get("server"),
         )
 
 

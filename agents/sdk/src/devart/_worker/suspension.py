@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from devart._core.agent_api import TaskApi
 from devart._core.errors import DevartError
 from devart._core.models import Task
@@ -15,6 +17,6 @@ def is_suspended(client: TaskApi, task: Task) -> bool:
             client.extend_lease(task, retry_seconds=0)
         except DevartError as error:
             # An agent cannot read a task that has left it, but the refusal has its status.
-            if error.code == "lease_lost" and "AWAITING_APPROVAL" in error.detail:
+            if error.code == "lease_lost" and re.search(r"\bA?WAITING", error.detail):
                 attempt.waits = task.reported = True
     return attempt.waits

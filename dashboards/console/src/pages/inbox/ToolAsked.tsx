@@ -2,6 +2,7 @@ import { useState } from "react";
 import type { Schemas } from "@/api";
 import { Section, useCommands } from "@/app";
 import { spelledOut } from "@/lib/hidden";
+import { texts as connections } from "@/texts/connections";
 import { texts } from "@/texts/inbox";
 import { Async, Button, Callout, cx, ErrorText, KeyValues } from "@/ui";
 import { GrantForm } from "@/ui/grant-form";
@@ -71,7 +72,7 @@ function WhyAsked(item: { approval: Schemas["Approval"] }) {
 function Call({ approval, name, callId, isRepeat }: ToolAskedProps & { isRepeat: boolean }) {
   const call = useToolCall(callId);
   const [isGranting, setGranting] = useState(false);
-  const { tries = 0, last_error } = approval.detail as { tries?: number; last_error?: string };
+  const { tries = 0, last_error, account } = approval.detail as { tries?: number; last_error?: string; account?: string };
   // Grants cover neither second runs nor untrusted input, and a * in the name would match other actions.
   const canGrant = !isRepeat && approval.subject === "command" && approval.trust !== "external" && !name.includes("*");
   const grant = () => setGranting(true);
@@ -90,6 +91,7 @@ function Call({ approval, name, callId, isRepeat }: ToolAskedProps & { isRepeat:
       <KeyValues
         items={[
           [texts.tool, <code className="font-mono text-xs wrap-anywhere">{spelledOut(name)}</code>],
+          account && [connections.asked, spelledOut(account)],
           tries > 0 && [texts.tries, texts.triesOf(tries)],
           last_error && [texts.lastError, <ErrorText error={last_error} />],
         ]}

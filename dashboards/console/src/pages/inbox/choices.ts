@@ -133,6 +133,7 @@ function remedies(item: InboxItem): Choice[] {
         choice("seen", texts.acknowledge),
       ];
     case "question":
+      if (item.question?.connection) return [choice("decline", texts.decline)];
       return item.question?.kind === "approval"
         ? [choice("confirm", texts.confirm), choice("decline", texts.decline)]
         : [choice("answer", texts.answer, "answer")];

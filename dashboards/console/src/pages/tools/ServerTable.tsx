@@ -1,7 +1,9 @@
 import type { Schemas } from "@/api";
 import { EntityLink } from "@/app";
+import { texts as connections } from "@/texts/connections";
 import { texts } from "@/texts/tools";
 import { Badge, Card, type Column, Mark, Table, Time } from "@/ui";
+import { ConnectButton } from "@/ui/connect-button";
 
 type Server = Schemas["ToolServer"];
 
@@ -31,13 +33,15 @@ const columns: Column<Server>[] = [
     header: texts.server,
     width: "auto",
     phone: "title",
-    cell: ({ id, name, untrusted, replay }) => (
+    cell: ({ id, name, untrusted, replay, account }) => (
       <span className="flex items-center gap-2 py-2 max-sm:flex-wrap sm:w-max sm:min-w-40">
         <EntityLink kind="service" id={id} className="font-medium">
           {name}
         </EntityLink>
         {untrusted && <Badge tone="amber">{texts.untrusted}</Badge>}
         {!replay && <Badge>{texts.noReplay}</Badge>}
+        {account && <Badge>{connections.accounts[account]}</Badge>}
+        <ConnectButton server={name} account={account} />
       </span>
     ),
   },

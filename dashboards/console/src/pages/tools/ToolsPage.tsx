@@ -4,6 +4,7 @@ import { apiQuery, useQuery } from "@/api";
 import { Page, useCommands } from "@/app";
 import { texts } from "@/texts/tools";
 import { Async, Button, EmptyState, Skeleton } from "@/ui";
+import { ConnectionTable } from "./ConnectionTable";
 import { type NewRule, RuleForm } from "./RuleForm";
 import { RuleTable } from "./RuleTable";
 import { ServerTable } from "./ServerTable";
@@ -34,6 +35,9 @@ export default function ToolsPage() {
               </EmptyState>
             ) : (
               <ServerTable servers={servers} />
+            )}
+            {servers.some(({ account }) => account) && (
+              <ConnectionTable hasCustomers={servers.some(({ account }) => account === "customer")} />
             )}
             <RuleTable rules={rules} tools={tools} onEdit={setRule} />
             {tools.length > 0 && <ToolTable tools={tools} onEdit={setRule} />}

@@ -12,7 +12,8 @@ use super::scalar::Timestamp;
 pub struct Question {
     pub id: Uuid,
     pub task_id: Uuid,
-    /// `question`, or `approval` to confirm a tool call with true or false.
+    /// `question`, `approval` to confirm a tool call with true or false, or `connection`, which is
+    /// answered by connecting an account and declined with false.
     pub kind: String,
     pub text: String,
     /// The JSON Schema of the answer. Without one, the answer is a string.
@@ -24,4 +25,15 @@ pub struct Question {
     #[schema(value_type = Option<Value>)]
     pub arguments: Option<Box<RawValue>>,
     pub expires_at: Timestamp,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub connection: Option<AskedConnection>,
+}
+
+/// The account that a task waits for.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct AskedConnection {
+    pub server: String,
+    /// `shared`, `user` or `customer`.
+    pub account: String,
+    pub user_id: Option<Uuid>,
 }

@@ -6,7 +6,7 @@ use uuid::Uuid;
 use super::model::{NewToolRule, ToolCatalog, ToolRule};
 
 const SERVERS: &str = "
-    select id, name, untrusted, replay, last_error, reported_at, exists (
+    select id, name, untrusted, replay, account, last_error, reported_at, exists (
         select from devart.gateways g
         where g.online_until > now()
           and (g.tool_server_ids is null or s.id = any (g.tool_server_ids))) as is_online

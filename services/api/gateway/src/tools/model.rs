@@ -29,6 +29,8 @@ pub struct ToolServer {
     pub untrusted: bool,
     /// Whether a later attempt gets stored results.
     pub replay: bool,
+    /// Whose connection its calls need: `shared`, `user` or `customer`. Null: none.
+    pub account: Option<String>,
     /// Whether a running gateway has it in its configuration.
     pub is_online: bool,
     /// Why the latest connection failed, if it did.

@@ -1,5 +1,7 @@
 //! `devart tool`: the tools of the gateway's MCP servers, and the rules for them.
 
+mod connection;
+
 use anyhow::{Context, Result};
 use clap::{Args, Subcommand};
 use devart_common::output::one_line;
@@ -35,6 +37,12 @@ pub enum Tool {
     Reset(Pattern),
     /// Choose which projects can use a tool server
     Share(Share),
+    /// Connect your account, or the project's, at a server that uses OAuth
+    Connect(connection::Connect),
+    /// Remove a connection and its tokens
+    Disconnect(connection::Disconnect),
+    /// List the connections, with their owners and states
+    Connections(connection::List),
 }
 
 /// Which tools.
@@ -59,12 +67,18 @@ pub async fn run(command: Tool) -> Result<()> {
         Tool::Deny(it) => set(&it.pattern, "deny").await,
         Tool::Reset(it) => reset(&it.pattern).await,
         Tool::Share(share) => share.run(&Remote::to_change().await?, "mcp:").await,
+        Tool::Connect(it) => it.run().await,
+        Tool::Disconnect(it) => it.run().await,
+        Tool::Connections(it) => it.run().await,
     }
 }
 
 async fn list(format: Format) -> Result<()> {
     let catalog = Remote::to_read().await?.get("/api/tools").await?;
-    let advice = "No tools. Set GATEWAY_MCP_CONFIG to a file that lists your MCP servers.";
+    let advice = match items(&catalog, "servers").is_empty() {
+        true => "No tools. Set GATEWAY_MCP_CONFIG to a file that lists your MCP servers.",
+        false => "No tools.",
+    };
     format.list(items(&catalog, "tools"), TOOLS, advice);
     if format.json {
         return Ok(());
@@ -75,6 +89,12 @@ async fn list(format: Format) -> Result<()> {
             say!("The server {name} is offline: no running gateway has it in GATEWAY_MCP_CONFIG.");
         } else if let Some(error) = server["last_error"].as_str() {
             say!("The server {name} is unavailable: {}", one_line(error));
+        } else if server["account"].is_string()
+            && !items(&catalog, "tools")
+                .iter()
+                .any(|it| it["server"] == name)
+        {
+            say!("The tools of {name} appear once an agent has used a connected account.");
         }
     }
     Ok(())

@@ -31,6 +31,7 @@
   {{- end }}
 {{- else if and (eq $name "gateway") $values.mcpServers }}
   {{- $_ := set $plain "GATEWAY_MCP_CONFIG" "/etc/devart/mcp.json" }}
+  {{- $_ := set $plain "API_PUBLIC_URL" (include "devart.publicUrl" (list $root $values.publicUrl $values.ingress.host "api")) }}
 {{- else if eq $name "realtime" }}
   {{- $_ := set $secrets "SUPABASE_JWT_SECRET" "SUPABASE_JWT_SECRET" }}
   {{- $_ := set $plain "REALTIME_TRUST_FORWARDED_FOR" true }}

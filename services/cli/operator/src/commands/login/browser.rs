@@ -1,15 +1,13 @@
 //! Logging in with a code that the user confirms in the console.
 
-use std::env;
-use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail};
 use reqwest::Method;
-use tokio::process::Command;
 use url::Url;
 
 use crate::api::{self, Api};
+use crate::browser::open;
 use crate::remote::Refusal;
 use crate::session::Session;
 
@@ -52,22 +50,4 @@ async fn wait(url: &str, device_code: &str) -> Result<Session> {
             _ => {}
         }
     }
-}
-
-/// A failure is ignored, because the address has been printed.
-fn open(page: &Url) {
-    let variable = |name: &str| env::var(name).ok().filter(|it| !it.is_empty());
-    let has_display = variable("DISPLAY").is_some() || variable("WAYLAND_DISPLAY").is_some();
-    let program = match variable("BROWSER") {
-        Some(program) => program,
-        None if cfg!(target_os = "macos") => "open".to_owned(),
-        None if has_display => "xdg-open".to_owned(),
-        None => return,
-    };
-    let _ = Command::new(program)
-        .arg(page.as_str())
-        .stdin(Stdio::null())
-        .stdout(Stdio::null())
-        .stderr(Stdio::null())
-        .spawn();
 }

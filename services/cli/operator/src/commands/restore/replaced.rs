@@ -8,7 +8,7 @@ use sqlx::{AssertSqlSafe, PgConnection};
 use uuid::Uuid;
 
 /// The kinds of `devart_private.revoke_again`, each with a query for id, project and role.
-const REVOKED: [(&str, &str); 10] = [
+const REVOKED: [(&str, &str); 11] = [
     (
         "agent key",
         "select key_id, null, null from devart_private.agent_api_keys
@@ -36,6 +36,11 @@ const REVOKED: [(&str, &str); 10] = [
         "standing grant",
         "select id, null, null from devart.approval_grants
         where ended_at is not null",
+    ),
+    (
+        "tool connection",
+        "select row_id, null, null from devart.audit_log
+        where table_name = 'tool_connections' and action = 'delete'",
     ),
     (
         "session",

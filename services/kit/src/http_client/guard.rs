@@ -1,40 +1,44 @@
-//! Which addresses webhooks may reach. The guard is the HTTP client's resolver, so a connection is
-//! made only to an address that was checked, even if a name's records change.
+//! Which addresses a supplied URL may reach. The guard is the HTTP client's resolver, so a connection
+//! is made only to an address that was checked, even if a name's records change.
 
 use std::error::Error;
 use std::net::{IpAddr, SocketAddr};
 
 use anyhow::Context;
-use devart_kit::config::comma_separated;
-use devart_kit::sandbox::Network;
+use reqwest::Url;
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
-use url::{Host, Url};
+
+use super::proxy::address;
+use crate::config::comma_separated;
+use crate::sandbox::Network;
 
 /// It does not name the address, which would reveal internal DNS records.
 #[derive(Debug, thiserror::Error)]
-#[error("The address is private or local. An operator can allow it in WEBHOOK_ALLOWED_NETWORKS.")]
-pub struct Refused;
+#[error("The address is private or local. An operator can allow it in {0}_ALLOWED_NETWORKS.")]
+pub struct Refused(pub &'static str);
 
 #[derive(Clone)]
 pub struct Guard {
+    /// What the names of its settings begin with.
+    pub prefix: &'static str,
     internet: Vec<Network>,
     allowed: Vec<Network>,
 }
 
 impl Guard {
     /// `allowed`: comma-separated networks or addresses.
-    pub fn new(allowed: &str) -> anyhow::Result<Self> {
+    pub fn new(prefix: &'static str, allowed: &str) -> anyhow::Result<Self> {
         Ok(Self {
-            internet: networks("0.0.0.0/0, ::/0")?,
-            allowed: networks(allowed)?,
+            prefix,
+            internet: networks(prefix, "0.0.0.0/0, ::/0")?,
+            allowed: networks(prefix, allowed)?,
         })
     }
 
     /// Checks a URL whose host is an address, for which the client asks no resolver.
     pub fn check_literal(&self, url: &Url) -> Result<(), Refused> {
-        match url.host() {
-            Some(Host::Ipv4(address)) if !self.permits(address.into()) => Err(Refused),
-            Some(Host::Ipv6(address)) if !self.permits(address.into()) => Err(Refused),
+        match url.host_str().and_then(address) {
+            Some(address) if !self.permits(address) => Err(Refused(self.prefix)),
             _ => Ok(()),
         }
     }
@@ -49,7 +53,7 @@ impl Guard {
         let found = tokio::net::lookup_host((name, 0)).await?;
         let permitted: Vec<SocketAddr> = found.filter(|it| self.permits(it.ip())).collect();
         if permitted.is_empty() {
-            return Err(Refused.into());
+            return Err(Refused(self.prefix).into());
         }
         let addresses: Addrs = Box::new(permitted.into_iter());
         Ok(addresses)
@@ -62,12 +66,12 @@ impl Resolve for Guard {
     }
 }
 
-fn networks(list: &str) -> anyhow::Result<Vec<Network>> {
+fn networks(prefix: &str, list: &str) -> anyhow::Result<Vec<Network>> {
     let read = |text: String| {
         let address = text.parse::<IpAddr>().ok().map(Network::from);
         address.or(Network::read(&text)).with_context(|| {
             format!(
-                "WEBHOOK_ALLOWED_NETWORKS has \"{text}\", which is not a network like 10.1.0.0/16"
+                "{prefix}_ALLOWED_NETWORKS has \"{text}\", which is not a network like 10.1.0.0/16"
             )
         })
     };
@@ -80,7 +84,7 @@ mod tests {
 
     /// Classifies only: nothing connects.
     fn permits(allowed: &str, address: &str) -> bool {
-        let guard = Guard::new(allowed).expect("networks");
+        let guard = Guard::new("WEBHOOK", allowed).expect("networks");
         guard.permits(address.parse().expect("an address"))
     }
 

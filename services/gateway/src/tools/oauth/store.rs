@@ -1,0 +1,93 @@
+//! The functions of `sql/idempotent/tools` for authorizations and grants.
+
+use anyhow::{Result, anyhow};
+use devart_kit::db::{OneTrip, Pool};
+use uuid::Uuid;
+
+/// An authorization to prepare, or with a code, to exchange.
+#[derive(sqlx::FromRow)]
+pub struct Authorization {
+    pub id: Uuid,
+    pub sealed: Option<Vec<u8>>,
+    pub code: Option<String>,
+    pub issuer: Option<String>,
+}
+
+/// What came of an authorization: an error, the consent page with its state, or else the grant.
+#[derive(Default)]
+pub struct Progress {
+    pub error: Option<String>,
+    pub sealed: Option<Vec<u8>>,
+    pub url: Option<String>,
+    pub state: Option<String>,
+}
+
+pub struct Store(pub Pool);
+
+impl Store {
+    pub async fn take_authorizations(&self, server: &str) -> sqlx::Result<Vec<Authorization>> {
+        sqlx::query_as("select * from devart_private.take_tool_authorizations($1)")
+            .bind(server)
+            .fetch_all(OneTrip::Alone(&self.0))
+            .await
+    }
+
+    pub async fn advance(&self, id: Uuid, progress: &Progress) -> sqlx::Result<()> {
+        sqlx::query("select devart_private.advance_tool_authorization($1, $2, $3, $4, $5)")
+            .bind(id)
+            .bind(&progress.error)
+            .bind(&progress.sealed)
+            .bind(&progress.url)
+            .bind(&progress.state)
+            .execute(OneTrip::Alone(&self.0))
+            .await
+            .map(drop)
+    }
+
+    /// `None` if the grant was rejected, replaced or removed.
+    pub async fn read(&self, grant_id: Uuid) -> Result<Option<Vec<u8>>> {
+        sqlx::query_scalar("select devart_private.read_tool_grant($1)")
+            .bind(grant_id)
+            .fetch_one(OneTrip::Alone(&self.0))
+            .await
+            .map_err(unavailable)
+    }
+
+    /// Whether this process may replace the value that it has read.
+    pub async fn lock(&self, grant_id: Uuid, read: &[u8]) -> Result<bool> {
+        sqlx::query_scalar("select devart_private.lock_tool_grant($1, $2)")
+            .bind(grant_id)
+            .bind(read)
+            .fetch_one(OneTrip::Alone(&self.0))
+            .await
+            .map_err(unavailable)
+    }
+
+    /// Ends the lock. `None` ends the grant. Safe to repeat.
+    pub async fn save(&self, grant_id: Uuid, read: &[u8], sealed: Option<&[u8]>) -> Result<()> {
+        sqlx::query("select devart_private.save_tool_grant($1, $2, $3)")
+            .bind(grant_id)
+            .bind(read)
+            .bind(sealed)
+            .execute(OneTrip::Alone(&self.0))
+            .await
+            .map(drop)
+            .map_err(unavailable)
+    }
+
+    /// A page of the grants that another key has encrypted.
+    pub async fn outdated(&self, key_id: &[u8], after: Uuid) -> Result<Vec<(Uuid, Vec<u8>)>> {
+        sqlx::query_as("select * from devart_private.outdated_tool_grants($1, $2)")
+            .bind(key_id)
+            .bind(after)
+            .fetch_all(OneTrip::Alone(&self.0))
+            .await
+            .map_err(unavailable)
+    }
+}
+
+/// The database's own words are not for agents.
+fn unavailable(error: sqlx::Error) -> anyhow::Error {
+    tracing::warn!(%error, "a query for an OAuth grant failed: {error}");
+    anyhow!("devart's database is unavailable")
+}

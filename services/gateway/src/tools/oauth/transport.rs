@@ -1,0 +1,153 @@
+//! The HTTP client of `rmcp`'s OAuth requests. Their URLs come from the tool server, so any origin
+//! but its own passes the guard.
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use anyhow::{Result, anyhow, ensure};
+use axum::http::{Request, Response, header};
+use devart_kit::http_client::{GuardedClients, root_cause};
+use reqwest::{Client, Url};
+use rmcp::transport::auth::{OAuthHttpClient, OAuthHttpClientFuture, OAuthHttpRequest};
+use serde_json::Value;
+
+/// Shorter than the lease of a refresh.
+const TIMEOUT: Duration = Duration::from_secs(20);
+const LARGEST_RESPONSE: usize = 1024 * 1024;
+
+pub struct Clients {
+    pub origin: Url,
+    pub own: Client,
+    pub others: GuardedClients,
+}
+
+impl Clients {
+    /// Plain HTTP is for a tool server that uses it too.
+    pub fn check_scheme(&self, url: &Url) -> Result<()> {
+        let is_allowed = url.scheme() == "https" || url.scheme() == self.origin.scheme();
+        ensure!(is_allowed, "the authorization server must use https");
+        Ok(())
+    }
+
+    /// Follows no redirect. `rmcp` follows those of discovery itself.
+    pub async fn send(&self, request: Request<Vec<u8>>) -> Result<Response<Vec<u8>>> {
+        let request = reqwest::Request::try_from(request)?;
+        self.check_scheme(request.url())?;
+        let origin = request.url().origin().ascii_serialization();
+        match tokio::time::timeout(TIMEOUT, self.exchange(request)).await {
+            Ok(response) => response.map_err(|it| anyhow!("cannot reach {origin}: {it}")),
+            Err(_) => Err(anyhow!("{origin} did not respond within {TIMEOUT:?}")),
+        }
+    }
+
+    async fn exchange(&self, request: reqwest::Request) -> Result<Response<Vec<u8>>> {
+        let client = match request.url().origin() == self.origin.origin() {
+            true => &self.own,
+            false => self.others.client_for(request.url()).await?,
+        };
+        let cause = |error: reqwest::Error| anyhow!(root_cause(&error.without_url()));
+        let mut received = client.execute(request).await.map_err(cause)?;
+        let mut response = Response::new(Vec::new());
+        *response.status_mut() = received.status();
+        *response.headers_mut() = received.headers().clone();
+        while let Some(piece) = received.chunk().await.map_err(cause)? {
+            response.body_mut().extend_from_slice(&piece);
+            ensure!(
+                response.body().len() <= LARGEST_RESPONSE,
+                "its response exceeds 1 MiB"
+            );
+        }
+        Ok(response)
+    }
+}
+
+/// Why a request for tokens failed. `rmcp`'s errors may quote the response, and hide its code.
+#[derive(Clone, Debug)]
+pub struct Failure {
+    /// The member `error`, if the server refused the request.
+    pub code: String,
+    pub text: String,
+}
+
+/// The requests of one authorization or refresh.
+pub struct Transport {
+    clients: Arc<Clients>,
+    /// Replaces the parameter `resource` in requests for tokens. If it is empty, none is sent.
+    resource: Option<String>,
+    failure: Mutex<Option<Failure>>,
+}
+
+impl Transport {
+    pub fn new(clients: &Arc<Clients>, resource: Option<String>) -> Arc<Self> {
+        Arc::new(Self {
+            clients: Arc::clone(clients),
+            resource,
+            failure: Mutex::default(),
+        })
+    }
+
+    /// The outcome of the last request for tokens, if there was one.
+    pub fn failure(&self) -> Option<Failure> {
+        self.failure
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .clone()
+    }
+
+    async fn send(&self, mut request: Request<Vec<u8>>) -> Result<Response<Vec<u8>>> {
+        let content_type = request.headers().get(header::CONTENT_TYPE);
+        if content_type.is_none_or(|it| it != "application/x-www-form-urlencoded") {
+            return self.clients.send(request).await;
+        }
+        let pairs = serde_urlencoded::from_bytes(request.body())?;
+        let pairs = with_resource(pairs, self.resource.as_deref());
+        *request.body_mut() = serde_urlencoded::to_string(pairs)?.into();
+        let response = self.clients.send(request).await;
+        let failure = match &response {
+            Ok(response) => failure_of(response),
+            Err(error) => Failure {
+                code: String::new(),
+                text: error.to_string(),
+            },
+        };
+        *self.failure.lock().unwrap_or_else(PoisonError::into_inner) = Some(failure);
+        response
+    }
+}
+
+impl OAuthHttpClient for Transport {
+    fn execute(&self, request: OAuthHttpRequest) -> OAuthHttpClientFuture<'_> {
+        Box::pin(async move { Ok(self.send(request.request).await?) })
+    }
+}
+
+/// Replaces or removes the parameter `resource`, which some authorization servers refuse.
+pub fn with_resource(
+    mut pairs: Vec<(String, String)>,
+    resource: Option<&str>,
+) -> Vec<(String, String)> {
+    if let Some(resource) = resource {
+        pairs.retain(|(name, _)| name != "resource");
+        pairs.extend((!resource.is_empty()).then(|| ("resource".to_owned(), resource.to_owned())));
+    }
+    pairs
+}
+
+/// GitHub and Slack refuse with the status 200. A server error is no refusal, whatever it says.
+fn failure_of(response: &Response<Vec<u8>>) -> Failure {
+    let body: Value = serde_json::from_slice(response.body()).unwrap_or_default();
+    let status = response.status().as_u16();
+    let is_word =
+        |it: &&str| it.len() <= 40 && it.chars().all(|it| it.is_ascii_lowercase() || it == '_');
+    let code = body["error"]
+        .as_str()
+        .filter(is_word)
+        .filter(|_| status < 500 && status != 429);
+    Failure {
+        code: code.unwrap_or_default().to_owned(),
+        text: match code {
+            Some(code) => format!("the authorization server returned the error {code}"),
+            None => format!("the authorization server returned no token (status {status})"),
+        },
+    }
+}
