@@ -7396,6 +7396,77 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0830_event_tasks.sql', 'cf48d55e26d74f2e4efb176dfb53ecf6eb92e8ac165d959c295b22c626dc54b9');
 commit;
 
+-- ---- sql/incremental/0835_tool_connections.sql ----
+
+begin;
+-- The accounts with which the gateway calls tool servers that use OAuth.
+
+set local role devart_owner;
+
+alter table devart.tool_servers add column account text
+    constraint tool_servers_account_check check (account in ('shared', 'user', 'customer'));
+
+-- Not foreign keys: a call outlives its connection, and deleting a connection ends its waits.
+alter table devart.tool_calls add column connection_id uuid;
+alter table devart.task_waits add column connection_id uuid;
+create index task_waits_connection_idx on devart.task_waits (connection_id)
+    where connection_id is not null;
+
+-- Without a user and a customer, the account is shared by the project.
+create table devart_private.tool_connections (
+    id uuid primary key default devart.uuid_v7(),
+    project_id uuid not null,
+    server_id uuid not null constraint tool_connections_server_id_fkey
+        references devart.tool_servers (id) on delete cascade,
+    user_id uuid constraint tool_connections_user_id_fkey
+        references auth.users (id) on delete cascade,
+    customer text,
+    -- New with each consent, and null while the account is not connected.
+    grant_id uuid constraint tool_connections_grant_id_key unique,
+    -- The tokens, encrypted by the gateway.
+    sealed bytea,
+    -- Until then, one gateway may refresh the tokens.
+    locked_until timestamptz,
+    connected_at timestamptz,
+    constraint tool_connections_owner_key
+        unique nulls not distinct (server_id, project_id, customer, user_id),
+    constraint tool_connections_owner_check check (user_id is null or customer is null),
+    constraint tool_connections_sealed_check check ((grant_id is null) = (sealed is null))
+);
+create index tool_connections_project_idx on devart_private.tool_connections (project_id, id);
+create index tool_connections_user_idx on devart_private.tool_connections (user_id)
+    where user_id is not null;
+create index tool_connections_customer_idx
+    on devart_private.tool_connections (project_id, customer, id) where customer is not null;
+
+-- The latest attempt to connect an account. Its id becomes that of the grant.
+create table devart_private.tool_authorizations (
+    id uuid primary key default gen_random_uuid(),
+    connection_id uuid not null constraint tool_authorizations_connection_id_key unique
+        constraint tool_authorizations_connection_id_fkey
+        references devart_private.tool_connections (id) on delete cascade,
+    user_id uuid,
+    actor text not null,
+    -- Null for the console.
+    return_url text,
+    stage text not null default 'requested' constraint tool_authorizations_stage_check check (
+        stage in ('requested', 'preparing', 'open', 'confirmed', 'exchanging', 'ended')),
+    url text,
+    state text constraint tool_authorizations_state_key unique,
+    -- The client and the PKCE verifier, encrypted by the gateway. The code is useless without them.
+    sealed bytea,
+    -- It stays after the exchange, to tell a repeated request from a second use of the link.
+    code text,
+    issuer text,
+    error text,
+    expires_at timestamptz not null default now() + interval '10 minutes'
+);
+create index tool_authorizations_due_idx on devart_private.tool_authorizations (expires_at)
+    where stage in ('requested', 'confirmed');
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0835_tool_connections.sql', 'd680eba57612d48538d33e6a30b71b73464cfd3a487424a97b5827ada20b1229');
+commit;
+
 -- ---- sql/idempotent/090_current_project.sql ----
 
 begin;
@@ -9059,6 +9130,10 @@ begin
                 select o.ctid from devart_private.sign_in_codes o
                 where o.expires_at < now() - interval '1 hour'
                 limit p_limit for update skip locked)),
+            ('tool_authorizations', array(
+                select o.ctid from devart_private.tool_authorizations o
+                where o.expires_at < now() - interval '1 hour'
+                limit p_limit for update skip locked)),
             ('github_trips', array(
                 select o.ctid from devart_private.github_trips o
                 where o.expires_at < now()
@@ -10032,8 +10107,8 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_deleted constant name[] := '{
         alerts, budget_windows, budgets, erasures, group_roles, lanes, past_stops, pending_members,
-        project_members, project_retention, rate_limits, slack_channels, stops, tool_rules,
-        webhook_endpoints}';
+        project_members, project_retention, rate_limits, slack_channels, stops, tool_connections,
+        tool_rules, webhook_endpoints}';
     v_id uuid;
     v_table record;
     v_has_rows boolean;
@@ -10900,7 +10975,7 @@ set search_path = pg_catalog, pg_temp as $$
             then f.value not in ('null', '[]', '"none"') and (f.key in (
                 'role', 'scopes', 'budget_usd', 'period', 'action', 'reason', 'cron', 'events',
                 'requests_per_minute', 'tokens_per_minute', 'calls_in_flight', 'version',
-                'usd_per_unit')
+                'usd_per_unit', 'account')
                 or p_entry.table_name = 'tasks' and f.key in ('status', 'created_by'))
         else p_entry.before ->> f.key is distinct from p_entry.after ->> f.key and f.key not in (
             'created_at', 'updated_at', 'updated_by', 'alerted_percent', 'next_alert_usd',
@@ -17575,8 +17650,11 @@ set search_path = pg_catalog, pg_temp as $$
                     then ' One of them depends on this task, so neither can continue before '
                         'then.' else '' end
             else case when w.question_id is null then 'Sleeping until %3$s.'
+                when w.connection_id is not null
+                    then 'Waiting for an account at %4$s to be connected, until %3$s.'
                 else 'Waiting for the answer to its question, until %3$s.' end end,
-            w.event_name, ' ' || nullif(w.event_key, ''), devart_private.minute(w.expires_at)))
+            w.event_name, ' ' || nullif(w.event_key, ''), devart_private.minute(w.expires_at),
+            split_part(w.step_key, ':', 2)))
     from (select) o left join devart.task_waits w on w.task_id = p_task.id
 $$;
 
@@ -17709,12 +17787,13 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     if exists (select from devart_private.budget_waits w where w.task_id = p_task_id) then
         return 'money';
-    elsif devart_private.open_question(p_task_id) is not null then
+    elsif devart_private.customers_question(p_task_id) is not null then
         return 'question';
     end if;
     return coalesce((
         select w.kind from devart.task_waits w
-        where w.task_id = p_task_id and w.kind <> 'approval')::text, 'people');
+        where w.task_id = p_task_id and w.kind <> 'approval' and w.connection_id is null
+    )::text, 'people');
 end
 $$;
 reset role;
@@ -35592,33 +35671,39 @@ end
 $$;
 
 -- Records the result of connecting to a server: its tools (an array of name, description and
--- effect), or else the error.
+-- effect), or else the error. With p_account, each owner may be offered other tools. Their names
+-- are collected for the rules, each with its strictest effect and without its description.
+drop function if exists devart_private.report_tool_server(text, boolean, boolean, jsonb, text);
 create or replace function devart_private.report_tool_server(
-    p_name text, p_untrusted boolean, p_replay boolean, p_tools jsonb, p_error text
+    p_name text, p_untrusted boolean, p_replay boolean, p_tools jsonb, p_error text,
+    p_account text default null
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_id uuid := devart_private.tool_server_service(p_name);
 begin
-    insert into devart.tool_servers (id, name, untrusted, replay, last_error)
-    values (v_id, p_name, p_untrusted, p_replay, left(p_error, 2000))
+    insert into devart.tool_servers (id, name, untrusted, replay, last_error, account)
+    values (v_id, p_name, p_untrusted, p_replay, left(p_error, 2000), p_account)
     on conflict (id) do update
         set untrusted = excluded.untrusted, replay = excluded.replay,
-            last_error = excluded.last_error, reported_at = excluded.reported_at;
+            last_error = excluded.last_error, reported_at = excluded.reported_at,
+            account = excluded.account;
     if p_tools is null then
         return;
     end if;
     delete from devart.server_tools t
-    where t.server_id = v_id
+    where t.server_id = v_id and p_account is null
       and t.name not in (select e ->> 'name' from jsonb_array_elements(p_tools) e);
     insert into devart.server_tools as t (server_id, name, description, effect)
-    select distinct on (n.name) v_id, n.name, left(n.description, 1000), n.effect
+    select distinct on (n.name) v_id, n.name,
+        case when p_account is null then left(n.description, 1000) end, n.effect
     from jsonb_to_recordset(p_tools) as n (name text, description text, effect devart.step_effect)
     where char_length(n.name) between 1 and 128
     order by n.name, n.effect desc
     on conflict (server_id, name) do update
-        set description = excluded.description, effect = excluded.effect
+        set description = excluded.description,
+            effect = greatest(excluded.effect, case when p_account is not null then t.effect end)
         where (t.description, t.effect) is distinct from (excluded.description, excluded.effect);
 end
 $$;
@@ -36458,13 +36543,28 @@ begin
 end
 $$;
 
+-- The verdict that gets the gateway a session: connect, or another one of require_connection.
+create or replace function devart_private.connect_for_call(p_call devart.tool_calls, p_state jsonb)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_verdict constant jsonb := case when p_state ->> 'account' is null
+        then '{"verdict": "connect"}' else devart_private.require_connection(p_call, p_state) end;
+begin
+    return case when v_verdict ->> 'verdict' = 'refused'
+        then devart_private.refuse_server_call(p_call, v_verdict ->> 'error') else v_verdict end;
+end
+$$;
+
 -- Decides about a call. The first three arguments are those of gateway_caller. p_state has tags,
 -- hold_seconds, resumed, connected (the gateway has a session with the server), connect_error (it
--- failed to open one), may_wait and awaited_id (the call_id of an earlier verdict running).
+-- failed to open one), may_wait and awaited_id (the call_id of an earlier verdict running). For a
+-- server with OAuth it also has account, public_url and the session's grant_id.
 --
 -- Returns an object whose verdict is one of those of begin_tool_call, or:
 --   connect          open a session and ask again, so that a server that is down uses no approval
 --   running          ask again soon
+--   awaiting_connection   the task is suspended until an account is connected
 --   wait_for_limit   ask again soon; only if may_wait
 --   refused          with error
 --   unauthenticated
@@ -36481,6 +36581,8 @@ declare
     v_previous devart.tool_calls;
     v_decision jsonb := '{"verdict": "run"}';
     v_changed jsonb;
+    v_connect jsonb;
+    v_unknown constant text := format('the server %s has no such tool.', p_server);
     v_problem text;
 begin
     if v_caller.project_id is null then
@@ -36507,7 +36609,7 @@ begin
     v_call.untrusted := v_tool.untrusted;
     v_problem := case
         when p_state ->> 'connect_error' is not null then p_state ->> 'connect_error'
-        when v_tool.id is null then format('the server %s has no such tool.', p_server)
+        when v_tool.id is null then v_unknown
         when v_tool.action = 'deny' then 'a rule denies it.'
         when v_tool.action = 'ask' and p_task_id is null
             then 'it needs approval, and only a task can wait for that. Use a task''s token.'
@@ -36522,8 +36624,8 @@ begin
     if v_tool.id is null and p_state @> '{"connected": false, "connect_error": null}' then
         -- The server's tools may not have been reported yet.
         if devart_private.gateway_tool_servers(p_task_id, p_key_id, p_secret, array[p_server])
-            <> '{}' then
-            return '{"verdict": "connect"}';
+            <> '{}' and (v_problem = v_unknown or p_state ->> 'account' is null) then
+            return devart_private.connect_for_call(v_call, p_state);
         end if;
     end if;
     if v_problem is not null then
@@ -36555,6 +36657,15 @@ begin
             devart_private.decide_tool_call(v_call, v_tool.action = 'ask', jsonb_build_object(
                 'replay', v_tool.replay, 'resumed', p_state -> 'resumed')));
         v_decision := devart_private.doubt_restored_call(v_call, v_decision);
+    end if;
+    if p_state ->> 'account' is not null
+       and v_decision ->> 'verdict' in ('run', 'ask', 'ask_again') then
+        v_connect := devart_private.connect_for_call(v_call, p_state);
+        if v_connect ->> 'verdict' <> 'connect' or v_decision ->> 'verdict' = 'run'
+           and v_connect -> 'grant_id' is distinct from p_state -> 'grant_id' then
+            return v_connect;
+        end if;
+        v_call.connection_id := v_connect ->> 'connection_id';
     end if;
     if v_decision ->> 'verdict' in ('ask', 'ask_again') then
         return devart_private.as_devart(
@@ -36630,6 +36741,34 @@ begin
     if v_call.task_id is not null then
         perform devart_private.end_tool_step(v_call);
     end if;
+end
+$$;
+
+-- Takes back a call that the server turned away for its token, so that it can be made again with
+-- the same approval and at no cost. Calling it again changes nothing.
+create or replace function devart_private.withdraw_server_call(p_id uuid, p_reason text)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_call devart.tool_calls;
+begin
+    perform from devart.tasks t
+    where t.id = (select c.task_id from devart.tool_calls c where c.id = p_id) for no key update;
+    update devart.tool_calls c
+    set outcome = 'refused', untrusted = false, cost_usd = 0, finished_at = clock_timestamp(),
+        error = left(format('The tool %s did not run: %s', c.tool, p_reason), 10000)
+    where c.id = p_id and c.outcome in ('running', 'unknown') returning c.* into v_call;
+    if not found then
+        return;
+    end if;
+    update devart.approvals a set consumed_at = null, consumed_by = null
+    where a.id = v_call.approval_id;
+    delete from devart.task_steps s
+    where s.task_id = v_call.task_id and s.key = devart_private.tool_step_key(v_call)
+      and s.hold_id = p_id and s.tries = 1;
+    perform devart_private.end_tool_step(v_call);
+    perform devart_private.settle_model_call(p_id, '{"call": 0}');
+    perform devart_private.end_limited_calls(array[p_id], array['{}'::jsonb]);
 end
 $$;
 
@@ -37374,6 +37513,671 @@ begin
         (p.call).task_id, (p.call).attempt, (p.call).request_digest)
     from unnest(p_plans) p where p.limit_ids <> '{}';
 end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/465_tool_connections.sql ----
+
+begin;
+-- The accounts that projects, users and customers have connected at tool servers.
+
+create or replace function devart_private.account_kind(p_of devart_private.tool_connections)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select case when p_of.user_id is not null then 'user'
+        when p_of.customer is not null then 'customer' else 'shared' end
+$$;
+
+create or replace function devart_private.account_owner(p_of devart_private.tool_connections)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return case when p_of.user_id is null then p_of.customer else coalesce(
+        (select nullif(u.email, '') from auth.users u where u.id = p_of.user_id),
+        p_of.user_id::text) end;
+end
+$$;
+
+-- The stored connection with this server, project and owner, or null.
+create or replace function devart_private.find_connection(p_of devart_private.tool_connections)
+returns devart_private.tool_connections language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select c from devart_private.tool_connections c
+        where (c.server_id, c.project_id) = (p_of.server_id, p_of.project_id) and (
+            c.customer = p_of.customer
+            or c.customer is null and p_of.customer is null
+               and c.user_id is not distinct from p_of.user_id));
+end
+$$;
+
+-- The same, created if it is missing, and locked.
+create or replace function devart_private.lock_connection(p_of devart_private.tool_connections)
+returns devart_private.tool_connections language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into devart_private.tool_connections as c (project_id, server_id, user_id, customer)
+    values (p_of.project_id, p_of.server_id, p_of.user_id, p_of.customer)
+    on conflict on constraint tool_connections_owner_key do update set sealed = c.sealed
+    returning c.* into p_of;
+    return p_of;
+end
+$$;
+
+-- Admins manage every connection, users their own, and applications those of customers.
+create or replace function devart_private.manages_connection(p_of devart_private.tool_connections)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.sees_project(p_of.project_id) and (
+        not devart_private.is_api_caller() or devart.may_write('people', 'admin')
+        or p_of.user_id = devart.my_user_id()
+        or p_of.customer is not null and devart.my_account_id() is not null
+           and devart.may_write('tasks')) is true;
+end
+$$;
+
+-- Errors: 22023 max_rows is not 1 to 1000.
+create or replace function devart.list_tool_connections(
+    server text default null, customer text default null, own boolean default false,
+    before uuid default null, max_rows int default 50
+)
+returns table (
+    id uuid, server_name text, account text, owner text, user_id uuid, status text,
+    connected_at timestamptz, waiting_tasks bigint
+)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set jit = off set plan_cache_mode = force_custom_plan as $$
+#variable_conflict use_variable
+declare
+    v_project_id constant uuid := devart.current_project();
+    v_user_id constant uuid := devart.my_user_id();
+    v_skips_customers constant boolean := own is true or not devart_private.manages_connection(
+        jsonb_populate_record(null::devart_private.tool_connections,
+            jsonb_build_object('project_id', v_project_id, 'customer', '')));
+begin
+    perform devart_private.check_max_rows(max_rows);
+    if not devart_private.sees_project(v_project_id) then
+        return;
+    end if;
+    return query
+    select c.id, s.name, devart_private.account_kind(c), devart_private.account_owner(c), c.user_id,
+        case when c.grant_id is not null then 'connected'
+            when c.connected_at is null then 'requested' else 'expired' end,
+        c.connected_at, (select count(*) from devart.task_waits w where w.connection_id = c.id)
+    from devart_private.tool_connections c join devart.tool_servers s on s.id = c.server_id
+    where c.project_id = v_project_id and (before is null or c.id < before)
+      and (server is null or s.name = server) and (customer is null or c.customer = customer)
+      and (c.customer is null or not v_skips_customers)
+      and (c.user_id is null or c.user_id = v_user_id
+           or own is not true and devart_private.manages_connection(c))
+    order by c.id desc limit max_rows;
+end
+$$;
+
+-- Errors: P0002 no such connection, 42501.
+create or replace function devart.disconnect_tool(connection_id uuid)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_connection constant devart_private.tool_connections := (
+        select c from devart_private.tool_connections c
+        where c.id = disconnect_tool.connection_id and devart_private.in_project(c.project_id));
+begin
+    if not devart_private.sees_project(devart.current_project())
+       or v_connection.id is not null and not devart_private.manages_connection(v_connection) then
+        raise exception 'only its owner or an admin can remove a connection'
+            using errcode = '42501';
+    elsif v_connection.id is null then
+        perform devart_private.refuse_argument('connection_id',
+            format('No connection has the id %s.', disconnect_tool.connection_id), 'P0002');
+    end if;
+    delete from devart_private.tool_connections c where c.id = v_connection.id;
+end
+$$;
+
+-- The entry names no customer, so an erasure need not find it.
+create or replace function devart_private.audit_connection(
+    p_of devart_private.tool_connections, p_action text, p_actor text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_row constant jsonb := jsonb_strip_nulls(jsonb_build_object(
+        'name', (select s.name from devart.tool_servers s where s.id = p_of.server_id),
+        'account', devart_private.account_kind(p_of), 'user_id', p_of.user_id));
+begin
+    insert into devart.audit_log (actor, action, table_name, row_id, before, after, project_id)
+    values (p_actor, p_action, 'tool_connections', p_of.id::text,
+        case p_action when 'delete' then v_row end, case p_action when 'insert' then v_row end,
+        p_of.project_id);
+end
+$$;
+
+create or replace function devart_private.tool_connections_after_delete()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.end_connection_waits(old.id, 'declined');
+    if old.connected_at is not null then
+        perform devart_private.audit_connection(old, 'delete', devart_private.actor());
+    end if;
+    return null;
+end
+$$;
+create or replace trigger tool_connections_after_delete after delete
+    on devart_private.tool_connections
+    for each row execute function devart_private.tool_connections_after_delete();
+
+create or replace function devart_private.disconnect_suspended_user()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    delete from devart_private.tool_authorizations a where a.user_id = new.user_id;
+    delete from devart_private.tool_connections c where c.user_id = new.user_id;
+    return null;
+end
+$$;
+create or replace trigger suspended_users_disconnect after insert on devart_private.suspended_users
+    for each row execute function devart_private.disconnect_suspended_user();
+reset role;
+commit;
+
+-- ---- sql/idempotent/466_connection_waits.sql ----
+
+begin;
+-- Whose account a call uses, and the wait of a task for that account. The wait is a question that
+-- only connecting or declining answers.
+
+-- The user and the customer for whom a task works. A child that an agent created works for those of
+-- its parent, so an agent cannot choose an account. refusal: why the user's may not be used.
+create or replace function devart_private.task_owners(
+    p_task_id uuid, out user_id uuid, out customer text, out refusal text
+)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task devart.tasks;
+    v_editors uuid[] := '{}';
+begin
+    loop
+        select t.* into v_task from devart.tasks t where t.id = p_task_id;
+        -- A copy also lists those who worked on its original.
+        v_editors := v_editors || array(
+            select e.editor from devart_private.task_editors e
+            where e.task_id = v_task.id and e.edited_at >= v_task.created_at);
+        exit when not exists (
+            select from devart.agents a where a.id = v_task.created_by
+            union all
+            select from devart.tasks t where t.id = v_task.created_by);
+        p_task_id := v_task.parent_task_id;
+    end loop;
+    customer := v_task.customer;
+    user_id := (select u.id from auth.users u where u.id = v_task.created_by);
+    refusal := case
+        when exists (
+            select from devart.workflow_runs r
+            where r.id = v_task.workflow_run_id and r.schedule_id is not null)
+            then 'a schedule started this task'
+        when user_id is null then 'no user created this task'
+        when user_id <> any (v_editors) then 'another user has edited this task' end;
+end
+$$;
+
+-- The connection that a call needs, with only its project, server and owner.
+create or replace function devart_private.wanted_connection(
+    p_call devart.tool_calls, p_account text,
+    out connection devart_private.tool_connections, out refusal text
+)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_user_id uuid := p_call.user_id;
+    v_customer text := p_call.tags ->> 'devart:customer';
+    v_why text;
+begin
+    if p_call.task_id is not null and p_account <> 'shared' then
+        select o.user_id, o.customer, o.refusal into v_user_id, v_customer, v_why
+        from devart_private.task_owners(p_call.task_id) o;
+    end if;
+    connection := jsonb_populate_record(connection, jsonb_build_object(
+        'project_id', p_call.project_id,
+        'server_id', (select s.id from devart.tool_servers s where s.name = p_call.server),
+        'user_id', case p_account when 'user' then v_user_id end,
+        'customer', case p_account when 'customer' then v_customer end));
+    v_why := case p_account
+        when 'user' then case when v_why is not null then v_why
+            when v_user_id is null then 'this key belongs to no user'
+            when devart_private.role_in(p_call.project_id, v_user_id) is null
+                then 'the task''s user is suspended or has left the project' end
+        when 'customer' then case when v_customer is not null then null
+            when p_call.task_id is null then 'the request names none in x-devart-customer'
+            else 'the task was not created for one' end end;
+    refusal := format('the server %s uses the account of a %s, but ', p_call.server, p_account)
+        || v_why || '.';
+end
+$$;
+
+create or replace function devart_private.missing_connection(
+    p_of devart_private.tool_connections, p_server text, p_public_url text
+)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return case when p_of.customer is not null
+        then format('the customer has not connected an account at %s. The application gets a link '
+            'from POST /api/tool-connections/authorize.', p_server)
+        else format('no account at %s is connected. %s it here: %s/connect?server=%1$s%4$s',
+            p_server, case when p_of.user_id is null then 'An admin can connect' else 'Connect' end,
+            p_public_url || coalesce((
+                select '/p/' || p.name from devart.projects p
+                where p.id = p_of.project_id and p.id <> devart.default_project()), ''),
+            '&user=' || p_of.user_id) end;
+end
+$$;
+
+create or replace function devart_private.await_connection(p_task_id uuid, p_connection_id uuid)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_of constant devart_private.tool_connections := (
+        select c from devart_private.tool_connections c where c.id = p_connection_id);
+    v_server constant text := (
+        select s.name from devart.tool_servers s where s.id = v_of.server_id);
+begin
+    perform devart_private.withdraw_tool_request(p_task_id, null);
+    perform devart_private.begin_wait(
+        t.id, devart_private.unseal_lease_token(t.lease_token), 'time', 'connection:' || v_server,
+        now() + make_interval(
+            secs => devart_private.setting_number('approval_expiry_seconds')::float8))
+    from devart.tasks t where t.id = p_task_id;
+    update devart.task_waits w
+    set connection_id = v_of.id, question_id = devart.uuid_v7(), answer_schema = '{"const": false}',
+        question = format(case devart_private.account_kind(v_of)
+            when 'customer' then 'Connect your %s account to continue.'
+            when 'user' then '%2$s must connect their %1$s account.'
+            else 'An admin must connect the project''s %s account.' end,
+            v_server, devart_private.account_owner(v_of))
+    where w.task_id = p_task_id;
+    return '{"verdict": "awaiting_connection"}';
+end
+$$;
+
+-- Finds the connection of a call whose task, if any, is locked. p_state has account and public_url.
+-- The verdict is connect (with connection_id and grant_id), awaiting_connection (the task is
+-- suspended), busy (a step is running), or refused (with error).
+create or replace function devart_private.require_connection(
+    p_call devart.tool_calls, p_state jsonb
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_wanted record := devart_private.wanted_connection(p_call, p_state ->> 'account');
+    v_found devart_private.tool_connections := devart_private.find_connection(v_wanted.connection);
+    -- A refusal stands until the task ends, so that every attempt takes the same path.
+    v_error text := coalesce(v_wanted.refusal, (
+        select format('the request to connect an account at %s %s.', p_call.server,
+            case s.result ->> 'reason' when 'expired' then 'expired' else 'was declined' end)
+        from devart.task_steps s
+        where s.task_id = p_call.task_id and s.key = 'connection:' || p_call.server
+          and s.result ->> 'reason' in ('declined', 'expired')
+          and devart_private.is_same_life(s.task_id, s.finished_at)));
+begin
+    if v_error is null and v_found.grant_id is null then
+        if p_call.task_id is null then
+            v_error := devart_private.missing_connection(
+                v_wanted.connection, p_call.server, p_state ->> 'public_url');
+        elsif devart_private.running_step(p_call.task_id) is not null then
+            return '{"verdict": "busy"}';
+        else
+            -- With the lock, a consent that arrives now either is seen here or finds the wait.
+            v_found := devart_private.lock_connection(v_wanted.connection);
+        end if;
+    end if;
+    if v_error is not null then
+        return jsonb_build_object('verdict', 'refused', 'error', v_error);
+    elsif v_found.grant_id is null then
+        return devart_private.as_devart(
+            'select devart_private.await_connection(($1 ->> 0)::uuid, ($1 ->> 1)::uuid)',
+            jsonb_build_array(p_call.task_id, v_found.id));
+    end if;
+    return jsonb_build_object(
+        'verdict', 'connect', 'connection_id', v_found.id, 'grant_id', v_found.grant_id);
+end
+$$;
+
+-- The same for a listing of tools, with the arguments of begin_server_call. The verdict can also be
+-- unauthenticated.
+create or replace function devart_private.gateway_tool_connection(
+    p_task_id uuid, p_key_id text, p_secret bytea, p_server text, p_state jsonb
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
+    v_call devart.tool_calls;
+    v_error text;
+begin
+    if v_caller.project_id is null then
+        return '{"verdict": "unauthenticated"}';
+    end if;
+    v_error := coalesce(
+        devart_private.archive_refusal(v_caller.project_id, v_caller.agent_id), v_caller.refusal,
+        devart_private.customer_refusal(
+            p_state -> 'tags', v_caller.customer, v_caller.key_id, v_caller.user_id));
+    if v_error is not null then
+        return jsonb_build_object('verdict', 'refused', 'error', v_error || '.');
+    end if;
+    perform devart_private.enter_project(v_caller.project_id);
+    v_call.project_id := v_caller.project_id;
+    v_call.task_id := p_task_id;
+    v_call.user_id := v_caller.user_id;
+    v_call.tags := p_state -> 'tags';
+    v_call.server := p_server;
+    return devart_private.require_connection(v_call, p_state);
+end
+$$;
+
+-- p_reason: connected or declined.
+create or replace function devart_private.end_connection_waits(p_connection_id uuid, p_reason text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task_id uuid;
+begin
+    for v_task_id in
+        select t.id from devart.task_waits w join devart.tasks t on t.id = w.task_id
+        where w.connection_id = p_connection_id order by t.id for no key update of t
+    loop
+        perform devart_private.wake_task(v_task_id, jsonb_build_object('reason', p_reason))
+        from devart.task_waits w where w.task_id = v_task_id and w.connection_id = p_connection_id;
+    end loop;
+end
+$$;
+
+-- What a question says about the connection that it asks for.
+create or replace function devart_private.asked_connection(p_connection_id uuid)
+returns json language plpgsql stable strict
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select json_build_object(
+            'server', s.name, 'account', devart_private.account_kind(c), 'user_id', c.user_id)
+        from devart_private.tool_connections c join devart.tool_servers s on s.id = c.server_id
+        where c.id = p_connection_id);
+end
+$$;
+
+-- Adds to a request for approval whose account the call would use.
+create or replace function devart_private.name_account(p_approval_id uuid, p_connection_id uuid)
+returns void language plpgsql strict
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.approvals a
+    set detail = a.detail || jsonb_build_object('account', o.name),
+        summary = left(a.summary, 495 - char_length(n.note)) || n.note
+    from devart_private.tool_connections c,
+        left(case devart_private.account_kind(c) when 'shared' then 'shared by the project'
+            else devart_private.account_kind(c) || ' ' || devart_private.account_owner(c) end,
+            210) o (name),
+        format(' (account: %s)', o.name) n (note)
+    where a.id = p_approval_id and c.id = p_connection_id;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/467_tool_authorizations.sql ----
+
+begin;
+-- Connecting an account. The API and the gateway talk through a row, since the API may have no
+-- network path to the gateway (docs/design/tool-connections.md).
+--
+--   requested -> preparing   a gateway builds the URL of the consent page
+--   open                     the browser is at the authorization server
+--   confirmed -> exchanging  the owner has come back with a code, and a gateway exchanges it
+--   ended                    connected, unless there is an error
+
+-- Returns the id of the authorization, which replaces an earlier one of the same connection.
+-- Errors: P0002 no such server, 22023, 55000 the server takes no connections now, 42501.
+create or replace function devart.authorize_tool(
+    server text, customer text default null, return_url text default null, user_id uuid default null
+)
+returns uuid language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_server devart.tool_servers;
+    v_of devart_private.tool_connections;
+    v_id uuid;
+begin
+    v_of.project_id := devart.current_project();
+    if not devart_private.sees_project(v_of.project_id) then
+        raise exception 'only members can connect an account' using errcode = '42501';
+    elsif user_id is not null and user_id is distinct from devart.my_user_id() then
+        raise exception 'This link is for another user.' using errcode = '42501';
+    end if;
+    perform devart_private.check_length('server', server, 64),
+        devart_private.check_length('customer', customer, 200),
+        devart_private.check_length('return_url', return_url, 2000);
+    select s.* into v_server from devart.tool_servers s
+    where s.name = server and devart_private.service_usable(s.id, v_of.project_id);
+    if not found then
+        perform devart_private.refuse_argument(
+            'server', format('No tool server has the name %s.', server), 'P0002');
+    elsif v_server.account is null then
+        perform devart_private.refuse_argument('server', format('The server %s %s.', server,
+            coalesce('is unavailable: ' || v_server.last_error,
+                'needs no connection, because its entry has no oauth.account')), '55000');
+    elsif (v_server.account = 'customer') <> (customer is not null) then
+        perform devart_private.refuse_argument('customer', format(case when customer is null
+            then 'Customers connect to %s in your application, which names the customer.'
+            else 'The server %s does not use the accounts of customers.' end, server));
+    elsif (customer is null) <> (return_url is null) or return_url !~ '^https?://[^/[:space:]]' then
+        perform devart_private.refuse_argument(
+            'return_url', 'must be an HTTP URL for a customer, and is not allowed otherwise');
+    end if;
+    v_of.server_id := v_server.id;
+    v_of.customer := customer;
+    v_of.user_id := case v_server.account when 'user' then devart_private.person_with_role() end;
+    if not devart_private.manages_connection(v_of) then
+        raise exception 'Only % can connect this account.', case when customer is null
+            then 'an admin' else 'an admin or a service account with the scope tasks' end
+            using errcode = '42501';
+    elsif not exists (
+        select from devart.gateways g
+        where g.online_until > now() and v_server.id = any (g.tool_server_ids)
+    ) then
+        perform devart_private.refuse_argument(
+            'server', format('No running gateway has the server %s.', server), '55000');
+    end if;
+    v_of := devart_private.lock_connection(v_of);
+    delete from devart_private.tool_authorizations a where a.connection_id = v_of.id;
+    insert into devart_private.tool_authorizations as a (connection_id, user_id, actor, return_url)
+    values (v_of.id, devart.my_user_id(), devart_private.actor(), return_url)
+    returning a.id into v_id;
+    return v_id;
+end
+$$;
+
+-- Where the callback sends the browser: a URL, or a path of the console. Null for an unknown state.
+-- Each server has its own callback, so that one cannot collect the codes of another.
+create or replace function devart_private.tool_callback_target(p_server text, p_state text)
+returns text language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select coalesce(a.return_url, case when p.id = devart.default_project() then ''
+            else '/p/' || p.name end || '/connect')
+        from devart_private.tool_authorizations a
+        join devart_private.tool_connections c on c.id = a.connection_id
+        join devart.tool_servers s on s.id = c.server_id
+        join devart.projects p on p.id = c.project_id
+        where a.state = p_state and s.name = p_server);
+end
+$$;
+
+-- Accepts the authorization server's response from the person who began, and ends the authorization
+-- for anyone else. Returns its id. Repeating it changes nothing.
+-- Errors: P0002 an unknown or expired link, 22023, 42501.
+create or replace function devart.confirm_tool_consent(
+    state text, code text default null, issuer text default null, error text default null,
+    customer text default null
+)
+returns uuid language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_of devart_private.tool_connections;
+    v_open devart_private.tool_authorizations;
+    v_is_owner boolean;
+    v_error text;
+begin
+    if not devart_private.sees_project(devart.current_project()) then
+        raise exception 'only members can connect an account' using errcode = '42501';
+    end if;
+    perform devart_private.check_length('code', code, 8192),
+        devart_private.check_length('issuer', issuer, 2000),
+        devart_private.check_length('error', error, 200);
+    select c.* into v_of
+    from devart_private.tool_authorizations a
+    join devart_private.tool_connections c on c.id = a.connection_id
+    where a.state = state and devart_private.in_project(c.project_id) for no key update of c;
+    select a.* into v_open from devart_private.tool_authorizations a
+    where a.state = state and a.connection_id = v_of.id and a.expires_at > now() for update;
+    v_is_owner := found and devart_private.manages_connection(v_of)
+        and v_of.customer is not distinct from customer
+        and (customer is not null or v_open.user_id is not distinct from devart.my_user_id());
+    if v_open.id is null or v_open.stage <> 'open'
+       and (not v_is_owner or v_open.error is null and v_open.code is distinct from code) then
+        perform devart_private.refuse_argument(
+            'state', 'This link has expired or was already used. Start again.', 'P0002');
+    elsif v_open.stage <> 'open' then
+        return v_open.id;
+    end if;
+    v_error := case
+        when not v_is_owner then 'This link is for someone else, so nothing was connected.'
+        when error = 'access_denied' then 'Access was denied, so nothing was connected.'
+        when error is not null or code is null then format(
+            'The authorization server returned the error %s.', coalesce(error, '"no code"')) end;
+    update devart_private.tool_authorizations a
+    set stage = case when v_error is null then 'confirmed' else 'ended' end, error = v_error,
+        code = case when v_error is null then code end, issuer = issuer
+    where a.id = v_open.id;
+    if v_is_owner and error = 'access_denied' then
+        perform devart_private.end_connection_waits(v_of.id, 'declined');
+    end if;
+    return v_open.id;
+end
+$$;
+
+-- For the API, which got the id from one of the functions above.
+create or replace function devart_private.tool_authorization(p_id uuid)
+returns table (stage text, url text, expires_at timestamptz, error text, server text)
+language sql stable security definer rows 1
+set search_path = pg_catalog, pg_temp as $$
+    select a.stage, a.url, a.expires_at, a.error, s.name
+    from devart_private.tool_authorizations a
+    join devart_private.tool_connections c on c.id = a.connection_id
+    join devart.tool_servers s on s.id = c.server_id
+    where a.id = p_id
+$$;
+
+-- Gives a gateway the authorizations of its server to prepare, or to exchange if they have a code.
+create or replace function devart_private.take_tool_authorizations(p_server text)
+returns table (id uuid, sealed bytea, code text, issuer text) language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return query
+    update devart_private.tool_authorizations a
+    set stage = case a.stage when 'requested' then 'preparing' else 'exchanging' end
+    where a.id = any (array(
+        select o.id from devart_private.tool_authorizations o
+        join devart_private.tool_connections c on c.id = o.connection_id
+        join devart.tool_servers s on s.id = c.server_id
+        where o.stage in ('requested', 'confirmed') and o.expires_at > now() and s.name = p_server
+        order by o.expires_at limit 20 for update of o skip locked))
+    returning a.id, a.sealed, a.code, a.issuer;
+end
+$$;
+
+-- Stores a gateway's result: an error, the consent page with its state, or else the grant.
+create or replace function devart_private.advance_tool_authorization(
+    p_id uuid, p_error text, p_sealed bytea, p_url text, p_state text
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_of devart_private.tool_connections;
+    v_actor text;
+begin
+    select c.* into v_of
+    from devart_private.tool_authorizations a
+    join devart_private.tool_connections c on c.id = a.connection_id
+    where a.id = p_id for update of c;
+    update devart_private.tool_authorizations a
+    set stage = case when p_url is null then 'ended' else 'open' end, url = p_url,
+        state = coalesce(p_state, a.state), error = left(p_error, 2000),
+        sealed = case when p_url is not null then p_sealed end
+    where a.id = p_id and a.stage in ('preparing', 'exchanging') returning a.actor into v_actor;
+    if found and p_error is null and p_url is null then
+        update devart_private.tool_connections c
+        set grant_id = p_id, sealed = p_sealed, locked_until = null, connected_at = now()
+        where c.id = v_of.id;
+        perform devart_private.audit_connection(v_of, 'insert', v_actor);
+        perform devart_private.end_connection_waits(v_of.id, 'connected');
+    end if;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/468_tool_grants.sql ----
+
+begin;
+-- The encrypted tokens of connections, for the gateway. A write names the value that the gateway
+-- has read, and does nothing if that has changed.
+
+create or replace function devart_private.read_tool_grant(p_grant_id uuid)
+returns bytea language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select c.sealed from devart_private.tool_connections c where c.grant_id = p_grant_id
+$$;
+
+-- Whether the caller may refresh the tokens now. A lease, so that no transaction stays open.
+create or replace function devart_private.lock_tool_grant(p_grant_id uuid, p_read bytea)
+returns boolean language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart_private.tool_connections c
+    set locked_until = clock_timestamp() + interval '40 seconds'
+    where c.grant_id = p_grant_id and c.sealed = p_read
+      and (c.locked_until > clock_timestamp()) is not true;
+    return found;
+end
+$$;
+
+-- Ends the lease. With a null p_sealed the grant was rejected, and the owner must consent again.
+create or replace function devart_private.save_tool_grant(
+    p_grant_id uuid, p_read bytea, p_sealed bytea
+)
+returns void language sql security definer
+set search_path = pg_catalog, pg_temp as $$
+    update devart_private.tool_connections c
+    set sealed = p_sealed, grant_id = case when p_sealed is not null then c.grant_id end,
+        locked_until = null
+    where c.grant_id = p_grant_id and c.sealed = p_read
+$$;
+
+-- A page of the grants that another key has encrypted. Each begins with the id of its key.
+create or replace function devart_private.outdated_tool_grants(p_key_id bytea, p_after uuid)
+returns table (grant_id uuid, sealed bytea) language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select c.grant_id, c.sealed from devart_private.tool_connections c
+    where c.grant_id > p_after and substr(c.sealed, 1, length(p_key_id)) <> p_key_id
+    order by c.grant_id limit 100
 $$;
 reset role;
 commit;
@@ -38310,6 +39114,7 @@ begin
             v_request, v_lease_token, make_interval(
                 secs => devart_private.setting_number('approval_expiry_seconds')::float8))).id;
     end if;
+    perform devart_private.name_account(p_call.approval_id, p_call.connection_id);
     return devart_private.record_tool_call(
         p_call, case when v_until is null then 'waiting' else 'pending' end, 'waiting');
 end
@@ -39629,7 +40434,7 @@ begin
     for update;
     if found then
         perform devart_private.decide_as_customer(v_approval_id, 'false', devart_private.actor());
-    else
+    elsif devart_private.customers_question(p_task_id) is not null then
         perform devart_private.wake_task(p_task_id, jsonb_build_object(
             'reason', 'declined', 'question_id', w.question_id, 'text', w.question,
             'by', devart_private.actor(), 'at', clock_timestamp()))
@@ -40333,7 +41138,7 @@ begin
 end
 $$;
 
--- The question or confirmation that the customer can answer now. It is json, not jsonb, to keep a
+-- The question or confirmation that can be answered now. It is json, not jsonb, to keep a
 -- tool's arguments exactly.
 create or replace function devart_private.open_question(p_task_id uuid)
 returns json language plpgsql stable
@@ -40342,18 +41147,35 @@ set max_parallel_workers_per_gather = 0 as $$
 begin
     return (
         select to_json(q) from (
-            select w.question_id as id, w.task_id, 'question' as kind, w.question as text,
-                w.answer_schema as schema, null as tool, null::json as arguments, w.expires_at
+            select w.question_id as id, w.task_id,
+                case when w.connection_id is null then 'question' else 'connection' end as kind,
+                w.question as text, w.answer_schema as schema, null as tool,
+                null::json as arguments, w.expires_at,
+                devart_private.asked_connection(w.connection_id) as connection
             from devart.task_waits w where w.task_id = p_task_id and w.question_id is not null
             union all
             select a.id, a.subject_id, 'approval', a.summary, '{"type": "boolean"}',
                 a.detail ->> 'tool', (
                     select c.arguments::json from devart.tool_calls c
-                    where c.id = (a.detail ->> 'tool_call_id')::uuid), a.expires_at
+                    where c.id = (a.detail ->> 'tool_call_id')::uuid), a.expires_at, null
             from devart.approvals a
             where a.subject = 'command' and a.subject_id = p_task_id and a.status = 'PENDING'
               and a.detail ? 'approver' and devart_private.approval_is_current_action(a)
         ) q limit 1);
+end
+$$;
+
+-- The same, unless it asks a user or an admin to connect an account.
+create or replace function devart_private.customers_question(p_task_id uuid)
+returns json language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_account constant text := (
+        select devart_private.asked_connection(w.connection_id) ->> 'account'
+        from devart.task_waits w where w.task_id = p_task_id);
+begin
+    return case when coalesce(v_account, 'customer') = 'customer'
+        then devart_private.open_question(p_task_id) end;
 end
 $$;
 
@@ -40380,7 +41202,8 @@ begin
         return;
     end if;
     select w.* into v_wait from devart.task_waits w
-    where w.task_id = p_task_id and w.question_id = p_id;
+    where w.task_id = p_task_id and w.question_id = p_id
+      and (p_by <> 'customer' or devart_private.customers_question(p_task_id) is not null);
     if not found or v_wait.expires_at <= clock_timestamp() then
         select s.result ->> 'reason' into v_reason from devart.task_steps s
         where s.task_id = p_task_id and s.effect = 'wait'
@@ -40392,6 +41215,15 @@ begin
                 or least(v_wait.expires_at, v_approval.expires_at) <= clock_timestamp()
                 then 'The question has expired.'
             else 'The task is not waiting for an answer to this question.' end, '55000');
+    end if;
+    if v_wait.connection_id is not null then
+        if p_answer <> 'false' then
+            perform devart_private.refuse_argument(
+                'answer', 'Connect the account, or answer false to decline.');
+        end if;
+        perform devart_private.wake_task(
+            p_task_id, jsonb_build_object('reason', 'declined', 'by', p_by));
+        return;
     end if;
     v_misfit := devart_private.answer_misfit(
         coalesce(v_wait.answer_schema, '{"type": "string"}'), p_answer);
@@ -40685,7 +41517,7 @@ begin
                 then nullif(devart_private.is_recovering(t.id), false) end,
             'tool_outcomes', case when t.status in ('SKIPPED', 'FAILED', 'CANCELLED')
                 then devart_private.streamed_outcomes(t.id) end)
-        from devart.tasks t, devart_private.open_question(t.id) q (question)
+        from devart.tasks t, devart_private.customers_question(t.id) q (question)
         where t.id = p_task_id);
 end
 $$;
@@ -46939,6 +47771,9 @@ declare
             devart_private.note_erased(($1).id, 'tasks', array_agg(distinct r.task_id))
         from {source} r
         where {batch} and (r.tags @> ($1).tag or r.user_id = ($1).subject_id)$sql$;
+    v_connections constant text := v_project || case v_kind
+        when 'customer' then $sql$ and r.customer = ($1).tag ->> 'devart:customer'$sql$
+        else ' and r.user_id = ($1).subject_id' end;
     v_alias constant text := 'devart_private.aliased_tags(($1).id, r.tags)';
     v_erased constant text := 'devart_private.is_erased_call($1, %s, r.task_id, r.user_id, r.tags)';
     v_erased_charge constant text := format(v_erased, 'coalesce(r.hold_id, r.id)');
@@ -46959,6 +47794,12 @@ begin
         where {batch} and (r.customer = ($1).tag ->> 'devart:customer'
             or r.started_by = ($1).subject_id and r.schedule_id is null)$sql$),
     ('cancel', true, null, null, null, 'select devart_private.stop_erased_work(($1).id)'),
+    ('find connections', v_kind in ('customer', 'user'), 'devart_private.tool_connections', 'id',
+     v_connections, $sql$
+        select devart_private.note_erased(($1).id, 'records', array_agg(r.id), 'erased')
+        from {source} r where {batch}$sql$),
+    ('connections', v_kind in ('customer', 'user'), 'devart_private.tool_connections', 'id',
+     v_connections, 'delete from {source} r where {batch}'),
     ('find deleted tasks', v_kind in ('customer', 'user'), 'devart.audit_log', 'id',
      $sql$r.table_name = 'tasks'$sql$, $sql$
         select devart_private.note_erased(($1).id, 'tasks', array_agg(r.row_id::uuid))
@@ -55911,6 +56752,8 @@ begin
     when 'standing grant' then
         perform devart.end_grant(g.id) from devart.approval_grants g
         where g.id = p_id::uuid and g.ended_at is null;
+    when 'tool connection' then
+        delete from devart_private.tool_connections c where c.id = p_id::uuid;
     when 'session' then
         update devart_private.sessions s set ended_at = now()
         where s.id = p_id::uuid and s.ended_at is null;
@@ -58719,7 +59562,23 @@ comment on function devart.set_tool_rule is
     'Sets the action (allow, ask or deny) for the tools that match a pattern, such as '
     'github/create_*. For admins.';
 comment on function devart.delete_tool_rule is 'Deletes a tool rule. For admins.';
+comment on function devart.list_tool_connections is
+    'Lists accounts at tool servers, newest first. Members see their own and the shared ones, '
+    'applications also those of customers, and admins all. status is requested, connected or '
+    'expired.';
+comment on function devart.authorize_tool is
+    'Starts connecting an account at a tool server. The API calls it, and waits for a gateway to '
+    'build the URL of the consent page.';
+comment on function devart.confirm_tool_consent is
+    'Passes the response of an authorization server to the gateway, if the caller or the customer '
+    'is the one who started. The API calls it, and waits for the outcome.';
+comment on function devart.disconnect_tool is
+    'Deletes a connection with its tokens. Tasks that wait for it continue without it.';
 
+comment on column devart.tool_servers.account is
+    'Whose account calls use: shared, user or customer. Null if the server needs no connection.';
+comment on column devart.tool_calls.connection_id is 'The connection whose account the call used.';
+comment on column devart.task_waits.connection_id is 'The connection that the task waits for.';
 comment on table devart.tool_servers is
     'The MCP servers that gateways have reported. Each is also a service, with the same id.';
 comment on table devart.server_tools is 'The tools that each tool server last listed.';
@@ -59697,8 +60556,18 @@ grant execute on function devart.call_numbers to authenticated, devart_agent;
 grant execute on function
     devart_private.report_tool_server, devart_private.gateway_tools,
     devart_private.gateway_tool_servers,
-    devart_private.begin_server_call, devart_private.finish_server_call
+    devart_private.begin_server_call, devart_private.finish_server_call,
+    devart_private.withdraw_server_call, devart_private.gateway_tool_connection,
+    devart_private.take_tool_authorizations, devart_private.advance_tool_authorization,
+    devart_private.read_tool_grant, devart_private.lock_tool_grant, devart_private.save_tool_grant,
+    devart_private.outdated_tool_grants
     to devart_gateway;
+grant execute on function
+    devart.list_tool_connections, devart.authorize_tool, devart.confirm_tool_consent,
+    devart.disconnect_tool
+    to authenticated;
+grant execute on function devart_private.tool_authorization, devart_private.tool_callback_target
+    to authenticator;
 
 -- Relationships that PostgREST embeds by
 grant execute on function

@@ -79,8 +79,8 @@ begin
     return case when p_of.customer is not null
         then format('the customer has not connected an account at %s. The application gets a link '
             'from POST /api/tool-connections/authorize.', p_server)
-        else format('no account at %s is connected. %s it here: %s/connect?server=%1$s%s', p_server,
-            case when p_of.user_id is null then 'An admin can connect' else 'Connect' end,
+        else format('no account at %s is connected. %s it here: %s/connect?server=%1$s%4$s',
+            p_server, case when p_of.user_id is null then 'An admin can connect' else 'Connect' end,
             p_public_url || coalesce((
                 select '/p/' || p.name from devart.projects p
                 where p.id = p_of.project_id and p.id <> devart.default_project()), ''),

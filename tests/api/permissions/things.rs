@@ -159,8 +159,8 @@ const SINGLE: &[(&str, &str)] = &[
     ),
     (
         "{tool_connection}",
-        "with s as (insert into devart.tool_servers (id, name, account)
-         values (devart_private.tool_server_service($1::uuid::text), $1::uuid::text, 'customer') returning id)
+        "with r as (insert into devart.service_registry (name) values ('mcp:' || $1::uuid) returning id),
+         s as (insert into devart.tool_servers (id, name) select id, id::text from r returning id)
          insert into devart_private.tool_connections (project_id, server_id, customer)
          select devart.default_project(), id, 'ada' from s returning id::text",
     ),

@@ -13,6 +13,7 @@ from typing import Any
 from urllib.parse import parse_qs
 
 import uvicorn
+from fastmcp import FastMCP
 from fastmcp.server.dependencies import get_access_token
 from fastmcp.server.middleware import Middleware
 from mcp.server.auth.provider import AccessToken
@@ -26,7 +27,7 @@ from notes import Accounts, create_server  # type: ignore[import-not-found]
 
 PORTS = [int(port) for port in sys.argv[1:3]]
 accounts = Accounts(f"http://127.0.0.1:{PORTS[1]}", f"http://127.0.0.1:{PORTS[0]}")
-server = create_server(accounts)
+server: FastMCP = create_server(accounts)
 switches: dict[str, Any] = {}
 token_requests: list[dict[str, list[str]]] = []
 
