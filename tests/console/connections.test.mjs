@@ -23,7 +23,8 @@ async function addNote() {
 
 test("only the task's user is offered the link, and the approval then names the account", async () => {
   assert.match(await addNote(), /waiting for an account/);
-  const other = await signedIn("admin", `/connect?server=notes&user=${task.created_by}`);
+  const other = await signedIn("admin");
+  await other.goto(`/connect?server=notes&user=${task.created_by}`);
   await other.getByRole("button", { name: "Continue" }).click();
   await other.getByText("This link is for another user.").waitFor();
   await other.goto("/inbox");

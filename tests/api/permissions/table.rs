@@ -471,7 +471,7 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
         r#"{"pattern": "a/*", "action": "ask"}"#,
         "---+-------",
     ),
-    ("GET", "/api/tool-connections", "", "-+++++++++-"),
+    ("GET", "/api/tool-connections", "", "-+++----++-"),
     (
         "DELETE",
         "/api/tool-connections/{tool_connection}",

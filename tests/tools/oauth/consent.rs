@@ -1,6 +1,7 @@
 //! Waiting for a connection, and each way in which that ends.
 
 use super::*;
+use crate::support::cli;
 
 #[tokio::test]
 async fn two_customers_connect_while_their_tasks_wait_and_get_their_own_data() -> Result<()> {
@@ -72,14 +73,17 @@ async fn two_customers_connect_while_their_tasks_wait_and_get_their_own_data() -
     world
         .until("select count(*) = 1 from devart_private.tool_connections")
         .await;
-    let left = app
-        .get(&format!("{CONNECTIONS}?customer=bob"))
-        .await?
-        .expect(200);
-    let id = left["items"][0]["id"].as_str().context("an id")?;
-    app.delete(&format!("{CONNECTIONS}/{id}"))
-        .await?
-        .expect(204);
+    let script = "
+import sys
+from devart import Devart
+connections = Devart(*sys.argv[1:]).connections
+assert 'authorize' in connections.authorize('customers', customer='eve', return_url='http://a.invalid')
+[connection] = connections.list('bob')
+connections.disconnect(connection.id)
+assert connections.list('bob') == []";
+    let python = concat!(env!("CARGO_MANIFEST_DIR"), "/../.devart/venv/bin/python");
+    let key = app.credential().context("a key")?.1;
+    cli::run(std::process::Command::new(python).args(["-c", script, &setup.api.url, key]))?.ok();
     fails(
         call(&client, "customers/show_token", json!({})).await?,
         AWAITS,

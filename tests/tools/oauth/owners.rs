@@ -188,5 +188,21 @@ async fn a_key_gets_the_link_and_uses_the_connections_of_its_project() -> Result
     cli::run(&mut devart(&["tool", "disconnect", "users"])?)?.ok();
     fails(notes_of(&personal, "users").await?, &link);
     cli::run(&mut devart(&["tool", "disconnect", "users"])?)?.refused("no such connection");
+    let removed = cli::run(&mut devart(&["tool", "disconnect", "customers", "--all"])?)?;
+    assert!(removed.ok().stdout.contains("2 accounts"));
+
+    let (claim, client) = setup.task(&as_ada, None).await?;
+    fails(notes_of(&client, "users").await?, AWAITS);
+    cli::run(&mut devart(&[
+        "task",
+        "answer",
+        &claim.task_id.to_string(),
+        "false",
+    ])?)?
+    .ok();
+    fails(
+        notes_of(&world.claim().await?.1, "users").await?,
+        "declined",
+    );
     Ok(())
 }

@@ -277,7 +277,7 @@ impl Attempt<'_> {
 
     fn lost(&self) -> String {
         let id = self.lease.task_id;
-        format!("ended: it was cancelled, timed out or waits for approval; see `devart why {id}`")
+        format!("ended: it was cancelled, timed out or is waiting; see `devart why {id}`")
     }
 
     async fn change(&self, method: Method, action: &str, body: Value) -> Result<Value, Failure> {

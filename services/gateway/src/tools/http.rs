@@ -88,7 +88,7 @@ impl Http {
             }
         }
         Err(turned_away(
-            "it also refuses a new token of the account".to_owned(),
+            "it also refuses a new token. If that lasts, disconnect the account".to_owned(),
         ))
     }
 }

@@ -56,7 +56,7 @@ class Connections:
 
     def disconnect(self, connection_id: str) -> None:
         """Remove a connection and its tokens."""
-        self._api.call("DELETE", f"{_PATH}/{segment('connection_id', connection_id)}", None)
+        self._api.call("DELETE", f"{_PATH}/{segment('connection_id', connection_id)}", {})
 
     def list(self, customer: str) -> list[Connection]:
         """Return a customer's connections."""

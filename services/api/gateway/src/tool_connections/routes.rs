@@ -4,8 +4,8 @@ use std::time::{Duration, Instant};
 
 use axum::Json;
 use axum::extract::State;
-use axum::http::StatusCode;
-use axum::response::{Redirect, Response};
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::{IntoResponse, Redirect, Response};
 use devart_api_base::auth::Session;
 use devart_api_base::data::page::{Limit, Page};
 use devart_api_base::error::{ApiError, ApiResult};
@@ -113,29 +113,30 @@ async fn callback(
     State(state): State<AppState>,
     Name(server): Name,
     UrlQuery(response): UrlQuery<AuthorizationResponse>,
-) -> ApiResult<Redirect> {
+    headers: HeaderMap,
+) -> ApiResult<Response> {
     let mut db = db::begin(&state.pools.people).await?;
     let target = data::callback_target(&mut db, &server, &response.state).await?;
-    let target =
-        target.ok_or_else(|| ApiError::not_found("This link has expired. Start again."))?;
+    let Some(target) = target else {
+        let error = ApiError::not_found("This link has expired or was replaced. Start again.");
+        let accept = headers.get(header::ACCEPT).and_then(|it| it.to_str().ok());
+        return match accept.is_some_and(|it| it.contains("text/html")) {
+            true => Ok((error.status(), error.detail().to_owned()).into_response()),
+            false => Err(error),
+        };
+    };
     // One parameter, because other OAuth clients on that page would react to `code` or `error`.
     let consent = serde_urlencoded::to_string(&response).map_err(|_| ApiError::internal())?;
     let pair = [("tool_consent", consent)];
-    Ok(Redirect::to(
-        &match Url::parse_with_params(&target, &pair) {
-            Ok(url) => url.into(),
-            Err(_) if target.starts_with('/') => {
-                let query = serde_urlencoded::to_string(pair).map_err(|_| ApiError::internal())?;
-                format!("{}{target}?{query}", state.console.base_path)
-            }
-            Err(_) => {
-                return Err(ApiError::invalid(
-                    "return_url",
-                    "return_url must be an HTTP URL",
-                ));
-            }
-        },
-    ))
+    let page = if target.starts_with('/') {
+        let query = serde_urlencoded::to_string(pair).map_err(|_| ApiError::internal())?;
+        format!("{}{target}?{query}", state.console.base_path)
+    } else {
+        let url = Url::parse_with_params(&target, &pair);
+        url.map_err(|_| ApiError::invalid("return_url", "return_url must be an HTTP URL"))?
+            .into()
+    };
+    Ok(Redirect::to(&page).into_response())
 }
 
 /// Finish connecting an account

@@ -16,16 +16,12 @@ use super::OAuth;
 use super::grant::{Grant, Pending, Registration};
 use super::transport::{Transport, with_resource};
 
-/// The standard's error for a refresh token that has ended, GitHub's, and Slack's two.
-const REJECTIONS: [&str; 4] = [
-    "invalid_grant",
-    "bad_refresh_token",
-    "invalid_refresh_token",
-    "token_revoked",
-];
+/// The scope that asks for a refresh token.
+const OFFLINE_ACCESS: &str = "offline_access";
 
-/// The errors of a server that has forgotten a client.
-const UNKNOWN_CLIENT: [&str; 2] = ["invalid_client", "unauthorized_client"];
+fn has_offline_access(scopes: &[String]) -> bool {
+    scopes.iter().any(|it| it == OFFLINE_ACCESS)
+}
 
 /// A manager with the stores and the transport that it uses.
 struct Exchange {
@@ -75,7 +71,12 @@ impl OAuth {
         let mut scopes = self.config.scopes.clone();
         if scopes.is_empty() {
             scopes = manager.select_initial_scopes(&[]).await;
+        } else if has_offline_access(metadata.scopes_supported.as_deref().unwrap_or_default())
+            && !has_offline_access(&scopes)
+        {
+            scopes.push(OFFLINE_ACCESS.to_owned());
         }
+        let is_offline = has_offline_access(&scopes);
         let scopes = Vec::from_iter(scopes.iter().map(String::as_str));
         let redirect_uri = format!("{}/api/tool-callbacks/{}", self.public_url, self.name);
         let mut client = self.client(
@@ -100,8 +101,12 @@ impl OAuth {
         self.clients.check_scheme(&url)?;
         let pairs = url.query_pairs().into_owned().collect();
         let mut pairs = with_resource(pairs, self.config.resource.as_deref());
-        if scopes.contains(&"offline_access") {
-            // OpenID Connect issues no refresh token without it.
+        // OpenID Connect requires the prompt for a refresh token. With it, Entra would ask for an
+        // admin's approval that it already has.
+        let is_entra = url
+            .domain()
+            .is_some_and(|it| it.starts_with("login.microsoftonline."));
+        if is_offline && !is_entra {
             pairs.push(("prompt".to_owned(), "consent".to_owned()));
         }
         url.query_pairs_mut().clear().extend_pairs(&pairs);
@@ -159,15 +164,19 @@ impl OAuth {
         let exchange = self.resume(&registration).await?;
         exchange.credentials.save(grant.credentials).await?;
         let outcome = exchange.manager.refresh_token().await;
-        let code = exchange
+        let failure = exchange
             .transport
             .failure()
-            .map(|it| it.code)
-            .unwrap_or_default();
-        // A configured client that is refused has a wrong secret, which no consent would fix.
-        let is_rejected = REJECTIONS.contains(&code.as_str())
-            || registration.is_dynamic && UNKNOWN_CLIENT.contains(&code.as_str());
-        if is_rejected || matches!(outcome, Err(AuthError::AuthorizationRequired)) {
+            .filter(|it| it.ends_grant(registration.is_dynamic));
+        if failure.is_some() || matches!(outcome, Err(AuthError::AuthorizationRequired)) {
+            let cause = failure.map_or(
+                "its access token has ended, and it has no refresh token".to_owned(),
+                |it| it.text,
+            );
+            tracing::warn!(
+                server = self.name,
+                "an account needs consent again: {cause}"
+            );
             return Ok(None);
         }
         Ok(Some(Grant {

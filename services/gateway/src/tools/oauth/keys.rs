@@ -67,7 +67,7 @@ impl Keys {
         self.0.iter().find_map(open).with_context(|| {
             format!(
                 "{SETTING} cannot decrypt the account's tokens. Add the earlier key to it, or \
-                 connect the account again"
+                 disconnect the account"
             )
         })
     }

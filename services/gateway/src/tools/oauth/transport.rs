@@ -65,8 +65,27 @@ impl Clients {
 #[derive(Clone, Debug)]
 pub struct Failure {
     /// The member `error`, if the server refused the request.
-    pub code: String,
+    code: String,
+    names_refresh_token: bool,
     pub text: String,
+}
+
+impl Failure {
+    /// Whether only a new consent helps after a refresh. A configured client that is refused has a
+    /// wrong secret, whereas the server may have forgotten one that devart registered.
+    pub fn ends_grant(&self, is_dynamic: bool) -> bool {
+        match self.code.as_str() {
+            "invalid_grant" | "interaction_required" | "consent_required" | "login_required" => {
+                true
+            }
+            // GitHub's, and Slack's two.
+            "bad_refresh_token" | "invalid_refresh_token" | "token_revoked" => true,
+            // Atlassian reports an expired refresh token like this.
+            "unauthorized_client" => is_dynamic || self.names_refresh_token,
+            "invalid_client" => is_dynamic,
+            _ => false,
+        }
+    }
 }
 
 /// The requests of one authorization or refresh.
@@ -107,6 +126,7 @@ impl Transport {
             Ok(response) => failure_of(response),
             Err(error) => Failure {
                 code: String::new(),
+                names_refresh_token: false,
                 text: error.to_string(),
             },
         };
@@ -145,9 +165,43 @@ fn failure_of(response: &Response<Vec<u8>>) -> Failure {
         .filter(|_| status < 500 && status != 429);
     Failure {
         code: code.unwrap_or_default().to_owned(),
+        names_refresh_token: body["error_description"]
+            .as_str()
+            .is_some_and(|it| it.to_lowercase().contains("refresh")),
         text: match code {
             Some(code) => format!("the authorization server returned the error {code}"),
             None => format!("the authorization server returned no token (status {status})"),
         },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_a_refusal_of_the_grant_ends_it() -> Result<()> {
+        for (status, error, description, ends) in [
+            (400, "invalid_grant", "", true),
+            (200, "bad_refresh_token", "", true),
+            (400, "interaction_required", "", true),
+            (403, "unauthorized_client", "refresh_token is invalid", true),
+            (401, "unauthorized_client", "Invalid client_secret", false),
+            (401, "invalid_client", "", false),
+            (503, "invalid_grant", "", false),
+        ] {
+            let body = json!({"error": error, "error_description": description});
+            let response = Response::builder()
+                .status(status)
+                .body(body.to_string().into())?;
+            assert_eq!(
+                failure_of(&response).ends_grant(false),
+                ends,
+                "{status} {body}"
+            );
+        }
+        Ok(())
     }
 }

@@ -67,5 +67,13 @@ async fn find(remote: &Remote, id: Uuid) -> Result<Value> {
         Some(item) if item["id"] == id.to_string() => item,
         _ => remote.get(&format!("/api/tasks/{id}/output")).await?,
     };
+    if holder["waits_for"] == "people" {
+        // The output shows only what the customer is asked, not a user's missing connection.
+        let questions = remote
+            .list("/api/inbox", &json!({"kind": "question"}))
+            .await?;
+        let is_its = |it: &Value| it["question"]["task_id"] == id.to_string();
+        holder = questions.into_iter().find(is_its).unwrap_or(holder);
+    }
     Ok(holder["question"].take())
 }

@@ -44,6 +44,9 @@ pub struct Disconnect {
     /// That of this customer
     #[arg(long)]
     customer: Option<String>,
+    /// Every connection to the server that you can see
+    #[arg(long, conflicts_with_all = ["user", "customer"])]
+    all: bool,
 }
 
 /// Which connections to list.
@@ -113,22 +116,36 @@ impl Connect {
 impl Disconnect {
     pub async fn run(self) -> Result<()> {
         let (remote, name) = (Remote::to_change().await?, &self.name);
-        let own = self.user.is_none() && self.customer.is_none();
+        let own = !self.all && self.user.is_none() && self.customer.is_none();
         let filter = json!({"server": name, "customer": self.customer, "own": own});
         let mut found = remote.list(PATH, &filter).await?;
         if let Some(email) = &self.user {
             let is_theirs = |it: &Value| plain(&it["owner"]).eq_ignore_ascii_case(email);
             found.retain(|it| it["account"] == "user" && is_theirs(it));
         }
-        // After the entry has changed its account there can be two, and yours comes first.
-        let found = found.iter().min_by_key(|it| it["account"] == "shared");
-        let found = found.with_context(|| {
-            format!("There is no such connection to {name}. See `devart tool connections`.")
-        })?;
-        remote
-            .delete(&format!("{PATH}/{}", plain(&found["id"])))
-            .await?;
-        say!("Disconnected from {name}. Revoke devart's access at the server too.");
+        ensure!(
+            !found.is_empty(),
+            "There is no such connection to {name}. See `devart tool connections`."
+        );
+        if !self.all {
+            // After the entry has changed its account there can be two, and yours comes first.
+            found.sort_by_key(|it| it["account"] == "shared");
+            found.truncate(1);
+        }
+        for it in &found {
+            remote
+                .delete(&format!("{PATH}/{}", plain(&it["id"])))
+                .await?;
+        }
+        let accounts = if found.len() == 1 {
+            "account"
+        } else {
+            "accounts"
+        };
+        say!(
+            "Disconnected {} {accounts} from {name}. Revoke devart's access there too.",
+            found.len()
+        );
         Ok(())
     }
 }
