@@ -14,6 +14,8 @@ export const texts = {
   none: "No connections.",
   accounts: { shared: "Shared account", user: "Each user's account", customer: "Each customer's account" } as Partial<Record<string, string>>,
 
+  configured: "Configured",
+
   connect: "Connect",
   connectTo: (server: string) => `Connect ${server}`,
   disconnect: "Disconnect",
@@ -37,5 +39,6 @@ export const texts = {
     user: "Only the user who created the task can connect it.",
     customer: "The customer is asked in your application.",
   } as Partial<Record<string, string>>,
+  decline: "Decline",
   declineHint: "If you decline, the task continues without the server's tools.",
 };

@@ -1,4 +1,5 @@
 import type { Schemas } from "@/api";
+import { texts as connections } from "@/texts/connections";
 import { texts } from "@/texts/inbox";
 import type { InboxItem } from "@/ui/waiting";
 import { callLimitOf, differencesOf, matterOf, repeatedCalls, toolOf } from "@/ui/waiting";
@@ -133,7 +134,7 @@ function remedies(item: InboxItem): Choice[] {
         choice("seen", texts.acknowledge),
       ];
     case "question":
-      if (item.question?.connection) return [choice("decline", texts.decline)];
+      if (item.question?.connection) return [choice("decline", connections.decline)];
       return item.question?.kind === "approval"
         ? [choice("confirm", texts.confirm), choice("decline", texts.decline)]
         : [choice("answer", texts.answer, "answer")];

@@ -16,9 +16,10 @@ export function ServerTable({ servers }: { servers: readonly Server[] }) {
   );
 }
 
-function ServerHealth({ server: { is_online, last_error } }: { server: Server }) {
+function ServerHealth({ server: { is_online, last_error, account } }: { server: Server }) {
   const problem = is_online ? last_error : texts.offlineHint;
-  if (problem === null) return <Mark state="done" label={texts.working} />;
+  // Without an account, the gateway cannot try a server.
+  if (problem === null) return <Mark state="done" label={account ? connections.configured : texts.working} />;
   return (
     <div className="flex flex-col gap-1 py-2">
       <Mark state="failed" label={is_online ? texts.failing : texts.offline} />
