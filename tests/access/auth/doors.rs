@@ -31,6 +31,8 @@ const BELONGINGS: &[(&str, i64, i64)] = &[
     ("suspended_users", 1, 1),
     ("telegram_link_codes", 0, 0),
     ("telegram_links", 0, 0),
+    // It opens the user's account at a tool server, not this one.
+    ("tool_connections", 1, 1),
     ("user_roles", 1, 1),
 ];
 
@@ -54,6 +56,9 @@ const OPEN_ALL_DOORS: &str = "
     insert into devart_private.password_recoveries select id, now() from auth.users;
     insert into devart.project_members
     select p.id, u.id, 'viewer' from devart.create_project('support') p, auth.users u;
+    select devart_private.report_tool_server('s', false, true, null, null, 'user');
+    insert into devart_private.tool_connections (project_id, server_id, user_id)
+    select devart.default_project(), s.id, u.id from devart.tool_servers s, auth.users u;
     with other as (insert into auth.users (email) values ('bob@example.org') returning id)
     insert into devart_private.suspended_users select id from other";
 
