@@ -69,6 +69,9 @@ const SENSIBLE: &[(&str, &str)] = &[
     // tools
     ("set_tool_rule.pattern", "'a/*'"),
     ("set_tool_rule.action", "'ask'"),
+    ("authorize_tool.server", "<tool callback.name>"),
+    ("authorize_tool.return_url", "'http://shop.invalid'"),
+    ("authorize_tool.user_id", "null"),
     ("connection_id", "<tool connection.id>"),
     ("rule_id", "<tool rule.id>"),
     ("begin_tool_call.tool", "'t'"),

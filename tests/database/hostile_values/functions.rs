@@ -71,12 +71,19 @@ const REMEMBERED: &str = "
     create function remembered.token(sealed uuid) returns uuid stable security definer
     return devart_private.unseal_lease_token(sealed)";
 
+/// An account can be connected only while a gateway has its server.
+const GATEWAY: &str = "
+    update devart.tool_servers set account = 'customer';
+    insert into devart.gateways (id, providers, online_until, tool_server_ids)
+    select gen_random_uuid(), '{}', now() + interval '1 day', array_agg(id) from devart.tool_servers";
+
 impl World {
     async fn create() -> Result<Self> {
         let db = Database::create().await?;
         let agent = db.agent(&["hostile1"]).await?;
         let things = Things::create(&db, &agent, 40).await?;
         run_sql(&mut db.session().await?, REMEMBERED.to_owned()).await?;
+        run_sql(&mut db.session().await?, GATEWAY.to_owned()).await?;
         Ok(World { db, agent, things })
     }
 

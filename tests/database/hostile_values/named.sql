@@ -44,6 +44,11 @@ with named (kind, thing) as (
     union all
     select 'tool connection', jsonb_build_object('id', c.id) from devart_private.tool_connections c
     union all
+    select 'tool callback', jsonb_build_object('name', s.name, 'state', a.state)
+    from devart_private.tool_authorizations a
+    join devart_private.tool_connections c on c.id = a.connection_id
+    join devart.tool_servers s on s.id = c.server_id
+    union all
     select 'tool call', jsonb_build_object('id', c.id) from devart.tool_calls c
     union all
     select 'task with a tool call', jsonb_build_object(
