@@ -222,6 +222,15 @@ begin
            and v_connect -> 'grant_id' is distinct from p_state -> 'grant_id' then
             return v_connect;
         end if;
+        -- The server's entry may have changed since name_account.
+        if exists (
+            select from devart.approvals a
+            where a.id = (v_decision ->> 'approval_id')::uuid
+              and split_part(a.detail ->> 'account', ' ', 1) <> p_state ->> 'account'
+        ) then
+            return devart_private.refuse_server_call(
+                v_call, 'it was approved for another account than the server now uses.');
+        end if;
         v_call.connection_id := v_connect ->> 'connection_id';
     end if;
     if v_decision ->> 'verdict' in ('ask', 'ask_again') then

@@ -206,3 +206,27 @@ async fn a_key_gets_the_link_and_uses_the_connections_of_its_project() -> Result
     );
     Ok(())
 }
+
+#[tokio::test]
+async fn an_approval_does_not_pass_to_another_account() -> Result<()> {
+    let mut setup = Setup::start().await?;
+    let (_, admin) = setup.user("admin").await?;
+    connect(&admin, "users", "ada").await?;
+    let add = async |client: &Http| call(client, "users/add_note", json!({"text": "a"})).await;
+    fails(add(&setup.task(&admin, None).await?.1).await?, WAITS);
+
+    let shared = setup.notes.entry(json!({"account": "shared"}));
+    setup.configure(json!({"users": shared}), &[]).await?;
+    setup
+        .world
+        .until("select account = 'shared' from devart.tool_servers where name = 'users'")
+        .await;
+    connect(&admin, "users", "team").await?;
+    let (_, client) = setup.world.after("approve").await?;
+    fails(add(&client).await?, "approved for another account");
+    assert_eq!(
+        notes_of(&client, "users").await?,
+        "The notes of team: none yet."
+    );
+    Ok(())
+}

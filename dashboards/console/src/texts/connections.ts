@@ -40,5 +40,5 @@ export const texts = {
     customer: "The customer is asked in your application.",
   } as Partial<Record<string, string>>,
   decline: "Decline",
-  declineHint: "If you decline, the task continues without the server's tools.",
+  declineHint: "If you decline, the task resumes and gets an error from this server's tools.",
 };
