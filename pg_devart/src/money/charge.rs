@@ -132,7 +132,6 @@ fn record(session: &Session, admission: &Admission, payer: &Payer, key: Option<&
             usage: None,
             hold_id: None,
             idempotency_key: key,
-            correction: None,
         },
     );
 }

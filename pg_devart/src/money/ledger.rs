@@ -1,8 +1,9 @@
 //! The ledger: rows that are only ever added, and the holds that they tell of.
 
+use devart_core::settlement::Settlement;
 use devart_core::status::ChargeKind;
-use pgrx::JsonB;
 use pgrx::datum::{TimestampWithTimeZone, Uuid};
+use pgrx::{AnyNumeric, JsonB};
 use rust_decimal::Decimal;
 
 use super::payer::Payer;
@@ -25,8 +26,17 @@ statement!(
         TEXTOID,
         TEXTOID,
         UUIDOID,
-        UUIDOID,
-        TEXTOID,
+        UUIDOID
+    ]
+);
+statement!(
+    RECORD_SETTLEMENTS,
+    include_str!("record_settlements.sql"),
+    [
+        UUIDARRAYOID,
+        TEXTARRAYOID,
+        NUMERICARRAYOID,
+        JSONBARRAYOID,
         UUIDOID
     ]
 );
@@ -73,8 +83,6 @@ pub struct Entry<'a> {
     pub usage: Option<JsonB>,
     pub hold_id: Option<Uuid>,
     pub idempotency_key: Option<&'a str>,
-    /// The row that an adjustment corrects, and why.
-    pub correction: Option<(Uuid, &'static str)>,
 }
 
 impl Place<'_> {
@@ -94,11 +102,42 @@ impl Place<'_> {
             entry.kind.as_str().into(),
             entry.idempotency_key.map(str::to_owned).into(),
             self.delegated_from.into(),
-            entry.correction.map(|(corrects, _)| corrects).into(),
-            entry.correction.map(|(_, why)| why).into(),
             self.payer.project_id.into(),
         ];
         RECORD.with(|statement| statement.rows(session, &arguments));
+    }
+}
+
+/// The entries of settlements, for one statement to append.
+#[derive(Default)]
+pub struct SettlementEntries {
+    hold_ids: Vec<Uuid>,
+    kinds: Vec<&'static str>,
+    amounts: Vec<AnyNumeric>,
+    usages: Vec<Option<JsonB>>,
+}
+
+impl SettlementEntries {
+    /// The first entry of the settlement takes the usage.
+    pub fn add(&mut self, hold_id: Uuid, settlement: &Settlement, usage: &mut Option<JsonB>) {
+        for (kind, amount) in settlement.entries() {
+            self.hold_ids.push(hold_id);
+            self.kinds.push(kind.as_str());
+            self.amounts.push(usd::datum(amount));
+            self.usages.push(usage.take());
+        }
+    }
+
+    /// Appends them where their holds are. `corrects`: the entry of a presumed cost.
+    pub fn record(self, session: &Session, corrects: Option<Uuid>) {
+        let arguments = [
+            self.hold_ids.into(),
+            self.kinds.into(),
+            self.amounts.into(),
+            self.usages.into(),
+            corrects.into(),
+        ];
+        RECORD_SETTLEMENTS.with(|statement| statement.rows(session, &arguments));
     }
 }
 

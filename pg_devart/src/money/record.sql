@@ -1,11 +1,10 @@
 -- Appends to the ledger: $1 service, $2 its window, $3 windows of budgets, $4 hold, $5 task, $6
 -- agent, $7 attempt, $8 US dollars, $9 usage, $10 kind, $11 idempotency key, $12 the service that
--- was asked for, when this one stands in for it, $13 the row that this one corrects, $14 why,
--- $15 project. The key, its user and the tags are those of the hold.
+-- was asked for, when this one stands in for it, $13 project. The key, its user and the tags are
+-- those of the hold.
 insert into devart.charges
     (service_id, window_id, budget_window_ids, hold_id, task_id, agent_id, attempt, amount_usd,
-     usage, kind, idempotency_key, delegated_from, corrects, reason,
-     project_id, key_id, user_id, tags)
-select $1, $2, $3, $4, $5, $6, $7, $8, $9, $10::devart.charge_kind, $11, $12, $13, $14, $15,
+     usage, kind, idempotency_key, delegated_from, project_id, key_id, user_id, tags)
+select $1, $2, $3, $4, $5, $6, $7, $8, $9, $10::devart.charge_kind, $11, $12, $13,
     h.key_id, h.user_id, h.tags
 from (select) one left join devart.holds h on h.id = $4 and h.for_gateway

@@ -17,7 +17,7 @@ use rust_decimal::Decimal;
 use serde_json::{Value, json};
 
 use super::hold::Hold;
-use super::ledger::{Entry, Place};
+use super::ledger::{Entry, Place, SettlementEntries};
 use super::{answer, budgets, cost, excess, prices, take, unreserved, usd};
 use crate::caller::{self, Acting};
 use crate::error::{Error, given};
@@ -418,26 +418,15 @@ impl Settling<'_> {
             usage,
             hold_id: Some(self.hold.id),
             idempotency_key: None,
-            correction: None,
         };
         place.record(self.session, entry);
     }
 
     /// The rows of the ledger; the first of them tells the usage.
     fn record(&self, usage: &mut Option<JsonB>) {
-        let place = self.place();
-        let correction = self.presumed_row().map(|row| (row, "settled late"));
-        for (kind, amount) in self.settlement.entries() {
-            let entry = Entry {
-                kind,
-                amount,
-                usage: usage.take(),
-                hold_id: Some(self.hold.id),
-                idempotency_key: None,
-                correction,
-            };
-            place.record(self.session, entry);
-        }
+        let mut entries = SettlementEntries::default();
+        entries.add(self.hold.id, &self.settlement, usage);
+        entries.record(self.session, self.presumed_row());
     }
 
     /// The row of the ledger that this settlement corrects, when the cost was presumed.

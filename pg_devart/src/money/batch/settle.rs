@@ -13,17 +13,13 @@ use serde_json::{Value, json};
 use super::limits::{Limit, Limits};
 use crate::error::{Error, given};
 use crate::money::hold::Hold;
+use crate::money::ledger::SettlementEntries;
 use crate::money::settle::{self, Standing};
 use crate::money::take::Deltas;
-use crate::money::{cost, model_call, unreserved, usd};
+use crate::money::{cost, model_call, unreserved};
 use crate::pg::raw_json::RawJsonb;
 use crate::pg::spi::{self, Session, statement};
 
-statement!(
-    RECORD,
-    include_str!("record.sql"),
-    [UUIDARRAYOID, TEXTARRAYOID, NUMERICARRAYOID, JSONBARRAYOID]
-);
 statement!(
     CLOSE,
     "update devart.holds h
@@ -88,24 +84,13 @@ fn add<'a>(limits: &mut Limits, hold: &'a Hold, usage: &Usage) -> Option<Added<'
     })
 }
 
-fn record(session: &Session, added: &[&Added]) {
-    let (mut ids, mut kinds, mut amounts, mut usages) = (vec![], vec![], vec![], vec![]);
-    for it in added {
-        let mut usage = cost::usage_json(&it.cost);
-        for (kind, amount) in it.settlement.entries() {
-            ids.push(it.hold.id);
-            kinds.push(kind.as_str());
-            amounts.push(usd::datum(amount));
-            usages.push(usage.take());
-        }
-    }
-    let arguments = [ids.into(), kinds.into(), amounts.into(), usages.into()];
-    RECORD.with(|statement| statement.rows(session, &arguments));
-}
-
 fn write(session: &Session, limits: Limits, added: &[&Added]) {
     let changed = limits.write(session);
-    record(session, added);
+    let mut entries = SettlementEntries::default();
+    for it in added {
+        entries.add(it.hold.id, &it.settlement, &mut cost::usage_json(&it.cost));
+    }
+    entries.record(session, None);
     let closed = |it: &&Added| {
         let settlement = json!({"cost": it.cost.to_json(), "answer": it.answer});
         (it.hold.id, JsonB(settlement))
