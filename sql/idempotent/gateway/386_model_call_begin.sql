@@ -276,6 +276,7 @@ declare
     v_reason text;
     v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
     v_call devart.model_calls;
+    v_plan devart_private.planned_call;
     v_model devart.models;
     v_kind jsonb;
     v_fallbacks uuid[];
@@ -294,23 +295,11 @@ begin
         from devart.service_registry s where s.id = v_test_of;
         perform devart_private.enter_project(v_caller.project_id);
     end if;
-    v_call.project_id := v_caller.project_id;
-    v_call.key_id := v_caller.key_id;
-    v_call.user_id := v_caller.user_id;
-    if v_caller.customer_from_request then
-        v_caller.customer := p_options #>> '{named_customer,id}';
-    end if;
-    v_call.tags := devart_private.with_customer(p_options -> 'tags', v_caller.customer);
-    v_call.customer := v_call.tags ->> 'devart:customer';
-    v_call.task_id := p_task_id;
-    v_call.attempt := v_caller.attempt;
-    v_call.retry_count := v_caller.retry_count;
-    v_call.agent_id := v_caller.agent_id;
-    v_call.model_asked := p_model;
-    v_call.route := p_route;
-    v_call.streamed := p_streamed;
-    v_call.request_digest := p_digest;
-    v_call.turn := nullif(p_options -> 'turn', 'null');
+    v_plan := devart_private.plan_call(
+        v_call, v_caller, p_task_id, p_model, p_route, p_streamed, p_digest, p_options -> 'turn',
+        (p_options ->> 'ticket')::uuid, p_options -> 'tags', p_options -> 'named_customer',
+        p_options -> 'objects');
+    v_call := v_plan.call;
     if p_task_id is not null and p_failed = '{}'
         and (v_is_retry or devart_private.may_replay(v_call)) then
         v_answer := devart_private.replay_model_call(v_call, p_options);
@@ -319,25 +308,11 @@ begin
         end if;
     end if;
 
-    v_answer := devart_private.caller_refusal(
+    v_answer := coalesce(devart_private.caller_refusal(
         v_call.project_id, v_call.agent_id, v_call.key_id, v_caller.models, v_caller.refusal,
-        p_model);
+        p_model), v_plan.verdict);
     if v_answer is not null then
         return v_answer;
-    end if;
-    v_reason := devart_private.customer_refusal(
-        p_options -> 'tags', v_caller.customer, v_call.key_id, v_call.user_id);
-    if v_reason is not null then
-        return jsonb_build_object(
-            'verdict', 'refused', 'code', 'customer_not_allowed', 'reason', v_reason);
-    elsif v_caller.customer_from_request and p_options -> 'named_customer' ? 'invalid' then
-        return jsonb_build_object('verdict', 'refused', 'code', 'invalid_customer',
-            'reason', p_options #>> '{named_customer,invalid}');
-    elsif p_options -> 'objects' <> '[]'
-        and devart_private.has_foreign_object(v_call, p_options -> 'objects') then
-        return jsonb_build_object('verdict', 'refused', 'code', 'object_not_allowed', 'reason',
-            'the request refers to a stored response, conversation or container of another '
-            'project or user');
     end if;
     v_model := devart_private.model_serving(
         coalesce(v_test_of, devart_private.model_id_for(p_model, v_call.project_id)), p_model);
@@ -426,18 +401,12 @@ begin
             then devart_private.model_serving(v_fallbacks[1], p_model) end;
     end loop;
 
-    insert into devart.model_calls (
-        id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
-        streamed, request_digest, output_cap, project_id, key_id, user_id, tags, deployment_id,
-        provider, turn, customer, ticket
-    ) values (
-        (v_answer ->> 'call_id')::uuid, p_task_id, v_call.attempt, v_call.retry_count,
-        v_call.agent_id, v_model.id, p_model, v_name, p_route, p_streamed, p_digest,
-        (v_answer ->> 'output_cap')::int, v_call.project_id, v_call.key_id, v_call.user_id,
-        v_call.tags, v_deployment.id, v_deployment.provider, v_call.turn, v_call.customer,
-        (p_options ->> 'ticket')::uuid
-    )
-    returning * into v_call;
+    v_call.id := v_answer ->> 'call_id';
+    v_call.output_cap := v_answer ->> 'output_cap';
+    v_call.service_id := v_model.id;
+    v_call.model_used := v_name;
+    v_call.provider := v_deployment.provider;
+    perform devart_private.record_admitted_calls(array[v_call]);
     return v_answer
         || devart_private.admission(v_call, v_model, v_deployment, v_left > 0, v_routing.pin);
 end

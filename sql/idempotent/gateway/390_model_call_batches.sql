@@ -35,6 +35,7 @@ returns int[] language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_places int[];
+    v_calls devart.model_calls[];
 begin
     with asked as (
         select array_agg((p.call).service_id) as services,
@@ -74,20 +75,9 @@ begin
             (t.c).task_id, (t.c).agent_id, (t.c).attempt, t.amount_usd, t.usage, 'hold',
             (t.c).project_id, (t.c).key_id, (t.c).user_id, (t.c).tags
         from taken t
-    ),
-    recorded as (
-        insert into devart.model_calls (
-            id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
-            streamed, request_digest, output_cap, project_id, key_id, user_id, tags, deployment_id,
-            provider, turn, customer, ticket)
-        select (t.c).id, (t.c).task_id, (t.c).attempt, (t.c).retry_count, (t.c).agent_id,
-            (t.c).service_id, (t.c).model_asked, (t.c).model_used, (t.c).route, (t.c).streamed,
-            (t.c).request_digest, (t.c).output_cap, (t.c).project_id, (t.c).key_id, (t.c).user_id,
-            (t.c).tags, (t.c).deployment_id, (t.c).provider, (t.c).turn, (t.c).customer,
-            (t.c).ticket
-        from taken t
     )
-    select array(select t.place from taken t) into v_places;
+    select coalesce(array_agg(t.place), '{}'), array_agg(t.c) into v_places, v_calls from taken t;
+    perform devart_private.record_admitted_calls(v_calls);
     return v_places;
 end
 $$;
@@ -149,32 +139,18 @@ begin
                and not devart_private.service_usable(v_model.id, v_caller.project_id) then
             v_model := devart_private.model_serving(
                 devart_private.model_id_for(v_request.model, v_caller.project_id), v_request.model);
-            v_call.model_asked := v_request.model;
             v_call.service_id := v_model.id;
             select s.name into v_call.model_used
             from devart.service_registry s where s.id = v_model.id;
             v_prices := null;
             v_is_route_fixed := false;
         end if;
-        v_call.project_id := v_caller.project_id;
-        continue when p_kinds -> v_model.provider is null;
-        v_call.key_id := v_caller.key_id;
-        v_call.user_id := v_caller.user_id;
-        v_call.agent_id := v_caller.agent_id;
-        v_call.attempt := v_caller.attempt;
-        v_call.retry_count := v_caller.retry_count;
-        v_call.task_id := v_request.task_id;
-        if v_caller.customer_from_request then
-            continue when v_request.named_customer ? 'invalid';
-            v_caller.customer := v_request.named_customer ->> 'id';
-        end if;
-        v_call.tags := devart_private.with_customer(v_request.tags, v_caller.customer);
-        v_call.customer := v_call.tags ->> 'devart:customer';
-        v_call.ticket := v_request.ticket;
-        v_call.route := v_request.route;
-        v_call.streamed := v_request.streamed;
-        v_call.request_digest := v_request.digest;
-        v_call.turn := v_request.turn;
+        v_plan := devart_private.plan_call(
+            v_call, v_caller, v_request.task_id, v_request.model, v_request.route,
+            v_request.streamed, v_request.digest, v_request.turn, v_request.ticket, v_request.tags,
+            v_request.named_customer, v_request.objects);
+        v_call := v_plan.call;
+        continue when v_plan.verdict is not null or p_kinds -> v_model.provider is null;
         v_plan.place := v_request.ordinality;
         if v_call.task_id is not null and devart_private.may_replay(v_call) then
             v_plan.verdict := devart_private.replay_model_call(
@@ -185,14 +161,10 @@ begin
             continue when v_plan.verdict is not null;
         end if;
 
-        continue when v_request.objects <> '[]'
-            and devart_private.has_foreign_object(v_call, v_request.objects);
         -- The calls of this batch are not counted yet.
         continue when v_limits_calls and v_call.task_id is not null
             and devart_private.calls_left(v_call) <= cardinality(v_plans);
         if v_call.customer is not null then
-            continue when devart_private.customer_refusal(
-                v_request.tags, v_caller.customer, v_call.key_id, v_call.user_id) is not null;
             perform devart_private.customer_budget(v_call.project_id, v_call.customer);
         end if;
 
@@ -214,7 +186,6 @@ begin
         v_call.output_cap := nullif(v_plan.held_output, 0);
         v_plan.held_output := coalesce(v_plan.held_output, devart_private.longest_reply(v_model));
 
-        v_plan.pinned_prices := null;
         if strpos(v_call.model_used, '*') > 0 or v_request.tiers <> '[]' then
             v_prices := coalesce(
                 v_prices, devart_private.model_call_prices(v_model.id, v_model.upstream));
