@@ -12344,13 +12344,14 @@ set search_path = pg_catalog, pg_temp as $$
     select coalesce(array_agg(distinct c order by c), '{}') from unnest(p_capabilities) c
 $$;
 
--- Native: pg_devart/src/tasks/arrival.rs and history.rs.
+-- Native: pg_devart/src/tasks/arrival.rs and history.rs. The argument says that this schema has
+-- the functions that customers.rs calls.
 create or replace trigger tasks_before_insert before insert on devart.tasks
-    for each row execute function devart_private.tasks_before_insert();
+    for each row execute function devart_private.tasks_before_insert('customers');
 
 create or replace trigger tasks_after_insert after insert on devart.tasks
     referencing new table as new_tasks
-    for each statement execute function devart_private.tasks_after_insert();
+    for each statement execute function devart_private.tasks_after_insert('customers');
 
 -- Native: pg_devart/src/tasks/arrival.rs.
 -- Errors: 22023 run_at is no sensible time, 55000 needs_approval is taken back.
@@ -21929,18 +21930,22 @@ begin
 end
 $$;
 
--- A copy of a task gets the budget that the original's creator gave it, up to the default.
-create or replace function devart_private.budget_new_tasks()
-returns trigger language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
+drop trigger if exists tasks_get_budgets on devart.tasks;
+drop function if exists devart_private.budget_new_tasks();
+
+-- Creates the budgets of new tasks without a parent, and of their customers, for
+-- tasks_after_insert. A copy gets the budget that the original's creator gave it, up to the default.
+create or replace function devart_private.create_default_budgets(p_task_ids uuid[])
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 declare
     v_task record;
 begin
     for v_task in
         select t.id, t.project_id, t.customer, t.replay_of, p.task_budget_usd as usd
-        from new_tasks t join devart.projects p on p.id = t.project_id
-        where t.parent_task_id is null and (
-            p.task_budget_usd is not null or t.replay_of is not null or t.customer is not null)
+        from devart.tasks t join devart.projects p on p.id = t.project_id
+        where t.id = any (p_task_ids)
         order by t.customer
     loop
         perform devart_private.customer_budget(v_task.project_id, v_task.customer);
@@ -21955,12 +21960,8 @@ begin
         where l.usd is not null
         on conflict (scope, scope_id) do nothing;
     end loop;
-    return null;
 end
 $$;
-create or replace trigger tasks_get_budgets after insert on devart.tasks
-    referencing new table as new_tasks
-    for each statement execute function devart_private.budget_new_tasks();
 
 -- Gives a new task its creator's budget. Calling it again changes nothing. Errors: 22023.
 create or replace function devart_private.give_task_budget(p_task_id uuid, p_usd numeric)
@@ -27414,6 +27415,7 @@ declare
     v_reason text;
     v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
     v_call devart.model_calls;
+    v_plan devart_private.planned_call;
     v_model devart.models;
     v_kind jsonb;
     v_fallbacks uuid[];
@@ -27432,23 +27434,11 @@ begin
         from devart.service_registry s where s.id = v_test_of;
         perform devart_private.enter_project(v_caller.project_id);
     end if;
-    v_call.project_id := v_caller.project_id;
-    v_call.key_id := v_caller.key_id;
-    v_call.user_id := v_caller.user_id;
-    if v_caller.customer_from_request then
-        v_caller.customer := p_options #>> '{named_customer,id}';
-    end if;
-    v_call.tags := devart_private.with_customer(p_options -> 'tags', v_caller.customer);
-    v_call.customer := v_call.tags ->> 'devart:customer';
-    v_call.task_id := p_task_id;
-    v_call.attempt := v_caller.attempt;
-    v_call.retry_count := v_caller.retry_count;
-    v_call.agent_id := v_caller.agent_id;
-    v_call.model_asked := p_model;
-    v_call.route := p_route;
-    v_call.streamed := p_streamed;
-    v_call.request_digest := p_digest;
-    v_call.turn := nullif(p_options -> 'turn', 'null');
+    v_plan := devart_private.plan_call(
+        v_call, v_caller, p_task_id, p_model, p_route, p_streamed, p_digest, p_options -> 'turn',
+        (p_options ->> 'ticket')::uuid, p_options -> 'tags', p_options -> 'named_customer',
+        p_options -> 'objects');
+    v_call := v_plan.call;
     if p_task_id is not null and p_failed = '{}'
         and (v_is_retry or devart_private.may_replay(v_call)) then
         v_answer := devart_private.replay_model_call(v_call, p_options);
@@ -27457,25 +27447,11 @@ begin
         end if;
     end if;
 
-    v_answer := devart_private.caller_refusal(
+    v_answer := coalesce(devart_private.caller_refusal(
         v_call.project_id, v_call.agent_id, v_call.key_id, v_caller.models, v_caller.refusal,
-        p_model);
+        p_model), v_plan.verdict);
     if v_answer is not null then
         return v_answer;
-    end if;
-    v_reason := devart_private.customer_refusal(
-        p_options -> 'tags', v_caller.customer, v_call.key_id, v_call.user_id);
-    if v_reason is not null then
-        return jsonb_build_object(
-            'verdict', 'refused', 'code', 'customer_not_allowed', 'reason', v_reason);
-    elsif v_caller.customer_from_request and p_options -> 'named_customer' ? 'invalid' then
-        return jsonb_build_object('verdict', 'refused', 'code', 'invalid_customer',
-            'reason', p_options #>> '{named_customer,invalid}');
-    elsif p_options -> 'objects' <> '[]'
-        and devart_private.has_foreign_object(v_call, p_options -> 'objects') then
-        return jsonb_build_object('verdict', 'refused', 'code', 'object_not_allowed', 'reason',
-            'the request refers to a stored response, conversation or container of another '
-            'project or user');
     end if;
     v_model := devart_private.model_serving(
         coalesce(v_test_of, devart_private.model_id_for(p_model, v_call.project_id)), p_model);
@@ -27564,20 +27540,90 @@ begin
             then devart_private.model_serving(v_fallbacks[1], p_model) end;
     end loop;
 
+    v_call.id := v_answer ->> 'call_id';
+    v_call.output_cap := v_answer ->> 'output_cap';
+    v_call.service_id := v_model.id;
+    v_call.model_used := v_name;
+    v_call.provider := v_deployment.provider;
+    perform devart_private.record_admitted_calls(array[v_call]);
+    return v_answer
+        || devart_private.admission(v_call, v_model, v_deployment, v_left > 0, v_routing.pin);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/386_model_call_plans.sql ----
+
+begin;
+-- What the admission of one model call and that of a batch have in common.
+
+-- Fills in p_call from its caller (a row of gateway_caller) and its request. The plan's verdict is
+-- a refusal if the caller may not name that customer or those stored objects, and otherwise null.
+create or replace function devart_private.plan_call(
+    p_call devart.model_calls, p_caller record, p_task_id uuid, p_model text, p_route text,
+    p_streamed boolean, p_digest uuid, p_turn jsonb, p_ticket uuid, p_tags jsonb,
+    p_named_customer jsonb, p_objects jsonb
+)
+returns devart_private.planned_call language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_customer constant text := case when p_caller.customer_from_request
+        then p_named_customer ->> 'id' else p_caller.customer end;
+    v_reason text;
+    v_plan devart_private.planned_call;
+begin
+    p_call.project_id := p_caller.project_id;
+    p_call.key_id := p_caller.key_id;
+    p_call.user_id := p_caller.user_id;
+    p_call.agent_id := p_caller.agent_id;
+    p_call.attempt := p_caller.attempt;
+    p_call.retry_count := p_caller.retry_count;
+    p_call.task_id := p_task_id;
+    p_call.model_asked := p_model;
+    p_call.route := p_route;
+    p_call.streamed := p_streamed;
+    p_call.request_digest := p_digest;
+    p_call.turn := nullif(p_turn, 'null');
+    p_call.ticket := p_ticket;
+    p_call.tags := devart_private.with_customer(p_tags, v_customer);
+    p_call.customer := p_call.tags ->> 'devart:customer';
+    v_plan.call := p_call;
+
+    if p_call.customer is not null then
+        v_reason := devart_private.customer_refusal(
+            p_tags, v_customer, p_call.key_id, p_call.user_id);
+    end if;
+    if v_reason is not null then
+        v_plan.verdict := jsonb_build_object(
+            'verdict', 'refused', 'code', 'customer_not_allowed', 'reason', v_reason);
+    elsif p_caller.customer_from_request and p_named_customer ? 'invalid' then
+        v_plan.verdict := jsonb_build_object(
+            'verdict', 'refused', 'code', 'invalid_customer',
+            'reason', p_named_customer ->> 'invalid');
+    elsif p_objects <> '[]' and devart_private.has_foreign_object(p_call, p_objects) then
+        v_plan.verdict := jsonb_build_object(
+            'verdict', 'refused', 'code', 'object_not_allowed', 'reason',
+            'the request refers to a stored response, conversation or container of another '
+            'project or user');
+    end if;
+    return v_plan;
+end
+$$;
+
+-- Records calls whose money is held.
+create or replace function devart_private.record_admitted_calls(p_calls devart.model_calls[])
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
     insert into devart.model_calls (
         id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
         streamed, request_digest, output_cap, project_id, key_id, user_id, tags, deployment_id,
-        provider, turn, customer, ticket
-    ) values (
-        (v_answer ->> 'call_id')::uuid, p_task_id, v_call.attempt, v_call.retry_count,
-        v_call.agent_id, v_model.id, p_model, v_name, p_route, p_streamed, p_digest,
-        (v_answer ->> 'output_cap')::int, v_call.project_id, v_call.key_id, v_call.user_id,
-        v_call.tags, v_deployment.id, v_deployment.provider, v_call.turn, v_call.customer,
-        (p_options ->> 'ticket')::uuid
-    )
-    returning * into v_call;
-    return v_answer
-        || devart_private.admission(v_call, v_model, v_deployment, v_left > 0, v_routing.pin);
+        provider, turn, customer, ticket)
+    select c.id, c.task_id, c.attempt, c.retry_count, c.agent_id, c.service_id, c.model_asked,
+        c.model_used, c.route, c.streamed, c.request_digest, c.output_cap, c.project_id, c.key_id,
+        c.user_id, c.tags, c.deployment_id, c.provider, c.turn, c.customer, c.ticket
+    from unnest(p_calls) c;
 end
 $$;
 reset role;
@@ -28137,6 +28183,7 @@ returns int[] language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_places int[];
+    v_calls devart.model_calls[];
 begin
     with asked as (
         select array_agg((p.call).service_id) as services,
@@ -28176,20 +28223,9 @@ begin
             (t.c).task_id, (t.c).agent_id, (t.c).attempt, t.amount_usd, t.usage, 'hold',
             (t.c).project_id, (t.c).key_id, (t.c).user_id, (t.c).tags
         from taken t
-    ),
-    recorded as (
-        insert into devart.model_calls (
-            id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
-            streamed, request_digest, output_cap, project_id, key_id, user_id, tags, deployment_id,
-            provider, turn, customer, ticket)
-        select (t.c).id, (t.c).task_id, (t.c).attempt, (t.c).retry_count, (t.c).agent_id,
-            (t.c).service_id, (t.c).model_asked, (t.c).model_used, (t.c).route, (t.c).streamed,
-            (t.c).request_digest, (t.c).output_cap, (t.c).project_id, (t.c).key_id, (t.c).user_id,
-            (t.c).tags, (t.c).deployment_id, (t.c).provider, (t.c).turn, (t.c).customer,
-            (t.c).ticket
-        from taken t
     )
-    select array(select t.place from taken t) into v_places;
+    select coalesce(array_agg(t.place), '{}'), array_agg(t.c) into v_places, v_calls from taken t;
+    perform devart_private.record_admitted_calls(v_calls);
     return v_places;
 end
 $$;
@@ -28251,32 +28287,18 @@ begin
                and not devart_private.service_usable(v_model.id, v_caller.project_id) then
             v_model := devart_private.model_serving(
                 devart_private.model_id_for(v_request.model, v_caller.project_id), v_request.model);
-            v_call.model_asked := v_request.model;
             v_call.service_id := v_model.id;
             select s.name into v_call.model_used
             from devart.service_registry s where s.id = v_model.id;
             v_prices := null;
             v_is_route_fixed := false;
         end if;
-        v_call.project_id := v_caller.project_id;
-        continue when p_kinds -> v_model.provider is null;
-        v_call.key_id := v_caller.key_id;
-        v_call.user_id := v_caller.user_id;
-        v_call.agent_id := v_caller.agent_id;
-        v_call.attempt := v_caller.attempt;
-        v_call.retry_count := v_caller.retry_count;
-        v_call.task_id := v_request.task_id;
-        if v_caller.customer_from_request then
-            continue when v_request.named_customer ? 'invalid';
-            v_caller.customer := v_request.named_customer ->> 'id';
-        end if;
-        v_call.tags := devart_private.with_customer(v_request.tags, v_caller.customer);
-        v_call.customer := v_call.tags ->> 'devart:customer';
-        v_call.ticket := v_request.ticket;
-        v_call.route := v_request.route;
-        v_call.streamed := v_request.streamed;
-        v_call.request_digest := v_request.digest;
-        v_call.turn := v_request.turn;
+        v_plan := devart_private.plan_call(
+            v_call, v_caller, v_request.task_id, v_request.model, v_request.route,
+            v_request.streamed, v_request.digest, v_request.turn, v_request.ticket, v_request.tags,
+            v_request.named_customer, v_request.objects);
+        v_call := v_plan.call;
+        continue when v_plan.verdict is not null or p_kinds -> v_model.provider is null;
         v_plan.place := v_request.ordinality;
         if v_call.task_id is not null and devart_private.may_replay(v_call) then
             v_plan.verdict := devart_private.replay_model_call(
@@ -28287,14 +28309,10 @@ begin
             continue when v_plan.verdict is not null;
         end if;
 
-        continue when v_request.objects <> '[]'
-            and devart_private.has_foreign_object(v_call, v_request.objects);
         -- The calls of this batch are not counted yet.
         continue when v_limits_calls and v_call.task_id is not null
             and devart_private.calls_left(v_call) <= cardinality(v_plans);
         if v_call.customer is not null then
-            continue when devart_private.customer_refusal(
-                v_request.tags, v_caller.customer, v_call.key_id, v_call.user_id) is not null;
             perform devart_private.customer_budget(v_call.project_id, v_call.customer);
         end if;
 
@@ -28316,7 +28334,6 @@ begin
         v_call.output_cap := nullif(v_plan.held_output, 0);
         v_plan.held_output := coalesce(v_plan.held_output, devart_private.longest_reply(v_model));
 
-        v_plan.pinned_prices := null;
         if strpos(v_call.model_used, '*') > 0 or v_request.tiers <> '[]' then
             v_prices := coalesce(
                 v_prices, devart_private.model_call_prices(v_model.id, v_model.upstream));
@@ -40491,70 +40508,91 @@ commit;
 begin;
 -- The customer and the conversation of a task.
 
+drop trigger if exists tasks_assign_customer on devart.tasks;
+drop trigger if exists tasks_record_customer on devart.tasks;
+drop function if exists devart_private.assign_customer();
+
+-- The customer and the conversation's concurrency key of a new task, for tasks_before_insert.
 -- Errors: 22023.
-create or replace function devart_private.assign_customer()
-returns trigger language plpgsql security definer
+create or replace function devart_private.customer_of_new_task(
+    p_customer text, p_conversation text, p_parent_task_id uuid, p_run_id uuid,
+    p_concurrency_key text, p_concurrency_limit int, out customer text, out concurrency_key text
+)
+language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
     v_inherited text;
 begin
-    perform devart_private.check_length('customer', new.customer, 200);
-    if new.workflow_run_id is not null then
-        select r.customer into v_inherited from devart.workflow_runs r
-        where r.id = new.workflow_run_id;
-    elsif new.parent_task_id is not null then
-        select t.customer into v_inherited from devart.tasks t where t.id = new.parent_task_id;
+    perform devart_private.check_length('customer', p_customer, 200);
+    if p_run_id is not null then
+        select r.customer into v_inherited from devart.workflow_runs r where r.id = p_run_id;
+    elsif p_parent_task_id is not null then
+        select t.customer into v_inherited from devart.tasks t where t.id = p_parent_task_id;
     end if;
     -- The policies refuse a parent that the caller cannot see, without revealing its customer.
-    if new.customer <> v_inherited and devart_private.may_see_task(new.parent_task_id) then
+    if p_customer <> v_inherited and devart_private.may_see_task(p_parent_task_id) then
         perform devart_private.refuse_argument('customer', 'must be that of the parent task');
     end if;
-    new.customer := coalesce(v_inherited, new.customer);
-    if new.conversation is not null then
-        perform devart_private.check_length('conversation', new.conversation, 200);
-        if num_nonnulls(new.parent_task_id, new.concurrency_key, new.concurrency_limit) > 0 then
+    customer := coalesce(v_inherited, p_customer);
+    if p_conversation is not null then
+        perform devart_private.check_length('conversation', p_conversation, 200);
+        if num_nonnulls(p_parent_task_id, p_concurrency_key, p_concurrency_limit) > 0 then
             perform devart_private.refuse_argument('conversation',
                 'cannot be combined with parent_task_id, concurrency_key or concurrency_limit');
         end if;
-        new.concurrency_key := devart_private.conversation_key(new.conversation);
+        concurrency_key := devart_private.conversation_key(p_conversation);
+    end if;
+end
+$$;
+
+-- Lists a new task under its customer and in its conversation, for tasks_after_insert.
+-- Errors: those of add_turn.
+create or replace function devart_private.record_customer_task(p_task_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_task devart.tasks;
+begin
+    select t.* into v_task from devart.tasks t where t.id = p_task_id;
+    if v_task.customer is not null then
+        insert into devart_private.customer_tasks (task_id, project_id, customer)
+        values (v_task.id, v_task.project_id, v_task.customer);
+    end if;
+    if v_task.conversation is not null then
+        perform devart_private.add_turn(v_task);
+    end if;
+end
+$$;
+
+-- Errors: 55000.
+create or replace function devart_private.keep_customer()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if (new.customer, new.conversation) is distinct from (old.customer, old.conversation) then
+        perform devart_private.refuse_argument(
+            'customer', 'and conversation cannot be changed', '55000');
     end if;
     return new;
 end
 $$;
--- By its name it runs before tasks_before_insert, which reads the concurrency key.
-create or replace trigger tasks_assign_customer before insert on devart.tasks
-    for each row when (
-        num_nonnulls(new.customer, new.conversation, new.parent_task_id, new.workflow_run_id) > 0)
-    execute function devart_private.assign_customer();
+create or replace trigger tasks_keep_customer before update of customer, conversation
+    on devart.tasks for each row execute function devart_private.keep_customer();
+drop function if exists devart_private.record_customer();
 
--- Errors: those of add_turn, 55000 for a change.
-create or replace function devart_private.record_customer()
-returns trigger language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
+-- Whether a customer may be waiting for the task. Its model calls skip the gateway's pause.
+create or replace function devart_private.is_customers_task(p_task_id uuid)
+returns boolean language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
 begin
-    if tg_op = 'UPDATE' then
-        if (new.customer, new.conversation) is distinct from (old.customer, old.conversation) then
-            perform devart_private.refuse_argument(
-                'customer', 'and conversation cannot be changed', '55000');
-        end if;
-        return new;
-    end if;
-    if new.customer is not null then
-        insert into devart_private.customer_tasks (task_id, project_id, customer)
-        values (new.id, new.project_id, new.customer);
-    end if;
-    if new.conversation is not null then
-        perform devart_private.add_turn(new);
-    end if;
-    return null;
+    return exists (
+        select from devart.tasks t
+        where t.id = p_task_id and coalesce(t.customer, t.conversation) is not null);
 end
 $$;
-create or replace trigger tasks_record_customer after insert on devart.tasks
-    for each row when (coalesce(new.customer, new.conversation) is not null)
-    execute function devart_private.record_customer();
-create or replace trigger tasks_keep_customer before update of customer, conversation
-    on devart.tasks for each row execute function devart_private.record_customer();
 
 -- For find_tasks: the query for the newest tasks of a conversation, or else of a customer.
 create or replace function devart_private.newest_tasks_of_customer(
@@ -60547,7 +60585,7 @@ grant execute on function
     devart_private.record_refused_call, devart_private.note_client_left,
     devart_private.release_unsent_calls, devart_private.use_provider_objects,
     devart_private.begin_model_calls, devart_private.finish_model_calls,
-    devart_private.missing_request_parts,
+    devart_private.missing_request_parts, devart_private.is_customers_task,
     devart_private.begin_model_call, devart_private.renew_model_calls,
     devart_private.finish_model_call, devart_private.gateway_models, devart_private.is_ready(),
     devart_private.readiness(text[])

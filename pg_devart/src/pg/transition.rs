@@ -10,7 +10,7 @@ use crate::pg::columns;
 const REWIND: i32 = pg_sys::EXEC_FLAG_REWIND as i32;
 
 /// Reads all new rows of a trigger for each statement that has a transition table of them.
-pub fn read_new<T>(trigger: &PgTrigger, read: impl Fn(&NewTableRow) -> T) -> Vec<T> {
+pub fn read_new<T>(trigger: &PgTrigger, mut read: impl FnMut(&NewTableRow) -> T) -> Vec<T> {
     let data = trigger.trigger_data();
     let rows = data.tg_newtable;
     assert!(!rows.is_null(), "the trigger has no table of new rows");

@@ -11,7 +11,9 @@ use pgrx::heap_tuple::PgHeapTuple;
 use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
 
-use super::{concurrency_keys, estimate, lanes, project, request_digest, runnable, trust, waits};
+use super::{
+    concurrency_keys, customers, estimate, lanes, project, request_digest, runnable, trust, waits,
+};
 use crate::error::Error;
 use crate::pg::clock;
 use crate::pg::labels::Label;
@@ -58,13 +60,14 @@ mod devart_private {
         trigger: &'a PgTrigger<'a>,
     ) -> Result<Option<PgHeapTuple<'a, AllocatedByPostgres>>, ErrorReport> {
         let mut row = NewRow::of(trigger);
+        let is_turn = customers::assign(trigger, &mut row);
         check_run_at(&row);
         direct_writes::check(trigger);
         request_digest::fill_in(&mut row);
         estimate::round_up(&mut row);
         let project = project::assign(trigger, &mut row);
         set_priority(trigger, &mut row);
-        let has_key = concurrency_keys::prepare(&mut row);
+        let has_key = is_turn || concurrency_keys::prepare(&mut row);
         set_lane(trigger, &mut row, project, has_key);
         set_status(trigger, &mut row);
         set_creator(&mut row);

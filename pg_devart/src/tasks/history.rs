@@ -3,8 +3,6 @@
 //! Native triggers, because they run three times in the life of every task: written in PL/pgSQL
 //! they cost more than the claim and the completion together.
 
-use std::cell::RefCell;
-
 use devart_core::status::TaskStatus;
 use devart_core::status_change::{Asking, Consequences, Dependents, Message, consequences};
 use pgrx::AllocatedByRust;
@@ -15,8 +13,8 @@ use pgrx::prelude::*;
 
 use super::events::{self, Event};
 use super::{
-    batch, concurrency_keys, dependents, finished, next_mover, reports, runs, sandboxes, trust,
-    waits,
+    batch, concurrency_keys, customers, dependents, finished, next_mover, reports, runs, sandboxes,
+    trust, waits,
 };
 use crate::direct_writes;
 use crate::money::retried;
@@ -117,11 +115,14 @@ mod devart_private {
         trigger: &'a PgTrigger<'a>,
     ) -> Result<Option<PgHeapTuple<'a, AllocatedByRust>>, ErrorReport> {
         spi::as_owner(trigger, || {
-            let (tasks, children, with_key) = begin_history(trigger);
+            let mut of_customers = customers::NewTasks::default();
+            let (tasks, children, with_key) = begin_history(trigger, &mut of_customers);
             spi::connect(|session| {
+                of_customers.record(session);
                 begin_lines(session, children);
                 follow_up_on_new(session, trigger, &tasks);
                 concurrency_keys::enter(session, with_key);
+                of_customers.create_budgets(session);
             });
         });
         Ok(None)
@@ -153,17 +154,21 @@ fn follow_key(trigger: &PgTrigger, old: &NewRow, new: &NewRow, change: (TaskStat
 }
 
 /// Gives the new tasks, the ids of those with a parent, and of those with a concurrency key.
-fn begin_history(trigger: &PgTrigger) -> (Vec<Event>, Vec<Uuid>, Vec<Uuid>) {
+fn begin_history(
+    trigger: &PgTrigger,
+    of_customers: &mut customers::NewTasks,
+) -> (Vec<Event>, Vec<Uuid>, Vec<Uuid>) {
     let keys_exist = concurrency_keys::exist();
-    let with_key = RefCell::new(Vec::<Uuid>::new());
-    let children = RefCell::new(Vec::new());
+    let (mut children, mut with_key) = (Vec::new(), Vec::new());
     let tasks = transition::read_new(trigger, |row| {
+        if customers::are_handled_by(trigger) {
+            of_customers.add(row);
+        }
         if row.get::<Uuid>(c"parent_task_id").is_some() {
-            let id = row.required(c"id");
-            children.borrow_mut().push(id);
+            children.push(row.required(c"id"));
         }
         if keys_exist && row.get::<String>(c"concurrency_key").is_some() {
-            with_key.borrow_mut().push(row.required(c"id"));
+            with_key.push(row.required(c"id"));
         }
         let status: Label = row.required(c"status");
         let lease = || row.get(c"lease_token").zip(row.get(c"lease_expires_at"));
@@ -179,7 +184,7 @@ fn begin_history(trigger: &PgTrigger) -> (Vec<Event>, Vec<Uuid>, Vec<Uuid>) {
         }
     });
     events::append(&tasks);
-    (tasks, children.into_inner(), with_key.into_inner())
+    (tasks, children, with_key)
 }
 
 /// Notes from whom new tasks descend, whose budgets apply to them, too

@@ -10,6 +10,7 @@ mod complete;
 mod concurrency_keys;
 mod concurrency_limit;
 mod cursors;
+mod customers;
 mod declined;
 mod dependents;
 mod estimate;

@@ -1,69 +1,90 @@
 -- The customer and the conversation of a task.
 
+drop trigger if exists tasks_assign_customer on devart.tasks;
+drop trigger if exists tasks_record_customer on devart.tasks;
+drop function if exists devart_private.assign_customer();
+
+-- The customer and the conversation's concurrency key of a new task, for tasks_before_insert.
 -- Errors: 22023.
-create or replace function devart_private.assign_customer()
-returns trigger language plpgsql security definer
+create or replace function devart_private.customer_of_new_task(
+    p_customer text, p_conversation text, p_parent_task_id uuid, p_run_id uuid,
+    p_concurrency_key text, p_concurrency_limit int, out customer text, out concurrency_key text
+)
+language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
     v_inherited text;
 begin
-    perform devart_private.check_length('customer', new.customer, 200);
-    if new.workflow_run_id is not null then
-        select r.customer into v_inherited from devart.workflow_runs r
-        where r.id = new.workflow_run_id;
-    elsif new.parent_task_id is not null then
-        select t.customer into v_inherited from devart.tasks t where t.id = new.parent_task_id;
+    perform devart_private.check_length('customer', p_customer, 200);
+    if p_run_id is not null then
+        select r.customer into v_inherited from devart.workflow_runs r where r.id = p_run_id;
+    elsif p_parent_task_id is not null then
+        select t.customer into v_inherited from devart.tasks t where t.id = p_parent_task_id;
     end if;
     -- The policies refuse a parent that the caller cannot see, without revealing its customer.
-    if new.customer <> v_inherited and devart_private.may_see_task(new.parent_task_id) then
+    if p_customer <> v_inherited and devart_private.may_see_task(p_parent_task_id) then
         perform devart_private.refuse_argument('customer', 'must be that of the parent task');
     end if;
-    new.customer := coalesce(v_inherited, new.customer);
-    if new.conversation is not null then
-        perform devart_private.check_length('conversation', new.conversation, 200);
-        if num_nonnulls(new.parent_task_id, new.concurrency_key, new.concurrency_limit) > 0 then
+    customer := coalesce(v_inherited, p_customer);
+    if p_conversation is not null then
+        perform devart_private.check_length('conversation', p_conversation, 200);
+        if num_nonnulls(p_parent_task_id, p_concurrency_key, p_concurrency_limit) > 0 then
             perform devart_private.refuse_argument('conversation',
                 'cannot be combined with parent_task_id, concurrency_key or concurrency_limit');
         end if;
-        new.concurrency_key := devart_private.conversation_key(new.conversation);
+        concurrency_key := devart_private.conversation_key(p_conversation);
+    end if;
+end
+$$;
+
+-- Lists a new task under its customer and in its conversation, for tasks_after_insert.
+-- Errors: those of add_turn.
+create or replace function devart_private.record_customer_task(p_task_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_task devart.tasks;
+begin
+    select t.* into v_task from devart.tasks t where t.id = p_task_id;
+    if v_task.customer is not null then
+        insert into devart_private.customer_tasks (task_id, project_id, customer)
+        values (v_task.id, v_task.project_id, v_task.customer);
+    end if;
+    if v_task.conversation is not null then
+        perform devart_private.add_turn(v_task);
+    end if;
+end
+$$;
+
+-- Errors: 55000.
+create or replace function devart_private.keep_customer()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if (new.customer, new.conversation) is distinct from (old.customer, old.conversation) then
+        perform devart_private.refuse_argument(
+            'customer', 'and conversation cannot be changed', '55000');
     end if;
     return new;
 end
 $$;
--- By its name it runs before tasks_before_insert, which reads the concurrency key.
-create or replace trigger tasks_assign_customer before insert on devart.tasks
-    for each row when (
-        num_nonnulls(new.customer, new.conversation, new.parent_task_id, new.workflow_run_id) > 0)
-    execute function devart_private.assign_customer();
+create or replace trigger tasks_keep_customer before update of customer, conversation
+    on devart.tasks for each row execute function devart_private.keep_customer();
+drop function if exists devart_private.record_customer();
 
--- Errors: those of add_turn, 55000 for a change.
-create or replace function devart_private.record_customer()
-returns trigger language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
+-- Whether a customer may be waiting for the task. Its model calls skip the gateway's pause.
+create or replace function devart_private.is_customers_task(p_task_id uuid)
+returns boolean language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
 begin
-    if tg_op = 'UPDATE' then
-        if (new.customer, new.conversation) is distinct from (old.customer, old.conversation) then
-            perform devart_private.refuse_argument(
-                'customer', 'and conversation cannot be changed', '55000');
-        end if;
-        return new;
-    end if;
-    if new.customer is not null then
-        insert into devart_private.customer_tasks (task_id, project_id, customer)
-        values (new.id, new.project_id, new.customer);
-    end if;
-    if new.conversation is not null then
-        perform devart_private.add_turn(new);
-    end if;
-    return null;
+    return exists (
+        select from devart.tasks t
+        where t.id = p_task_id and coalesce(t.customer, t.conversation) is not null);
 end
 $$;
-create or replace trigger tasks_record_customer after insert on devart.tasks
-    for each row when (coalesce(new.customer, new.conversation) is not null)
-    execute function devart_private.record_customer();
-create or replace trigger tasks_keep_customer before update of customer, conversation
-    on devart.tasks for each row execute function devart_private.record_customer();
 
 -- For find_tasks: the query for the newest tasks of a conversation, or else of a customer.
 create or replace function devart_private.newest_tasks_of_customer(

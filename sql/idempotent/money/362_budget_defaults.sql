@@ -23,18 +23,22 @@ begin
 end
 $$;
 
--- A copy of a task gets the budget that the original's creator gave it, up to the default.
-create or replace function devart_private.budget_new_tasks()
-returns trigger language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
+drop trigger if exists tasks_get_budgets on devart.tasks;
+drop function if exists devart_private.budget_new_tasks();
+
+-- Creates the budgets of new tasks without a parent, and of their customers, for
+-- tasks_after_insert. A copy gets the budget that the original's creator gave it, up to the default.
+create or replace function devart_private.create_default_budgets(p_task_ids uuid[])
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 declare
     v_task record;
 begin
     for v_task in
         select t.id, t.project_id, t.customer, t.replay_of, p.task_budget_usd as usd
-        from new_tasks t join devart.projects p on p.id = t.project_id
-        where t.parent_task_id is null and (
-            p.task_budget_usd is not null or t.replay_of is not null or t.customer is not null)
+        from devart.tasks t join devart.projects p on p.id = t.project_id
+        where t.id = any (p_task_ids)
         order by t.customer
     loop
         perform devart_private.customer_budget(v_task.project_id, v_task.customer);
@@ -49,12 +53,8 @@ begin
         where l.usd is not null
         on conflict (scope, scope_id) do nothing;
     end loop;
-    return null;
 end
 $$;
-create or replace trigger tasks_get_budgets after insert on devart.tasks
-    referencing new table as new_tasks
-    for each statement execute function devart_private.budget_new_tasks();
 
 -- Gives a new task its creator's budget. Calling it again changes nothing. Errors: 22023.
 create or replace function devart_private.give_task_budget(p_task_id uuid, p_usd numeric)

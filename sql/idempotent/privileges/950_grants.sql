@@ -455,7 +455,7 @@ grant execute on function
     devart_private.record_refused_call, devart_private.note_client_left,
     devart_private.release_unsent_calls, devart_private.use_provider_objects,
     devart_private.begin_model_calls, devart_private.finish_model_calls,
-    devart_private.missing_request_parts,
+    devart_private.missing_request_parts, devart_private.is_customers_task,
     devart_private.begin_model_call, devart_private.renew_model_calls,
     devart_private.finish_model_call, devart_private.gateway_models, devart_private.is_ready(),
     devart_private.readiness(text[])

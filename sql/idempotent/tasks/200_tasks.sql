@@ -7,13 +7,14 @@ set search_path = pg_catalog, pg_temp as $$
     select coalesce(array_agg(distinct c order by c), '{}') from unnest(p_capabilities) c
 $$;
 
--- Native: pg_devart/src/tasks/arrival.rs and history.rs.
+-- Native: pg_devart/src/tasks/arrival.rs and history.rs. The argument says that this schema has
+-- the functions that customers.rs calls.
 create or replace trigger tasks_before_insert before insert on devart.tasks
-    for each row execute function devart_private.tasks_before_insert();
+    for each row execute function devart_private.tasks_before_insert('customers');
 
 create or replace trigger tasks_after_insert after insert on devart.tasks
     referencing new table as new_tasks
-    for each statement execute function devart_private.tasks_after_insert();
+    for each statement execute function devart_private.tasks_after_insert('customers');
 
 -- Native: pg_devart/src/tasks/arrival.rs.
 -- Errors: 22023 run_at is no sensible time, 55000 needs_approval is taken back.

@@ -399,6 +399,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("devart_agent", "select devart.start_task('{message}')"),
     ("devart_owner", "select devart.equip_new_task(t.id, null, null), devart_private.cancel_by_token(t.id, a.token)
         from devart.create_task('turn', customer => 'a', conversation => 'c', idempotency_key => 'turn') t, devart.create_access_token(t.id) a"),
+    ("service_role", "update devart.tasks t set customer = t.customer where t.title operator(pg_catalog.=) 'turn'"),
     ("devart_agent", "select devart.sleep_until(t.id, '{token}', now()),
             devart.await_children(t.id, '{token}')
         from devart.tasks t where t.id = '{message}'"),
@@ -517,7 +518,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("service_role", "select devart.cancel_task(t.id) from devart.tasks t where t.title = 'calls a model'"),
     ("authenticated", "select devart.test_model(m.id), devart.update_model_prices() from devart.models m"),
     ("devart_owner", "select devart_private.report_gateway(m.id, '{}'), devart_private.note_client_left(m.id),
-            devart_private.model_retirement(m.id),
+            devart_private.model_retirement(m.id), devart_private.is_customers_task(m.id),
             devart_private.finish_model_test(m.id, null, null),
             devart_private.use_provider_objects(null, k.key_id, k.key_sha256, '[]', m.id),
             devart_private.record_refused_call(null, k.key_id, k.key_sha256, 'm', 'chat', false, 404, 'e')

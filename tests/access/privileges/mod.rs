@@ -674,6 +674,7 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "gateway_tool_connection",
         "gateway_tool_servers",
         "gateway_tools",
+        "is_customers_task",
         "is_ready",
         "lock_tool_grant",
         "missing_request_parts",
