@@ -7,6 +7,7 @@ mod billing;
 mod budgets;
 mod clients;
 mod crashes;
+mod crowds;
 mod customers;
 mod deployments;
 mod gemini;

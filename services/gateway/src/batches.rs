@@ -18,7 +18,7 @@ const SLOW_BATCH: Duration = Duration::from_millis(100);
 /// many calls are long ones, and would each take a transaction of their own without the pause.
 const CALLS_WITHOUT_PAUSE: usize = 500;
 const PAUSE_PER_CALL: Duration = Duration::from_micros(100);
-const LONGEST_PAUSE: Duration = Duration::from_millis(100);
+pub const LONGEST_PAUSE: Duration = Duration::from_millis(100);
 
 /// The error of a statement, which all calls of its batch may share.
 pub type SharedError = Arc<sqlx::Error>;
@@ -44,7 +44,12 @@ enum Outcome<S: Statement> {
     Failed(SharedError),
 }
 
-type Queued<S> = (<S as Statement>::Call, oneshot::Sender<Outcome<S>>);
+struct Queued<S: Statement> {
+    call: S::Call,
+    /// It ends the pause before its batch.
+    is_urgent: bool,
+    outcome: oneshot::Sender<Outcome<S>>,
+}
 
 /// The queue of one statement.
 pub struct Batches<S: Statement> {
@@ -60,23 +65,24 @@ impl<S: Statement> Batches<S> {
         let (queue, mut queued) = mpsc::unbounded_channel();
         let shared = Arc::clone(&statement);
         tokio::spawn(async move {
-            let mut batch = Vec::new();
-            while queued.recv_many(&mut batch, LARGEST_BATCH).await > 0 {
-                let (pause, started) = (pause(batch.len(), in_flight()), Instant::now());
-                let running = tokio::spawn(run(Arc::clone(&shared), std::mem::take(&mut batch)));
+            let mut pause_end = Instant::now();
+            while let Some(batch) = next_batch(&mut queued, pause_end).await {
+                pause_end = Instant::now() + pause(batch.len(), in_flight());
+                let running = tokio::spawn(run(Arc::clone(&shared), batch));
                 let _ = tokio::time::timeout(SLOW_BATCH, running).await;
-                if started.elapsed() < pause {
-                    tokio::time::sleep_until(started + pause).await;
-                }
             }
         });
         Self { statement, queue }
     }
 
     /// Runs the call with the next batch, and again alone if that is rolled back.
-    pub async fn together(&self, call: S::Call) -> Result<S::Answer, SharedError> {
+    pub async fn together(&self, call: S::Call, is_urgent: bool) -> Result<S::Answer, SharedError> {
         let (sender, outcome) = oneshot::channel();
-        let _ = self.queue.send((call, sender));
+        let _ = self.queue.send(Queued {
+            call,
+            is_urgent,
+            outcome: sender,
+        });
         match outcome.await.map_err(|_| sqlx::Error::WorkerCrashed)? {
             Outcome::Answered(answer) => Ok(answer),
             Outcome::Returned(call) => self.alone(call).await,
@@ -91,6 +97,27 @@ impl<S: Statement> Batches<S> {
     }
 }
 
+/// Collects calls until the pause ends, the batch is full, or an urgent call arrives.
+async fn next_batch<S: Statement>(
+    queued: &mut mpsc::UnboundedReceiver<Queued<S>>,
+    pause_end: Instant,
+) -> Option<Vec<Queued<S>>> {
+    let mut batch = Vec::new();
+    let mut added = queued.recv_many(&mut batch, LARGEST_BATCH).await;
+    while added > 0 && Instant::now() < pause_end && !batch.iter().any(|it| it.is_urgent) {
+        // Without room, nothing is added.
+        let room = LARGEST_BATCH - batch.len();
+        let more = tokio::time::timeout_at(pause_end, queued.recv_many(&mut batch, room));
+        added = more.await.unwrap_or(0);
+    }
+    (!batch.is_empty()).then_some(batch)
+}
+
+/// Whether batches pause with this many calls in flight.
+pub fn is_crowded(in_flight: usize) -> bool {
+    in_flight > CALLS_WITHOUT_PAUSE
+}
+
 fn pause(batch: usize, in_flight: usize) -> Duration {
     let calls = in_flight.saturating_sub(CALLS_WITHOUT_PAUSE) as u32;
     match batch {
@@ -100,7 +127,8 @@ fn pause(batch: usize, in_flight: usize) -> Duration {
 }
 
 async fn run<S: Statement>(statement: Arc<S>, batch: Vec<Queued<S>>) {
-    let (calls, senders): (Vec<_>, Vec<_>) = batch.into_iter().unzip();
+    let (calls, senders): (Vec<_>, Vec<_>) =
+        batch.into_iter().map(|it| (it.call, it.outcome)).unzip();
     metrics::counter!("devart_gateway_batches_total", "stage" => S::STAGE).increment(1);
     metrics::counter!("devart_gateway_batched_calls_total", "stage" => S::STAGE)
         .increment(calls.len() as u64);
@@ -172,9 +200,36 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn an_urgent_call_or_a_full_batch_ends_the_pause() {
+        let (queue, mut queued) = mpsc::unbounded_channel::<Queued<Double>>();
+        let add = |is_urgent| {
+            let outcome = oneshot::channel().0;
+            assert!(
+                queue
+                    .send(Queued {
+                        call: 1,
+                        is_urgent,
+                        outcome
+                    })
+                    .is_ok()
+            );
+        };
+        let pause_end = Instant::now() + Duration::from_secs(3600);
+        for (ordinary, is_last_urgent) in [(2, true), (LARGEST_BATCH - 1, false)] {
+            let mut batch = Box::pin(next_batch(&mut queued, pause_end));
+            for _ in 0..ordinary {
+                add(false);
+                assert!(futures::poll!(&mut batch).is_pending());
+            }
+            add(is_last_urgent);
+            assert_eq!(batch.await.map(|it| it.len()), Some(ordinary + 1));
+        }
+    }
+
+    #[tokio::test]
     async fn waiting_calls_share_batches_and_get_their_own_answers() {
         let batches = Batches::start(Double::default(), || 0);
-        let answers = join_all((0..70).map(|it| batches.together(it))).await;
+        let answers = join_all((0..70).map(|it| batches.together(it, false))).await;
         assert!(answers.into_iter().flatten().eq((0..140).step_by(2)));
         assert_eq!(sizes(&batches), [64, 6]);
     }
@@ -182,7 +237,8 @@ mod tests {
     #[tokio::test]
     async fn a_batch_that_may_have_committed_is_not_repeated() {
         let batches = Batches::start(Double::default(), || 0);
-        let answers = join_all([LOSES_THE_CONNECTION, 1].map(|it| batches.together(it))).await;
+        let answers =
+            join_all([LOSES_THE_CONNECTION, 1].map(|it| batches.together(it, false))).await;
         assert!(answers.iter().all(Result::is_err));
         assert_eq!(sizes(&batches), [2]);
     }
@@ -194,10 +250,10 @@ mod tests {
             while sizes(&batches).is_empty() {
                 tokio::task::yield_now().await;
             }
-            batches.together(2).await
+            batches.together(2, false).await
         };
         let answer = tokio::select! {
-            answer = batches.together(NEVER_ENDS) => answer,
+            answer = batches.together(NEVER_ENDS, false) => answer,
             answer = next => answer,
         };
         assert_eq!(answer.ok(), Some(4));

@@ -8,7 +8,7 @@ use axum::response::{IntoResponse, Response};
 use rust_decimal::Decimal;
 use uuid::Uuid;
 
-use crate::batches::SharedError;
+use crate::batches::{self, SharedError};
 use crate::conversation::Conversation;
 use crate::error::GatewayError;
 use crate::incoming::{Call, Client};
@@ -19,7 +19,7 @@ use crate::settlement::Held;
 use crate::state::Gateway;
 use crate::store::{Replay, Verdict};
 use crate::unsent::Ticket;
-use crate::{observe, wire};
+use crate::{observe, tags, wire};
 
 /// Between two requests for admission, doubling from the first to the last.
 const FIRST_PAUSE: Duration = Duration::from_millis(20);
@@ -30,11 +30,12 @@ impl Call {
     pub async fn run(self, gateway: Arc<Gateway>, mut client: Client) {
         let identity = self.caller.task_id.map(|_| self.request.identity());
         let identity = identity.as_ref();
+        let is_urgent = self.is_urgent(&gateway).await;
         let (mut failed, mut failure) = (Vec::new(), None);
         let response = loop {
             let ticket = Ticket::issue();
             let admission = match self
-                .admit(&gateway, ticket.id, identity, &failed, &client)
+                .admit(&gateway, ticket.id, identity, &failed, &client, is_urgent)
                 .await
             {
                 Ok(Verdict::Admitted(admission)) => admission,
@@ -61,7 +62,7 @@ impl Call {
             // A test calls each deployment, and ends at the first that fails.
             let is_test = self.test_of.is_some();
             let tests_another = is_test && admission.has_alternative;
-            let held = Held::new(&gateway, &self.request, admission);
+            let held = Held::new(&gateway, &self.request, admission, is_urgent);
             match relay::relay(&self, held, &mut client).await {
                 Relayed::Whole(response) if tests_another && response.status().is_success() => (),
                 Relayed::Whole(response) => break response,
@@ -80,6 +81,15 @@ impl Call {
         let _ = client.send(response);
     }
 
+    /// Whether the call is for a customer, and so must not wait for the pause between batches.
+    async fn is_urgent(&self, gateway: &Gateway) -> bool {
+        let Some(task_id) = self.caller.task_id else {
+            return tags::names_customer(&self.request, &self.tags);
+        };
+        batches::is_crowded(gateway.in_flight.count())
+            && gateway.store.is_customers_task(task_id).await
+    }
+
     /// Asks the database until it decides. A verdict to wait is returned only if the client has left.
     async fn admit(
         &self,
@@ -88,6 +98,7 @@ impl Call {
         identity: Option<&Identity>,
         failed: &[Uuid],
         client: &Client,
+        is_urgent: bool,
     ) -> Result<Verdict, SharedError> {
         let conversation = Conversation::of(&self.request, self.caller.task_id.is_some());
         let (store, mut pause) = (&gateway.store, FIRST_PAUSE);
@@ -99,7 +110,7 @@ impl Call {
             && !may_repeat
             && self.other_models.is_empty()
             && let Some(verdict) = store
-                .begin_in_batch(self, ticket, identity, &conversation)
+                .begin_in_batch(self, ticket, identity, &conversation, is_urgent)
                 .await?
         {
             return Ok(verdict);

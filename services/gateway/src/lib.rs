@@ -41,6 +41,7 @@ mod state;
 mod store;
 mod tags;
 mod tools;
+mod traffic;
 mod turn;
 mod unmetered;
 mod unsent;

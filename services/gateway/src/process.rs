@@ -6,10 +6,18 @@ use devart_kit::{memory, shutdown, telemetry};
 
 use crate::config::Config;
 use crate::providers::Providers;
+use crate::traffic::TRAFFIC;
 
 /// Runs the gateway until a signal stops it.
-#[tokio::main]
-pub async fn main() -> anyhow::Result<()> {
+pub fn main() -> anyhow::Result<()> {
+    tokio::runtime::Builder::new_multi_thread()
+        .enable_all()
+        .on_thread_park(|| TRAFFIC.let_events_collect())
+        .build()?
+        .block_on(run())
+}
+
+async fn run() -> anyhow::Result<()> {
     memory::give_big_blocks_back();
     memory::keep_spare_memory();
     install_ring();

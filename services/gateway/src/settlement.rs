@@ -34,18 +34,26 @@ pub struct Held {
     pub flight: Flight,
     /// The gateway added the option to drop thinking blocks.
     pub dropped_thinking: bool,
+    /// A customer waits for it.
+    is_urgent: bool,
     started: Instant,
     first_byte: Option<Duration>,
 }
 
 impl Held {
-    pub fn new(gateway: &Arc<Gateway>, request: &Arc<ModelRequest>, admission: Admission) -> Self {
+    pub fn new(
+        gateway: &Arc<Gateway>,
+        request: &Arc<ModelRequest>,
+        admission: Admission,
+        is_urgent: bool,
+    ) -> Self {
         Self {
             flight: gateway.in_flight.add(admission.call_id),
             gateway: Arc::clone(gateway),
             request: Arc::clone(request),
             admission,
             dropped_thinking: false,
+            is_urgent,
             started: Instant::now(),
             first_byte: None,
         }
@@ -53,7 +61,8 @@ impl Held {
 
     /// The provider has sent a part of its response's body.
     pub fn note_byte(&mut self) {
-        self.first_byte.get_or_insert(self.started.elapsed());
+        self.first_byte
+            .get_or_insert_with(|| self.started.elapsed());
     }
 
     /// The ending of a call that the provider has worked on. `response`: as much of it as there is.
@@ -140,7 +149,7 @@ impl Held {
         is_repeated: bool,
     ) -> Result<Option<Decimal>, SharedError> {
         let (store, call_id) = (&self.gateway.store, self.admission.call_id);
-        let finished = store.finish(call_id, &self.request, ending, is_repeated);
+        let finished = store.finish(call_id, &self.request, ending, is_repeated, self.is_urgent);
         let cost = finished.await?;
         observe::sent(&self.admission.model, self.request.route, ending, cost);
         Ok(cost)

@@ -85,6 +85,11 @@ pub fn named_customer(request: &ModelRequest, tags: &Tags) -> Option<NamedCustom
     })
 }
 
+/// Whether a request names a customer in its header or its body.
+pub fn names_customer(request: &ModelRequest, tags: &Tags) -> bool {
+    tags.contains_key(CUSTOMER_TAG) || named_customer(request, tags).is_some()
+}
+
 fn is_customer(text: &str) -> bool {
     (1..=LONGEST_CUSTOMER).contains(&text.chars().count()) && !text.contains(char::is_control)
 }

@@ -2,6 +2,7 @@
 
 mod account;
 mod edits;
+mod pace;
 mod stream;
 mod thinking;
 

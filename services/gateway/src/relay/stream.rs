@@ -10,19 +10,21 @@ use tokio::sync::mpsc;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use super::pace::Pace;
 use super::{LARGEST_RESPONSE, abandoned, error_message};
 use crate::deflated::Deflated;
 use crate::ending::{DISCONNECTED, Ending, INTERRUPTED, PROVIDER_ERROR, SUCCEEDED};
 use crate::providers::{self, Provider};
 use crate::settlement::Held;
 use crate::sse::{self, Splitter};
+use crate::traffic::{Counted, TRAFFIC};
 use crate::wire::{self, Event, Reply};
 
 /// How many chunks may wait for a slow client before the provider has to.
 const BUFFERED_CHUNKS: usize = 8;
 
-/// Events that follow each other more closely reach the client in one write.
-const WRITE_INTERVAL: Duration = Duration::from_millis(2);
+/// In bytes. The buffer of unwritten events is reused up to this size.
+const KEPT_BUFFER: usize = 2048;
 
 /// How long a provider may take to end its body after the last event.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
@@ -117,6 +119,7 @@ pub struct Stream {
     peeked: Option<Bytes>,
     /// The events for the next write to the client.
     unsent: Vec<u8>,
+    pace: Pace,
     /// The events so far, if the call can be replayed.
     events: Option<Vec<u8>>,
 }
@@ -134,6 +137,7 @@ impl Stream {
             reply: Reply::new(held.request.route),
             peeked: Some(opened.read.into()),
             unsent: Vec::new(),
+            pace: Pace::default(),
             events: unwanted.as_ref().map(|_| Vec::new()),
             held,
             upstream: opened.upstream,
@@ -212,28 +216,29 @@ impl Stream {
 
     async fn flush(&mut self) {
         if !self.unsent.is_empty() {
-            let events = std::mem::take(&mut self.unsent);
+            let events = Bytes::copy_from_slice(&self.unsent);
+            self.unsent.clear();
+            self.unsent.shrink_to(KEPT_BUFFER);
+            let is_busy = TRAFFIC.is_busy(std::time::Instant::now());
+            self.pace.written(self.reply.output.has_begun(), is_busy);
             // A client that has left is for `abandoned` to judge.
-            let _ = self.client.send(Ok(events.into())).await;
+            let _ = self.client.send(Ok(events)).await;
         }
     }
 
     async fn read_events(&mut self) -> End {
         let (mut splitter, mut bytes) = (Splitter::default(), 0);
-        let mut next_write = Instant::now();
-        let mut timer = pin!(tokio::time::sleep_until(next_write));
+        let mut counted = Counted::default();
+        let mut timer = pin!(tokio::time::sleep(Duration::ZERO));
         loop {
-            if !self.unsent.is_empty() && Instant::now() >= next_write {
-                self.flush().await;
-                next_write = Instant::now() + WRITE_INTERVAL;
-            } else if !self.unsent.is_empty() && timer.deadline() != next_write {
-                timer.as_mut().reset(next_write);
-            }
             let chunk = match self.peeked.take().filter(|it| !it.is_empty()) {
                 Some(peeked) => Ok(Some(peeked)),
                 None => tokio::select! {
                     chunk = self.upstream.chunk() => chunk,
-                    () = &mut timer, if !self.unsent.is_empty() => continue,
+                    () = &mut timer, if !self.unsent.is_empty() => {
+                        self.flush().await;
+                        continue;
+                    }
                 },
             };
             let chunk = match chunk {
@@ -247,6 +252,7 @@ impl Stream {
                 return End::Cut("it is too large".to_owned());
             }
             splitter.push(&chunk);
+            let earlier = self.unsent.len();
             while let Some(event) = splitter.next_event() {
                 self.keep(&event);
                 match self.reply.push(&sse::data(&event)) {
@@ -255,6 +261,17 @@ impl Stream {
                     // The gateway asked for it; clients that did not expect a choice in each chunk.
                     Event::OnlyUsage if !self.held.request.wants_usage => (),
                     Event::OnlyUsage | Event::Other => self.unsent.extend_from_slice(&event),
+                }
+            }
+            if self.unsent.len() > earlier {
+                let now = Instant::now();
+                TRAFFIC.count(&mut counted, now.into_std());
+                match self.pace.wait_until(now) {
+                    None => self.flush().await,
+                    Some(deadline) if deadline != timer.deadline() => {
+                        timer.as_mut().reset(deadline)
+                    }
+                    Some(_) => (),
                 }
             }
         }

@@ -12,11 +12,12 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use sqlx::types::Json;
 use time::OffsetDateTime;
+use tokio::sync::Semaphore;
 use uuid::Uuid;
 
 use self::batched::{Begin, Ended, Finish};
 use self::parts::Parts;
-use crate::batches::{Batches, SharedError};
+use crate::batches::{Batches, LONGEST_PAUSE, SharedError};
 use crate::conversation::Conversation;
 use crate::credential::Credential;
 use crate::ending::Ending;
@@ -36,6 +37,7 @@ const MODELS: &str = "select devart_private.gateway_models($1, $2, $3, $4)";
 const USE_OBJECTS: &str = "select devart_private.use_provider_objects($1, $2, $3, $4, $5)";
 const REFUSED: &str = "select devart_private.record_refused_call($1, $2, $3, $4, $5, $6, $7, $8)";
 const CLIENT_LEFT: &str = "select devart_private.note_client_left($1)";
+const IS_FOR_CUSTOMER: &str = "select devart_private.is_customers_task($1)";
 const REPORT: &str = "select devart_private.report_gateway($1, $2, $3)";
 const FINISH_TEST: &str = "select devart_private.finish_model_test($1, $2, $3)";
 
@@ -44,6 +46,9 @@ const LARGEST_BATCHED_CALL: usize = 1 << 20;
 
 /// In bytes. Sending this much is cheaper than asking which parts are missing.
 const LARGEST_SENT_WHOLE: usize = 32 << 10;
+
+/// How many connections may look up tasks at once. The batches need the others.
+const MOST_LOOKUPS: usize = 2;
 
 /// The SQLSTATE when parts that were left out have been deleted since.
 const PARTS_DELETED: &str = "DV412";
@@ -125,6 +130,7 @@ pub struct Store {
     kinds: Arc<Value>,
     admissions: Arc<Batches<Begin>>,
     settlements: Arc<Batches<Finish>>,
+    lookups: Arc<Semaphore>,
     pub hold_seconds: f64,
 }
 
@@ -144,10 +150,28 @@ impl Store {
         Self {
             admissions: Arc::new(Batches::start(begin, in_flight.clone())),
             settlements: Arc::new(Batches::start(Finish(pool.clone()), in_flight)),
+            lookups: Arc::new(Semaphore::new(MOST_LOOKUPS)),
             pool,
             kinds,
             hold_seconds,
         }
+    }
+
+    /// Whether a task has a customer or a conversation. False if the database fails or is slower
+    /// than the pause that the answer could save.
+    pub async fn is_customers_task(&self, task_id: Uuid) -> bool {
+        let found = async {
+            let permit = Arc::clone(&self.lookups).acquire_owned().await.ok()?;
+            let pool = self.pool.clone();
+            // In a task of its own, so that the timeout does not cost the connection.
+            let found = tokio::spawn(async move {
+                let query = sqlx::query_scalar(IS_FOR_CUSTOMER).bind(task_id);
+                let _permit = permit;
+                query.fetch_one(OneTrip::Alone(&pool)).await.ok()
+            });
+            found.await.ok()?
+        };
+        tokio::time::timeout(LONGEST_PAUSE, found).await == Ok(Some(true))
     }
 
     /// Asks for admission together with other calls. `None`: [`Store::begin`] must decide.
@@ -157,9 +181,10 @@ impl Store {
         ticket: Uuid,
         identity: Option<&Identity>,
         conversation: &Conversation,
+        is_urgent: bool,
     ) -> Result<Option<Verdict>, SharedError> {
         let request = Begin::request(call, ticket, identity, conversation);
-        let answer = self.admissions.together(request).await?;
+        let answer = self.admissions.together(request, is_urgent).await?;
         Ok(answer.as_ref().map(Verdict::read).transpose()?)
     }
 
@@ -230,6 +255,7 @@ impl Store {
         request: &ModelRequest,
         ending: &Arc<Ending>,
         is_repeated: bool,
+        is_urgent: bool,
     ) -> Result<Option<Decimal>, SharedError> {
         let parts = Parts::of(request);
         let mut missing = match request.size() > LARGEST_SENT_WHOLE && !is_repeated {
@@ -244,7 +270,7 @@ impl Store {
             };
             let cost = match is_repeated || ended.size() > LARGEST_BATCHED_CALL {
                 true => self.settlements.alone(ended).await,
-                false => self.settlements.together(ended).await,
+                false => self.settlements.together(ended, is_urgent).await,
             };
             let error = cost.as_ref().err().and_then(|it| it.as_database_error());
             let is_deleted = error.is_some_and(|it| it.code().as_deref() == Some(PARTS_DELETED));

@@ -36,7 +36,7 @@ impl Assembler for Completion {
                 .and_then(|it| it.get_mut("content"))
         {
             content.push_str(&text);
-            output.count(&text.into());
+            output.count_bytes(text.len());
             return true;
         }
         (self.frame, self.text_choice) = ([head.into(), tail], None);

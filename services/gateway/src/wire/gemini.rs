@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
+use serde::de::IgnoredAny;
 use serde_json::Value;
 use serde_json::value::RawValue;
 
@@ -18,6 +19,8 @@ pub struct Response {
     candidates: BTreeMap<u64, Candidate>,
     /// The current event's parts as text.
     raw: RawEvent,
+    /// The usage in the latest event that was not parsed, until it is put into `head`.
+    usage: String,
 }
 
 #[derive(Default)]
@@ -51,13 +54,82 @@ struct RawContent {
     parts: Vec<Box<RawValue>>,
 }
 
+/// An event that may only add text to one candidate, and report usage.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+struct TextEvent<'a> {
+    candidates: [TextCandidate; 1],
+    usage_metadata: Option<&'a RawValue>,
+    model_version: Option<&'a str>,
+    response_id: Option<&'a str>,
+    create_time: Option<&'a str>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct TextCandidate {
+    content: TextContent,
+    index: Option<u64>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct TextContent {
+    parts: [TextPart; 1],
+    #[serde(rename = "role")]
+    _role: Option<IgnoredAny>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct TextPart {
+    text: String,
+    thought: Option<Value>,
+}
+
+impl Response {
+    /// Continues a text, if the event says nothing else that is new. Returns the added bytes.
+    fn append(&mut self, event: TextEvent) -> Option<usize> {
+        let is_known = |(name, new): (&str, Option<&str>)| {
+            new.is_none() || new == self.head.get(name).and_then(Value::as_str)
+        };
+        let labels = [
+            ("modelVersion", event.model_version),
+            ("responseId", event.response_id),
+            ("createTime", event.create_time),
+        ];
+        labels.into_iter().all(is_known).then_some(())?;
+        let [new] = event.candidates;
+        let [part] = new.content.parts;
+        let candidate = self.candidates.get_mut(&new.index.unwrap_or(0))?;
+        let text = candidate.growing_text(part.thought.as_ref())?;
+        text.push_str(&part.text);
+        if let Some(usage) = event.usage_metadata {
+            usage.get().clone_into(&mut self.usage);
+        }
+        Some(part.text.len())
+    }
+
+    fn take_usage(&mut self) {
+        if let Ok(usage) = serde_json::from_str(&std::mem::take(&mut self.usage)) {
+            self.head.insert("usageMetadata".to_owned(), usage);
+        }
+    }
+}
+
 impl Assembler for Response {
-    fn push_text(&mut self, data: &str, _output: &mut Output) -> bool {
+    fn push_text(&mut self, data: &str, output: &mut Output) -> bool {
+        let event = serde_json::from_str(data).ok();
+        if let Some(bytes) = event.and_then(|it| self.append(it)) {
+            output.count_bytes(bytes);
+            return true;
+        }
         self.raw = serde_json::from_str(data).unwrap_or_default();
         false
     }
 
     fn push(&mut self, mut event: Object, output: &mut Output) -> Event {
+        self.take_usage();
         let candidates = take_objects(&mut event, "candidates");
         let raw = std::mem::take(&mut self.raw).candidates;
         for (mut new, raw) in candidates.into_iter().zip(raw) {
@@ -90,7 +162,8 @@ impl Assembler for Response {
         }
     }
 
-    fn finish(self: Box<Self>) -> String {
+    fn finish(mut self: Box<Self>) -> String {
+        self.take_usage();
         if self.candidates.is_empty() {
             return Value::from(self.head).to_string();
         }
@@ -110,13 +183,21 @@ impl Candidate {
         let Some(text) = text.filter(|_| is_plain) else {
             return self.parts.push(Part::Whole(raw.to_owned()));
         };
-        if let Some(Part::Growing(last)) = self.parts.last_mut()
-            && last.get("thought") == part.get("thought")
-            && let Some(Value::String(earlier)) = last.get_mut("text")
-        {
+        if let Some(earlier) = self.growing_text(part.get("thought")) {
             earlier.push_str(text);
         } else if !text.is_empty() {
             self.parts.push(Part::Growing(part));
+        }
+    }
+
+    /// The text of the last part, if more text of this kind continues it.
+    fn growing_text(&mut self, thought: Option<&Value>) -> Option<&mut String> {
+        match self.parts.last_mut()? {
+            Part::Growing(last) if last.get("thought") == thought => match last.get_mut("text")? {
+                Value::String(text) => Some(text),
+                _ => None,
+            },
+            _ => None,
         }
     }
 

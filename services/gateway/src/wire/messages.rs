@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
+use serde::de::IgnoredAny;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
@@ -26,7 +27,50 @@ pub struct Message {
     blocks: BTreeMap<u64, Object>,
 }
 
+/// An event that may only add text to a block.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct TextEvent<'a> {
+    r#type: &'a str,
+    index: u64,
+    delta: TextDelta,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct TextDelta {
+    #[serde(rename = "type")]
+    _kind: Option<IgnoredAny>,
+    text: Option<String>,
+    thinking: Option<String>,
+    partial_json: Option<String>,
+}
+
+impl Message {
+    fn append(&mut self, event: TextEvent) -> Option<usize> {
+        let delta = event.delta;
+        let (name, text) = match (delta.text, delta.thinking, delta.partial_json) {
+            _ if event.r#type != "content_block_delta" => return None,
+            (Some(text), None, None) => ("text", text),
+            (None, Some(text), None) => ("thinking", text),
+            (None, None, Some(text)) => ("partial_json", text),
+            _ => return None,
+        };
+        let Value::String(earlier) = self.blocks.get_mut(&event.index)?.get_mut(name)? else {
+            return None;
+        };
+        earlier.push_str(&text);
+        Some(text.len())
+    }
+}
+
 impl Assembler for Message {
+    fn push_text(&mut self, data: &str, output: &mut Output) -> bool {
+        let event = serde_json::from_str(data).ok();
+        let bytes = event.and_then(|it| self.append(it));
+        bytes.map(|it| output.count_bytes(it)).is_some()
+    }
+
     fn push(&mut self, mut event: Object, output: &mut Output) -> Event {
         let kind = event.remove("type").unwrap_or_default();
         let index = event.get("index").and_then(Value::as_u64).unwrap_or(0);

@@ -55,9 +55,16 @@ pub struct Output {
 impl Output {
     /// Counts the text in a delta.
     fn count(&mut self, delta: &Value) {
-        let bytes = text_bytes(delta);
+        self.count_bytes(text_bytes(delta));
+    }
+
+    fn count_bytes(&mut self, bytes: usize) {
         self.bytes += bytes;
         self.pieces += u64::from(bytes > 0);
+    }
+
+    pub fn has_begun(&self) -> bool {
+        self.pieces > 0
     }
 
     /// Estimated tokens; each delta has at least one.
@@ -322,6 +329,81 @@ mod tests {
             let again = round_trip(route, &response.to_string());
             assert_eq!(again.parse::<Value>().expect("JSON"), response);
         }
+    }
+
+    /// A member that no shortcut expects makes the assembler parse the whole event.
+    fn assert_shortcut_changes_nothing(route: Endpoint, unexpected: &str, events: &[&str]) {
+        for count in 1..=events.len() {
+            let (mut quick, mut parsed) = (Reply::new(route), Reply::new(route));
+            for event in &events[..count] {
+                let widened = event.replacen('{', &format!("{{{unexpected},"), 1);
+                assert_eq!(quick.push(event), parsed.push(&widened), "{event}");
+            }
+            assert_eq!(quick.output.bytes, parsed.output.bytes);
+            assert_eq!(quick.output.pieces, parsed.output.pieces);
+            let mut parsed = parse(&parsed.finish());
+            parsed.as_object_mut().and_then(|it| it.remove("error"));
+            assert_eq!(parse(&quick.finish()), parsed);
+        }
+    }
+
+    #[test]
+    fn anthropics_deltas_give_the_same_response_without_parsing() {
+        let events = [
+            r#"{"type":"content_block_start","index":0,"content_block":{"thinking":""}}"#,
+            r#"{"type":"content_block_delta","index":0,"delta":{"type":"t","thinking":"H\nm"}}"#,
+            r#"{"type":"content_block_delta","index":0,"delta":{"type":"t","signature":"s"}}"#,
+            r#"{"type":"content_block_delta","index":1,"delta":{"type":"t","text":"a"}}"#,
+            r#"{"type":"content_block_delta","index":1,"delta":{"type":"t","text":"\ud83c"}}"#,
+            r#"{"type":"content_block_delta","index":1,"delta":{"type":"t","text":"\udf89"}}"#,
+            r#"{"type":"content_block_delta","index":1,"delta":{"text":"b","thinking":"c"}}"#,
+            r#"{"type":"content_block_delta","index":2,"delta":{"partial_json":"[1"}}"#,
+            r#"{"type":"content_block_delta","index":2,"delta":{"partial_json":",2]"}}"#,
+            r#"{"type":"error","index":1,"delta":{"text":"no"}}"#,
+        ];
+        assert_shortcut_changes_nothing(Endpoint::Messages, r#""error":null"#, &events);
+    }
+
+    #[test]
+    fn geminis_texts_give_the_same_response_without_parsing() {
+        let event = |part: &str, rest: &str| {
+            format!(r#"{{"candidates":[{{"content":{{"parts":[{part}],"role":"model"}}}}]{rest}}}"#)
+        };
+        let events = [
+            event(r#"{"text":"H","thought":true}"#, r#","responseId":"1""#),
+            event(
+                r#"{"text":"m","thought":true}"#,
+                r#","usageMetadata":{"a":1}"#,
+            ),
+            event(r#"{"text":"a\n"}"#, r#","usageMetadata":{"a":2}"#),
+            event(
+                r#"{"text":"b"}"#,
+                r#","usageMetadata":{"b":3},"responseId":"1""#,
+            ),
+            event(r#"{"text":"c"}"#, ""),
+            event(r#"{"text":"d"}"#, r#","responseId":"2""#),
+            event(r#"{"text":"e"}"#, r#","usageMetadata":{"b":4}"#),
+            event(
+                r#"{"text":"f","thoughtSignature":"s"}"#,
+                r#","usageMetadata":{"b":5}"#,
+            ),
+            event(r#"{"text":"g"}"#, ""),
+        ];
+        let events = events.each_ref().map(String::as_str);
+        assert_shortcut_changes_nothing(Endpoint::GenerateContent, r#""error":null"#, &events);
+    }
+
+    #[test]
+    fn a_responses_deltas_count_the_same_without_parsing() {
+        let events = [
+            r#"{"type":"response.output_text.delta","delta":"a\n\u00e9","logprobs":[]}"#,
+            r#"{"type":"response.function_call_arguments.delta","delta":""}"#,
+            r#"{"type":"response.other.delta","delta":{"text":"b"}}"#,
+            r#"{"type":"response.other.delta","delta":"c","error":{"message":"no"}}"#,
+            r#"{"type":"response.completed","delta":"d"}"#,
+        ];
+        // A repeated member is unexpected, too.
+        assert_shortcut_changes_nothing(Endpoint::Responses, r#""delta":null"#, &events);
     }
 
     #[test]

@@ -1,5 +1,9 @@
 //! Streams of `/v1/responses`.
 
+use std::borrow::Cow;
+
+use serde::Deserialize;
+use serde::de::IgnoredAny;
 use serde_json::{Value, json};
 
 use super::{Assembler, Event, Object, Output, take_object};
@@ -14,7 +18,28 @@ pub struct Response {
     done_items: Vec<Value>,
 }
 
+/// An event that adds text. The last event repeats the text, so it is only counted.
+#[derive(Deserialize)]
+struct Delta<'a> {
+    r#type: &'a str,
+    #[serde(borrow)]
+    delta: Cow<'a, str>,
+    error: Option<IgnoredAny>,
+    response: Option<IgnoredAny>,
+}
+
 impl Assembler for Response {
+    fn push_text(&mut self, data: &str, output: &mut Output) -> bool {
+        let Ok(event) = serde_json::from_str::<Delta>(data) else {
+            return false;
+        };
+        let is_plain = event.r#type.ends_with(".delta") && event.error.or(event.response).is_none();
+        if is_plain {
+            output.count_bytes(event.delta.len());
+        }
+        is_plain
+    }
+
     fn push(&mut self, mut event: Object, output: &mut Output) -> Event {
         output.count(event.get("delta").unwrap_or(&Value::Null));
         if event.contains_key("response") {
