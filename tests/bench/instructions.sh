@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Prints the instructions that one claim and its completion take, in a temporary cluster.
+# Prints the instructions that one claim and its completion take, and those of one create_task, in a
+# temporary cluster.
 # Usage: instructions.sh POSTGRES_BIN_DIR DEVART_PROGRAM [PROJECTS]
 set -euo pipefail
 
@@ -26,21 +27,30 @@ DATABASE_URL=$url "$devart" migrate >/dev/null
 "$bin/psql" -Xq -v ON_ERROR_STOP=1 "$url" -c "$fill" -c "vacuum analyze"
 control stop
 
-statements() {
+claim_and_complete() {
     echo "prepare claim (text) as select set_config('b.task', task_id::text, false)," \
         "set_config('b.lease', lease_token::text, false) from devart.claim_next_task(md5(\$1)::uuid)"
-    echo "prepare complete as select status from devart.complete_task(" \
+    echo "prepare complete as select status as result from devart.complete_task(" \
         "current_setting('b.task')::uuid, current_setting('b.lease')::uuid)"
     for n in $(seq "$1"); do
         printf "execute claim ('%s')\nexecute complete\n" $((n % 200 + 1))
     done
 }
 
+create_task() {
+    echo "prepare create_task as select (devart.create_task('bench')).id as result"
+    for n in $(seq "$1"); do
+        echo "execute create_task"
+    done
+}
+
+# Takes the function that prints the statements, and how many times they run.
 count() {
-    cp -a data "data$1"
-    statements "$1" | "${as_server[@]}" valgrind --tool=cachegrind --cache-sim=no \
-        --cachegrind-out-file=counts "$bin/postgres" --single -D "data$1" postgres >output 2>errors
-    if [ "$(grep -c 'set_config = ' output)" != $((2 * $1)) ] || grep -q ERROR errors; then
+    rm -rf copy
+    cp -a data copy
+    "$1" "$2" | "${as_server[@]}" valgrind --tool=cachegrind --cache-sim=no \
+        --cachegrind-out-file=counts "$bin/postgres" --single -D copy postgres >output 2>errors
+    if [ "$(grep -c 'result = ' output)" != "$2" ] || grep -q ERROR errors; then
         head -n 20 errors >&2
         return 1
     fi
@@ -48,6 +58,8 @@ count() {
 }
 
 # The difference leaves out the start and each agent's first claim.
-short=$(count 200)
-long=$(count 600)
-echo $(((long - short) / 400))
+for statements in claim_and_complete create_task; do
+    short=$(count "$statements" 200)
+    long=$(count "$statements" 600)
+    echo "$statements $(((long - short) / 400))"
+done

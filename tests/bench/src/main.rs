@@ -36,6 +36,7 @@ enum Scenario {
     Costly,
     Throughput,
     Gateway,
+    Streams,
     Conversations,
     Tools,
     Keys,
@@ -137,6 +138,7 @@ async fn run(
         Scenario::Costly => scenarios::costly::run(cluster, before, seconds, report).await,
         Scenario::Throughput => scenarios::gateway::throughput::run(cluster, seconds, report).await,
         Scenario::Gateway => scenarios::gateway::run(cluster, seconds, litellm, report).await,
+        Scenario::Streams => scenarios::gateway::streams::run(cluster, seconds, report).await,
         Scenario::Conversations => {
             scenarios::gateway::conversations::run(cluster, seconds, litellm, report).await
         }

@@ -24,6 +24,8 @@ const API_SETTINGS: &[(&str, &str)] = &[
 struct Seen {
     heartbeats: Vec<u64>,
     pickups: Vec<u64>,
+    /// Of the calls of other tasks, and of customers' tasks.
+    first_bytes: [Vec<u64>; 2],
     model_calls: u64,
     failed_model_calls: u64,
     failed_requests: u64,

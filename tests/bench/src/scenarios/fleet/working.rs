@@ -1,23 +1,26 @@
-//! Agents that hold one task each, and make one model call of 20 seconds each minute.
+//! Agents that hold one task each, and make one streamed model call of 20 seconds each minute.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
-use devart_kit::http_client;
-use reqwest::RequestBuilder;
 use tokio::task::JoinSet;
 use tokio::time::{interval, sleep};
 
 use super::agent::{Connection, HEARTBEAT_INTERVAL};
 use super::{API_SETTINGS, Tally, cores, register};
 use crate::cluster::BenchCluster;
+use crate::latencies::Latencies;
 use crate::report::Report;
-use crate::scenarios::gateway::client::{CHAT, request};
+use crate::scenarios::gateway::client::{CHAT, Target, streamed_request};
 use crate::scenarios::gateway::servers::Server;
+use crate::scenarios::gateway::streams::provider::{PacedProvider, delays};
 use crate::scenarios::memory::{BenchApi, resident_megabytes};
 
 const CALL_INTERVAL: Duration = Duration::from_secs(60);
+/// The model then writes for a second, as for a tool call.
+const THINKING: Duration = Duration::from_secs(19);
+const EVENTS: u32 = 50;
 /// Until calls end as often as they begin.
 const WARM_UP: Duration = Duration::from_secs(22);
 const DOWNTIME: Duration = Duration::from_secs(5);
@@ -47,22 +50,21 @@ async fn measure(
     );
     cluster.sql(include_str!("../../../sql/real_budgets.sql"))?;
     cluster.come_to_rest()?;
-    let provider = Server::mock_provider().await?;
-    let gateway = Server::gateway(cluster, &provider, None).await?;
+    let provider = PacedProvider::start(THINKING, EVENTS).await?;
+    let mut gateway = Server::gateway_at(cluster, &provider.url, None).await?;
     // The leases begin now, however long the setup took.
     cluster.sql("update devart.tasks set lease_expires_at = now() + interval '1 minute'")?;
     let mut api = BenchApi::start_with(cluster, API_SETTINGS).await?;
-    let (postmaster, client) = (cluster.postmaster()?, http_client::local().build()?);
+    let (postmaster, target) = (cluster.postmaster()?, Target::new(&gateway, "")?);
     let (tally, mut fleet) = (Arc::<Tally>::default(), JoinSet::new());
     for ((key, lease), n) in keys.iter().zip(leases.lines()).zip(0_u32..) {
         let (lease, token) = lease.split_once(' ').context("no gateway token")?;
         let connection = Connection::new(&api.url, key, &tally)?;
         fleet.spawn(connection.beat(HEARTBEAT_INTERVAL * n / agents, vec![lease.to_owned()]));
-        let call = client
-            .post(format!("{}{CHAT}", gateway.url))
-            .bearer_auth(token);
+        let of_customer = token.strip_suffix(" customer");
         fleet.spawn(call_model(
-            call,
+            target.with_key(of_customer.unwrap_or(token)),
+            of_customer.is_some(),
             CALL_INTERVAL * n / agents,
             Arc::clone(&tally),
         ));
@@ -102,11 +104,16 @@ async fn measure(
         resident_megabytes(&gateway.child)?
     );
     report.judge(&what, measured, "no lease lost", lost == "0");
+    let [others, customers] = seen.first_bytes.map(Latencies::of);
+    report.judge(
+        "the first byte of a call for a customer, and of the others",
+        format!("{}; {}", customers.text(), others.text()),
+        "p50 at most half",
+        2.0 * customers.p50_ms() <= others.p50_ms(),
+    );
     fleet.shutdown().await;
-    // Asked to stop, they would wait for the calls in flight.
-    for mut server in [gateway, provider] {
-        server.child.kill()?;
-    }
+    // Asked to stop, it would wait for the calls in flight.
+    gateway.child.kill()?;
     ensure!(
         seen.model_calls > seen.failed_model_calls,
         "no model call succeeded"
@@ -114,16 +121,24 @@ async fn measure(
     Ok(())
 }
 
-async fn call_model(call: RequestBuilder, delay: Duration, tally: Arc<Tally>) {
+async fn call_model(target: Target, is_customers: bool, delay: Duration, tally: Arc<Tally>) {
     sleep(delay).await;
     let mut ticks = interval(CALL_INTERVAL);
-    while let Some(call) = call.try_clone() {
+    loop {
         ticks.tick().await;
-        let call = call.header("content-type", "application/json");
-        let call = call.body(request(CHAT, 4, "mock:tokens=4 mock:delay=5000"));
-        let answer = async { call.send().await?.error_for_status()?.bytes().await }.await;
+        let started = Instant::now();
+        let texts = async {
+            // The gateway sends the head with the first event.
+            let response = target.send(CHAT, streamed_request(CHAT)).await?;
+            let first_byte = started.elapsed().as_micros() as u64;
+            tally.seen().first_bytes[usize::from(is_customers)].push(first_byte);
+            delays(response).await
+        };
+        let is_whole = texts
+            .await
+            .is_ok_and(|it| it.texts.len() == EVENTS as usize);
         let mut seen = tally.seen();
         seen.model_calls += 1;
-        seen.failed_model_calls += u64::from(answer.is_err());
+        seen.failed_model_calls += u64::from(!is_whole);
     }
 }

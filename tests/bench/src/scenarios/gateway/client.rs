@@ -7,6 +7,7 @@ use anyhow::{Result, ensure};
 use devart_kit::http_client;
 use futures::{StreamExt, TryStreamExt};
 use reqwest::{Client, Response};
+use serde_json::json;
 
 use super::servers::Server;
 use crate::pgbench::percentile_of;
@@ -14,6 +15,7 @@ use crate::pgbench::percentile_of;
 pub const CHAT: &str = "/v1/chat/completions";
 pub const RESPONSES: &str = "/v1/responses";
 pub const MESSAGES: &str = "/v1/messages";
+pub const GEMINI: &str = "/v1beta/models/bench-gemini:streamGenerateContent?alt=sse";
 
 const WARM_UP_CALLS: usize = 20;
 
@@ -31,6 +33,15 @@ impl Target {
             url: server.url.clone(),
             key: key.to_owned(),
         })
+    }
+
+    /// The same server and connections.
+    pub fn with_key(&self, key: &str) -> Self {
+        Self {
+            client: self.client.clone(),
+            url: self.url.clone(),
+            key: key.to_owned(),
+        }
     }
 
     pub async fn send(&self, route: &str, body: String) -> Result<Response> {
@@ -110,5 +121,14 @@ pub fn request(route: &str, kilobytes: usize, last_words: &str) -> String {
             format!(r#"{{"model":"bench-messages","max_tokens":1000,"messages":[{messages}]}}"#)
         }
         _ => format!(r#"{{"model":"bench","max_tokens":1000,"messages":[{messages}]}}"#),
+    }
+}
+
+/// A request of 4 kB for a stream.
+pub fn streamed_request(route: &str) -> String {
+    let request = request(route, 4, "");
+    match route {
+        GEMINI => json!({"contents": [{"role": "user", "parts": [{"text": request}]}]}).to_string(),
+        _ => request.replacen('{', r#"{"stream":true,"#, 1),
     }
 }

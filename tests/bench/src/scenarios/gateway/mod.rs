@@ -7,6 +7,7 @@ pub mod conversations;
 pub mod customers;
 pub mod keys;
 pub mod servers;
+pub mod streams;
 pub mod throughput;
 pub mod tools;
 

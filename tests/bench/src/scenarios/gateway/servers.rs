@@ -1,4 +1,4 @@
-//! The mock provider, the gateway and LiteLLM, each as a process on the loopback interface.
+//! The mock provider, the gateway, nginx and LiteLLM, each as a process on the loopback interface.
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -6,6 +6,8 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use devart_common::layout::Layout;
+use devart_common::run_as::run;
 use devart_kit::{descriptors, http_client};
 use devart_stack::ports;
 use devart_tests::wait::within;
@@ -49,8 +51,32 @@ impl Server {
             .env("GATEWAY_BIND", format!("127.0.0.1:{port}"))
             .env("GATEWAY_DATABASE_URL", cluster.gateway_url())
             .envs(mcp_config.map(|path| ("GATEWAY_MCP_CONFIG", path)))
+            .env("GATEWAY_PROVIDER_GOOGLE_URL", provider_url)
+            .env("GATEWAY_PROVIDER_GOOGLE_KIND", "gemini")
             .env("GATEWAY_PROVIDER_MOCK_URL", provider_url);
         Self::start(command, port, "/readyz").await
+    }
+
+    /// Debian's package is unpacked into `.devart/peers`, since installing it would start a server.
+    pub async fn nginx(provider_url: &str) -> Result<Self> {
+        let repo = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+        let dir = Layout { repo }.home().join("peers/nginx");
+        let program = dir.join("usr/sbin/nginx");
+        if !program.exists() {
+            std::fs::create_dir_all(&dir)?;
+            let unpack = "apt-get download nginx && dpkg -x nginx_*.deb . && rm nginx_*.deb";
+            run(Command::new("sh").args(["-c", unpack]).current_dir(&dir))
+                .context("downloading nginx")?;
+        }
+        let (port, mut command) = (ports::any_free()?, Command::new(program));
+        let config = include_str!("../../../nginx.conf")
+            .replace("PROVIDER", provider_url.trim_start_matches("http://"))
+            .replace("PORT", &port.to_string());
+        std::fs::write(dir.join("nginx.conf"), config)?;
+        command
+            .args(["-e", "stderr", "-c", "nginx.conf", "-p"])
+            .arg(dir);
+        Self::start(command, port, "/ready").await
     }
 
     /// Without a database: it enforces no budget and records nothing.

@@ -179,11 +179,12 @@ fn report_rates(contenders: &[Contender; 5], by_sql: &[f64], report: &mut Report
         let what = format!("gateway, {CLIENTS} clients: {}", contender.name);
         report.note(&what, contender.text());
     }
-    let [real, replicas, _, slow, one] = contenders;
+    let [real, replicas, tasks, slow, one] = contenders;
     for (contender, against, baseline, target) in [
         (slow, "one budget", one.rates.as_slice(), 0.8),
         (real, "the two SQL calls by pgbench", by_sql, 2.5),
         (replicas, "one gateway", real.rates.as_slice(), 0.9),
+        (tasks, "one agent's key", real.rates.as_slice(), 0.7),
     ] {
         let rate = Compared::of(baseline, &contender.rates);
         report.judge(

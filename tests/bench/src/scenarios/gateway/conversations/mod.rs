@@ -17,15 +17,13 @@ use crate::report::Report;
 use provider::{Provider, Words};
 
 const EMPTY: &str = "truncate devart_private.model_messages, devart_private.model_bodies";
-const STORED: &str = "select pg_total_relation_size('devart_private.model_messages')
-    + pg_total_relation_size('devart_private.model_bodies')";
+const SIZE: &str = "select pg_database_size(current_database())";
 
 #[derive(Clone, Copy, PartialEq)]
 enum Kind {
     Plain,
     Window,
     Clock,
-    Paced,
 }
 
 struct Stage {
@@ -64,7 +62,7 @@ impl Stage {
                 r#"{{"model":"bench","stream":true,"tools":{tools},"messages":[{system},{sent}]}}"#
             );
             let reply = self.words.text(2000);
-            self.provider.prepare(&reply, kind == Kind::Paced);
+            self.provider.prepare(&reply);
             let started = Instant::now();
             let events = target.send(CHAT, body).await?.text().await?;
             waited += started.elapsed();
@@ -109,10 +107,10 @@ pub async fn run(
     if seconds >= 10 {
         plan.extend(plan.clone().iter().map(|it| (it.0, it.1, 1000, 1)));
     }
-    plan.push(("events a millisecond apart", Kind::Paced, 10, 1));
     for (name, kind, turns, rounds) in plan {
         cluster.sql(EMPTY)?;
-        let mut talks = Vec::new();
+        let size = || anyhow::Ok(cluster.sql(SIZE)?.parse::<f64>()?);
+        let (mut talks, before) = (Vec::new(), size()?);
         for token in tokens.by_ref().take(rounds) {
             talks.push(stage.talk(&gateway, &token, kind, turns).await?);
         }
@@ -127,16 +125,13 @@ pub async fn run(
             &format!("{name}, {turns} turns: a call"),
             format!("{duration:.1} ms; CPU: Postgres {postgres:.1} ms, gateway {server:.1} ms"),
         );
-        if kind != Kind::Paced {
-            let times = cluster.sql(STORED)?.parse::<f64>()? / (bytes * rounds) as f64;
-            let what = format!("{name}, {turns} turns: stored, against its text");
-            report.judge(
-                &what,
-                format!("{times:.2} ×"),
-                "at most 2.5 ×",
-                times <= 2.5,
-            );
-        }
+        let times = (size()? - before) / (bytes * rounds) as f64;
+        report.judge(
+            &format!("{name}, {turns} turns: the database's growth, against the text"),
+            format!("{times:.2} ×"),
+            "at most 3.5 ×",
+            times <= 3.5,
+        );
     }
     if let Some(program) = litellm {
         for rust_first in [false, true] {

@@ -2,7 +2,6 @@
 
 use std::convert::Infallible;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
 use anyhow::Result;
 use axum::Router;
@@ -55,22 +54,17 @@ impl Words {
 /// Replies to each request with the events that were prepared last.
 pub struct Provider {
     pub url: String,
-    next: Arc<Mutex<(Vec<String>, bool)>>,
+    next: Arc<Mutex<Vec<String>>>,
     server: JoinHandle<std::io::Result<()>>,
 }
 
 impl Provider {
     pub async fn start() -> Result<Self> {
-        let next = Arc::<Mutex<(Vec<String>, bool)>>::default();
+        let next = Arc::<Mutex<Vec<String>>>::default();
         let prepared = Arc::clone(&next);
         let reply = async move |_request: Bytes| {
-            let (events, is_paced) = std::mem::take(&mut *prepared.lock().expect("no panic"));
-            let events = futures::stream::iter(events).then(move |event| async move {
-                if is_paced {
-                    tokio::time::sleep(Duration::from_micros(1)).await;
-                }
-                Ok::<_, Infallible>(event)
-            });
+            let events = std::mem::take(&mut *prepared.lock().expect("no panic"));
+            let events = futures::stream::iter(events).map(Ok::<_, Infallible>);
             (
                 [("content-type", "text/event-stream")],
                 Body::from_stream(events),
@@ -86,8 +80,8 @@ impl Provider {
         Ok(Self { url, next, server })
     }
 
-    /// Four bytes go into each event. Paced events are one timer tick apart, about a millisecond.
-    pub fn prepare(&self, text: &str, is_paced: bool) {
+    /// Four bytes go into each event.
+    pub fn prepare(&self, text: &str) {
         let id: u128 = rand::random();
         let event = |choices: &str, usage: &str| {
             let padding = rand::random::<u64>() >> rand::random_range(0..60);
@@ -114,7 +108,7 @@ impl Provider {
             ),
             "data: [DONE]\n\n".to_owned(),
         ]);
-        *self.next.lock().expect("no panic") = (events, is_paced);
+        *self.next.lock().expect("no panic") = events;
     }
 }
 
