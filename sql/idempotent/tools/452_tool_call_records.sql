@@ -2,24 +2,31 @@
 -- arguments, and its number among identical calls. The step has the state and the record has the
 -- result.
 
+-- These three are PL/pgSQL because a SQL function with a SET clause is planned at every call.
 create or replace function devart_private.tool_name(p_call devart.tool_calls)
-returns text language sql immutable
+returns text language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
-    select coalesce(p_call.server || '/', '') || p_call.tool
+begin
+    return coalesce(p_call.server || '/', '') || p_call.tool;
+end
 $$;
 
 create or replace function devart_private.tool_digest(p_call devart.tool_calls)
-returns uuid language sql stable
+returns uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select left(encode(sha256(convert_to(
-        devart_private.tool_name(p_call) || ' ' || p_call.arguments, 'UTF8')), 'hex'), 32)::uuid
+begin
+    return left(encode(sha256(convert_to(
+        devart_private.tool_name(p_call) || ' ' || p_call.arguments, 'UTF8')), 'hex'), 32)::uuid;
+end
 $$;
 
 create or replace function devart_private.tool_step_key(p_call devart.tool_calls)
-returns text language sql stable
+returns text language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select format('tool:%s:%s:%s', replace(left(devart_private.tool_name(p_call), 140), '/', ':'),
-        replace(p_call.digest::text, '-', ''), p_call.occurrence)
+begin
+    return format('tool:%s:%s:%s', replace(left(devart_private.tool_name(p_call), 140), '/', ':'),
+        replace(p_call.digest::text, '-', ''), p_call.occurrence);
+end
 $$;
 
 -- Inserts the call, and returns the verdict with call_id, error and approval_id.
