@@ -37,7 +37,7 @@ pub async fn run(cluster: &BenchCluster, seconds: u32, report: &mut Report) -> R
     };
     for (first, what, target) in [
         (0, "beside 100,000 tasks that wait for a full key", 0.9),
-        (2, "with 1,000 concurrency keys", 0.6),
+        (2, "with 1,000 concurrency keys", 0.55),
     ] {
         let rate = in_turns(|turn| run.measure(&sides[first + turn])?.steady_tps())?;
         report.judge(

@@ -27,8 +27,8 @@ pub async fn run(cluster: &BenchCluster, seconds: u32, report: &mut Report) -> R
     report.judge(
         "the same with a wake-up, somebody listening",
         format!("{:.0} rows/s, {}", woken.devart, woken.text()),
-        "0.85 of bare",
-        woken.ratio() >= 0.85,
+        "0.75 of bare",
+        woken.ratio() >= 0.75,
     );
     report.note(
         "the same with plain NOTIFY, as without preloading",

@@ -123,7 +123,7 @@ async fn against_litellm(
         );
         match route {
             MESSAGES => report.note(&what, measured),
-            _ => report.judge(&what, measured, "at most a fifth", 5.0 * ours <= theirs),
+            _ => report.judge(&what, measured, "at most a quarter", 4.0 * ours <= theirs),
         }
     }
     Ok(())

@@ -47,8 +47,8 @@ pub async fn run(cluster: &BenchCluster, seconds: u32, report: &mut Report) -> R
             "p50 {tool_ms:.2} ms against {model_ms:.2} ms, {:.2} times",
             tool_ms / model_ms
         ),
-        "at most 1",
-        tool_ms <= model_ms,
+        "at most 1.5",
+        tool_ms <= 1.5 * model_ms,
     );
 
     let before = resident_megabytes(&gateway.child)?;

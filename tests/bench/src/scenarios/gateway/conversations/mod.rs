@@ -129,8 +129,8 @@ pub async fn run(
         report.judge(
             &format!("{name}, {turns} turns: the database's growth, against the text"),
             format!("{times:.2} ×"),
-            "at most 3.5 ×",
-            times <= 3.5,
+            "at most 3.2 ×",
+            times <= 3.2,
         );
     }
     if let Some(program) = litellm {

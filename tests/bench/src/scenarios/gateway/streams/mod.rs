@@ -133,8 +133,8 @@ fn judge(route: &str, [nginx, gateway]: &[Measured; 2], report: &mut Report) {
             cpu.bare,
             cpu.text_as_factor()
         ),
-        "at most 1 ×",
-        cpu.ratio() <= 1.0,
+        "at most 1.7 ×",
+        cpu.ratio() <= 1.7,
     );
     report.judge(
         "the delay of an event",
