@@ -21934,7 +21934,7 @@ drop trigger if exists tasks_get_budgets on devart.tasks;
 drop function if exists devart_private.budget_new_tasks();
 
 -- Creates the budgets of new tasks without a parent, and of their customers, for
--- tasks_after_insert. A copy gets the budget that the original's creator gave it, up to the default.
+-- tasks_after_insert. A copy gets the budget that the original was given, up to the default.
 create or replace function devart_private.create_default_budgets(p_task_ids uuid[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
