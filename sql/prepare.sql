@@ -23,7 +23,7 @@ begin
         create role devart_owner nologin;
     end if;
     -- 0003_identity.sql makes the table where it is missing, and must be able to where it is not;
-    -- 990_ownership.sql takes this right back.
+    -- privileges/ownership.sql takes this right back.
     grant usage, create on schema auth to devart_owner;
     -- No passwords and no tokens.
     grant select (id, email, email_confirmed_at, last_sign_in_at), references (id) on auth.users

@@ -11,7 +11,7 @@ use crate::json;
 use crate::pg::raw_json::RawJsonb;
 use crate::stops;
 
-/// What preconditions can name (sql/idempotent/approvals/422_approval_use.sql).
+/// What preconditions can name (sql/idempotent/approvals/approval_use.sql).
 const FACTS: [&str; 3] = ["task", "services", "now"];
 
 #[pg_schema]

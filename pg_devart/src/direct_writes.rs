@@ -22,7 +22,7 @@ const DAY_US: i64 = 86_400_000_000;
 mod devart_private {
     use super::*;
 
-    /// Before insert or after update, for each row (sql/idempotent/system/880_rows_by_hand.sql).
+    /// Before insert or after update, for each row (sql/idempotent/system/rows_by_hand.sql).
     ///
     /// Errors: 22023, naming the column.
     #[pg_trigger]

@@ -1,4 +1,4 @@
-//! The marketplace: what needs a parser. Its rules are in sql/idempotent/marketplace/600_marketplace.sql.
+//! The marketplace: what needs a parser. Its rules are in sql/idempotent/marketplace/marketplace.sql.
 
 use std::sync::LazyLock;
 

@@ -78,7 +78,7 @@ pub fn require_none(work: Work) -> Result<(), Error> {
 }
 
 /// The same for what nobody can take back, done for a task: nor may a service be paused that the
-/// task is about, as its agent is told (stops_of_agent in 270_stops.sql).
+/// task is about, as its agent is told (stops_of_agent in tasks/stops.sql).
 ///
 /// # Errors
 /// [`Error::Stopped`].

@@ -8,7 +8,7 @@ use uuid::Uuid;
 use crate::support::queue::{create, status};
 use crate::support::{Database, sqlstate};
 
-/// What a file 43N_approval_publish.sql would hold.
+/// What a file approval_publish.sql would hold.
 const PUBLISH: &str = "
     create table public.published (id uuid, what text);
     grant all on public.published to devart_owner;

@@ -52,9 +52,9 @@ async fn two_migrates_at_once_are_as_good_as_one() -> Result<()> {
 #[tokio::test]
 async fn only_what_changed_is_run_again_and_what_treats_all() -> Result<()> {
     let db = Database::create().await?;
-    sqlx::query("update devart_private.idempotent_files set sha256 = '' where name like '155%'")
-        .execute(&db.owner)
-        .await?;
+    let change = "update devart_private.idempotent_files set sha256 = ''
+        where name = 'outbox/outbox_operators.sql'";
+    sqlx::query(change).execute(&db.owner).await?;
     assert_eq!(devart_migrate::outstanding(&db.url()).await?, 1);
     let report = migrate(&db.url()).await?;
     assert_eq!(

@@ -1,5 +1,5 @@
 //! What comes of a stranger's pull request of the same commit never passes for the review of another
-//! one, in whatever order they come (sql/idempotent/github/709_github_check_names.sql).
+//! one, in whatever order they come (sql/idempotent/github/github_check_names.sql).
 
 use anyhow::Result;
 use serde_json::{Value, json};

@@ -250,7 +250,7 @@ async fn secret_is_weak(clone: &Clone) -> Result<()> {
 async fn files_are_old(clone: &Clone) -> Result<()> {
     clone.must(
         r#". .devart/env && psql -X "$DATABASE_URL" -c "
-           update devart_private.idempotent_files set sha256 = '' where name like '950%'""#,
+           update devart_private.idempotent_files set sha256 = '' where name = 'privileges/grants.sql'""#,
     )?;
     clone.mend("migrations", as_printed).await?;
     Ok(())

@@ -1,5 +1,5 @@
 //! No agent blocks a service for the others with what it has set aside
-//! (sql/idempotent/money/315_money_shares.sql).
+//! (sql/idempotent/money/money_shares.sql).
 
 use anyhow::Result;
 use futures::future::try_join_all;

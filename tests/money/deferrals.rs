@@ -1,4 +1,4 @@
-//! A service that is put off until its provider serves again (sql/idempotent/money/344_money_deferrals.sql).
+//! A service that is put off until its provider serves again (sql/idempotent/money/money_deferrals.sql).
 
 use anyhow::{Context, Result};
 use serde_json::{Value, json};

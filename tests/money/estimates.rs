@@ -1,5 +1,5 @@
 //! A call whose caller gives no estimate is held at what such calls cost lately
-//! (sql/idempotent/money/346_money_estimates.sql).
+//! (sql/idempotent/money/money_estimates.sql).
 
 use anyhow::Result;
 use rust_decimal::Decimal;

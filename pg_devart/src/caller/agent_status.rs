@@ -3,7 +3,7 @@
 //! service account counts.
 //!
 //! Sessions keep the agents and keys that they met until a row changes in what decides this
-//! (sql/idempotent/agents/255_agents_may_act.sql and 115_service_accounts.sql), so that it costs a call a
+//! (sql/idempotent/agents/agents_may_act.sql and access/service_accounts.sql), so that it costs a call a
 //! look into memory. A transaction that otherwise sees the past is told what is so by now.
 
 use std::cell::RefCell;

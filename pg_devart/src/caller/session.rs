@@ -1,7 +1,7 @@
 //! Whether the session that a person's token belongs to still goes on.
 //!
 //! Sessions that the embedded issuer began are rows, which stay for a while after their end
-//! (sql/idempotent/access/105_sessions.sql). Of those of another issuer, Supabase Auth say, nothing is
+//! (sql/idempotent/access/sessions.sql). Of those of another issuer, Supabase Auth say, nothing is
 //! known here: they pass.
 
 use pgrx::datum::{TimestampWithTimeZone, Uuid};

@@ -1,5 +1,5 @@
 //! The estimate of a call for which its caller gives none: what such calls cost lately, as
-//! maintain() keeps it (sql/idempotent/money/346_money_estimates.sql).
+//! maintain() keeps it (sql/idempotent/money/money_estimates.sql).
 
 use pgrx::datum::Uuid;
 use rust_decimal::Decimal;

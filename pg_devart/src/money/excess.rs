@@ -1,4 +1,4 @@
-//! Costs that a project reports beyond its own budget (sql/idempotent/money/347_excess_reports.sql).
+//! Costs that a project reports beyond its own budget (sql/idempotent/money/excess_reports.sql).
 
 use pgrx::datum::Uuid;
 use rust_decimal::Decimal;

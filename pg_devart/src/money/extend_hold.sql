@@ -1,6 +1,6 @@
 -- Widens the hold $1, which is locked, by $2 US dollars ($3: that, or what the call can come to by
 -- it, $4: their usage, $5: that of all the hold), to last at least $6 seconds from now; see
--- sql/idempotent/money/332_money_extensions.sql.
+-- sql/idempotent/money/money_extensions.sql.
 select
     e.code, e.reason, e.scope, e.scope_id, e.remaining_usd, e.held_usd, e.most_usd, e.expires_at,
     case when e.code = 'service_deferred' then (

@@ -365,7 +365,7 @@ impl Ask<'_> {
 
     /// While no more than this share of a service's limit is held, nobody holds too much of it; `None`:
     /// whatever is held. With a token for one task the caller may hold a quarter of what its agent may
-    /// (share_of_agent in 315_money_shares.sql).
+    /// (share_of_agent in money/money_shares.sql).
     fn harmless_share(&self) -> Option<Decimal> {
         let share = settings::current(self.session).max_held_share?;
         Some(match caller::is_on_one_task() {

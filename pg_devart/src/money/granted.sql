@@ -1,4 +1,4 @@
--- What people granted the task $1 with the service $2 (431_approval_budget.sql) and no claim has
+-- What people granted the task $1 with the service $2 (approvals/approval_budget.sql) and no claim has
 -- taken up, locked.
 select h.id, h.amount_usd
 from devart.holds h

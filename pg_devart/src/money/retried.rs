@@ -1,4 +1,4 @@
-//! What people granted a task is void at the commit of its retry (352_money_grants.sql). A
+//! What people granted a task is void at the commit of its retry (money/money_grants.sql). A
 //! transaction that goes on to spend for a task must not have that money meanwhile.
 
 use std::cell::Cell;

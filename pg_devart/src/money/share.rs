@@ -1,5 +1,5 @@
 //! How much one agent may have set aside, so that none blocks a service for the others
-//! (sql/idempotent/money/315_money_shares.sql).
+//! (sql/idempotent/money/money_shares.sql).
 
 use devart_core::choice::Share;
 use pgrx::datum::Uuid;

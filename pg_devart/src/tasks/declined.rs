@@ -1,5 +1,5 @@
 //! Tasks that an agent has declined lately. For a while they are not for it, and for everybody else
-//! at once (sql/idempotent/tasks/238_declined_tasks.sql).
+//! at once (sql/idempotent/tasks/declined_tasks.sql).
 
 use std::collections::HashSet;
 

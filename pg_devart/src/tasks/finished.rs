@@ -1,4 +1,4 @@
-//! Finished tasks, for webhooks and traces (sql/idempotent/outbox/765_finished_tasks.sql).
+//! Finished tasks, for webhooks and traces (sql/idempotent/outbox/finished_tasks.sql).
 
 use pgrx::datum::Uuid;
 

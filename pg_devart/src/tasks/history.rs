@@ -188,7 +188,7 @@ fn begin_history(
 }
 
 /// Notes from whom new tasks descend, whose budgets apply to them, too
-/// (sql/idempotent/money/320_money_scopes.sql).
+/// (sql/idempotent/money/money_scopes.sql).
 fn begin_lines(session: &Session, children: Vec<Uuid>) {
     if !children.is_empty() {
         BEGIN_LINES.with(|statement| statement.rows(session, &[children.into()]).len());
@@ -317,7 +317,7 @@ fn apply(
 }
 
 /// Writes a message about the task, if anybody delivers such
-/// (sql/idempotent/rabbitmq/700_bridge_rabbitmq.sql).
+/// (sql/idempotent/rabbitmq/bridge_rabbitmq.sql).
 fn send(session: &Session, message: Message, task_id: Uuid) {
     if settings::current(session).task_messages {
         let arguments = [message.as_str().into(), task_id.into()];

@@ -3,7 +3,7 @@
 //! This compares columns, which no domain can do; and a check constraint of the table is parsed
 //! again in each claim and completion (docs/design/native-code.md). So the constraint is a trigger,
 //! the one that runs after each change anyway: it sees the row as it is kept, whatever the triggers
-//! of others made of it. Nobody deletes what a task waits for (sql/idempotent/steps/286_next_movers.sql).
+//! of others made of it. Nobody deletes what a task waits for (sql/idempotent/steps/next_movers.sql).
 
 use devart_core::next_mover;
 use devart_core::status::TaskStatus;

@@ -1,4 +1,4 @@
-//! Work that tells on a pull request how it stands (sql/idempotent/github/714_github_checks.sql), asked of the
+//! Work that tells on a pull request how it stands (sql/idempotent/github/github_checks.sql), asked of the
 //! indexes: most tells nobody.
 
 use pgrx::datum::Uuid;

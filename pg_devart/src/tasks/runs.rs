@@ -1,4 +1,4 @@
-//! Tasks of workflows: their runs learn of each that ends (sql/idempotent/workflows/402_run_progress.sql).
+//! Tasks of workflows: their runs learn of each that ends (sql/idempotent/workflows/run_progress.sql).
 
 use std::collections::HashMap;
 
@@ -74,7 +74,7 @@ pub fn tell(session: &Session, task: &NewRow, from: TaskStatus, to: TaskStatus) 
 }
 
 /// A task of a list that is put off lets the next one go meanwhile, and then gets in line again
-/// (sql/idempotent/workflows/403_run_turns.sql).
+/// (sql/idempotent/workflows/run_turns.sql).
 fn follow_turns(session: &Session, task: &NewRow, from: TaskStatus, to: TaskStatus) {
     let follow = match (from, to) {
         (TaskStatus::InProgress, TaskStatus::Scheduled) => &PASS_TURN_ON,

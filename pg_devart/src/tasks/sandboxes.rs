@@ -1,4 +1,4 @@
-//! Sandboxes that run for a task end with its lease (sql/idempotent/sandboxes/730_sandboxes.sql). Asked of the
+//! Sandboxes that run for a task end with its lease (sql/idempotent/sandboxes/sandboxes.sql). Asked of the
 //! index: most tasks have none.
 
 use pgrx::datum::Uuid;

@@ -3,7 +3,7 @@
 -- than maintain(). Returns claimed_columns.sql. $5: as $4 of claim.sql. A task that costs money
 -- gets its lease but stays TODO: it is started when its money is set aside (money/claim.rs).
 -- Scheduled ones of those wait for maintain(), which makes them TODO; so do those that waited
--- without their turn (403_run_turns.sql). One whose service is deferred is not to be had, nor one
+-- without their turn (workflows/run_turns.sql). One whose service is deferred is not to be had, nor one
 -- of a run that has ended.
 update devart.tasks t
 set status = case

@@ -1,4 +1,4 @@
-//! What a task waits for that its agent left (sql/idempotent/steps/280_waits.sql), asked of the index: most
+//! What a task waits for that its agent left (sql/idempotent/steps/waits.sql), asked of the index: most
 //! tasks wait for nothing, and have no parent that does.
 
 use pgrx::datum::Uuid;

@@ -1,5 +1,5 @@
 //! Workflows: the decisions for which SQL would be slow or lack a parser. What runs when, and its
-//! tables, are in sql/idempotent/workflows/400_workflows.sql and those after it.
+//! tables, are in sql/idempotent/workflows/workflows.sql and those after it.
 
 mod check;
 mod plan;

@@ -1,4 +1,4 @@
-"""Writes the price catalog, `sql/idempotent/gateway/381_model_catalog.sql`.
+"""Writes the price catalog, `sql/idempotent/gateway/model_catalog.sql`.
 
     pip install genai-prices
     pip install --no-deps litellm
@@ -6,7 +6,7 @@
 
 With a file name as its argument, it writes JSON for `devart model update-prices --file` instead.
 
-Prices come from genai-prices. They are converted by `371_genai_prices.sql`, as for `devart model
+Prices come from genai-prices. They are converted by `gateway/genai_prices.sql`, as for `devart model
 update-prices`, so psql must reach a migrated database as its owner; nothing in it is changed.
 Maximum output lengths, service tiers and retirement dates come from a data file of LiteLLM, which
 is read but not imported.
@@ -28,7 +28,7 @@ from typing import Any
 
 from genai_prices.data import providers
 
-TARGET = Path(__file__).parents[3] / "sql/idempotent/gateway/381_model_catalog.sql"
+TARGET = Path(__file__).parents[3] / "sql/idempotent/gateway/model_catalog.sql"
 
 # The prefix of each provider's models in LiteLLM.
 PREFIXES = {

@@ -123,7 +123,7 @@ mod tests {
 
     #[test]
     fn the_database_tells_of_another_schema_in_the_words_that_are_understood() {
-        let sql = include_str!("../../../sql/idempotent/system/795_readiness.sql");
+        let sql = include_str!("../../../sql/idempotent/system/readiness.sql");
         let sentence = DatabaseProblem::OlderSchema.to_string();
         assert!(sql.contains(&format!("then '{sentence}'")));
         assert_eq!(

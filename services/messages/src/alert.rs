@@ -57,7 +57,7 @@ impl<'de> Deserialize<'de> for Alert {
     }
 }
 
-/// Approvals wait for long (sql/idempotent/approvals/446_approval_alerts.sql).
+/// Approvals wait for long (sql/idempotent/approvals/approval_alerts.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct Reminder {
     /// How many wait; at most 1000.
@@ -72,7 +72,7 @@ pub struct Reminder {
     pub is_from_outside: bool,
 }
 
-/// Agents have put a service off for long (sql/idempotent/money/344_money_deferrals.sql).
+/// Agents have put a service off for long (sql/idempotent/money/money_deferrals.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct DeferralAlert {
     pub service: String,
@@ -85,7 +85,7 @@ pub struct DeferralAlert {
     pub actor: String,
 }
 
-/// Tasks wait that no living agent can take (sql/idempotent/tasks/210_lanes.sql).
+/// Tasks wait that no living agent can take (sql/idempotent/tasks/lanes.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct Starvation {
     /// What they require.
@@ -94,14 +94,14 @@ pub struct Starvation {
     pub since: OffsetDateTime,
 }
 
-/// A model call used something that has no price (sql/idempotent/gateway/388_model_call_finish.sql).
+/// A model call used something that has no price (sql/idempotent/gateway/model_call_finish.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct UnpricedUsage {
     pub service: String,
     pub unit: String,
 }
 
-/// A model provider is down or refuses its key (sql/idempotent/gateway/383_model_health.sql).
+/// A model provider is down or refuses its key (sql/idempotent/gateway/model_health.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct FailingProvider {
     pub provider: String,
@@ -109,7 +109,7 @@ pub struct FailingProvider {
     pub error: String,
 }
 
-/// A run of a workflow has failed (sql/idempotent/workflows/407_run_ends.sql).
+/// A run of a workflow has failed (sql/idempotent/workflows/run_ends.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct FailedRun {
     pub run_id: Uuid,
@@ -117,7 +117,7 @@ pub struct FailedRun {
     pub reason: Option<String>,
 }
 
-/// A schedule starts nothing more by itself (sql/idempotent/workflows/406_schedules.sql).
+/// A schedule starts nothing more by itself (sql/idempotent/workflows/schedules.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct PausedSchedule {
     pub schedule: String,
@@ -125,7 +125,7 @@ pub struct PausedSchedule {
     pub reason: String,
 }
 
-/// Tasks cost far more than others of their kind (sql/idempotent/costs/650_outliers.sql).
+/// Tasks cost far more than others of their kind (sql/idempotent/costs/outliers.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct Outliers {
     pub task_kind: String,
@@ -144,7 +144,7 @@ pub struct Outliers {
     pub usual_usd: Decimal,
 }
 
-/// A sandbox does not run any more, and nobody wanted that (sql/idempotent/sandboxes/732_sandbox_money.sql).
+/// A sandbox does not run any more, and nobody wanted that (sql/idempotent/sandboxes/sandbox_money.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct SandboxAlert {
     pub kind: SandboxKind,
@@ -164,7 +164,7 @@ pub enum SandboxKind {
     Lost,
 }
 
-/// Nothing is heard of who makes sandboxes (sql/idempotent/sandboxes/736_sandbox_upkeep.sql).
+/// Nothing is heard of who makes sandboxes (sql/idempotent/sandboxes/sandbox_upkeep.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct SilentRunner {
     pub runner: String,
@@ -172,7 +172,7 @@ pub struct SilentRunner {
     pub since: OffsetDateTime,
 }
 
-/// Something was stopped, paused or resumed (sql/idempotent/tasks/270_stops.sql).
+/// Something was stopped, paused or resumed (sql/idempotent/tasks/stops.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct StopAlert {
     pub kind: StopKind,
@@ -218,7 +218,7 @@ impl StopScope {
     }
 }
 
-/// A limit was reached (sql/idempotent/money/310_money_windows.sql).
+/// A limit was reached (sql/idempotent/money/money_windows.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct BudgetAlert {
     pub kind: Kind,

@@ -19,7 +19,7 @@ const LONGEST_ACTION: usize = 1000;
 /// Of notes, summaries and capabilities, and of all once it is decided.
 const SHORT_EXCERPT: usize = 200;
 
-/// What the database says of an approval (sql/idempotent/approvals/445_approval_summaries.sql).
+/// What the database says of an approval (sql/idempotent/approvals/approval_summaries.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct Question {
     /// What the buttons say.

@@ -1,4 +1,4 @@
-//! The database's side, one function per call (sql/idempotent/knowledge/510_embeddings.sql). It decides what
+//! The database's side, one function per call (sql/idempotent/knowledge/embeddings.sql). It decides what
 //! is embedded when, and holds the money.
 
 use std::time::Duration;

@@ -18,7 +18,7 @@ const REASON_IN_HEADER_CHARS: usize = 1_000;
 /// No trace is longer. What is, would not fit into the frame of the headers.
 const LONGEST_TRACEPARENT: usize = 1_000;
 
-/// The payload of topic `rabbitmq.task` (sql/idempotent/rabbitmq/700_bridge_rabbitmq.sql).
+/// The payload of topic `rabbitmq.task` (sql/idempotent/rabbitmq/bridge_rabbitmq.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct TaskMessage {
     pub kind: Kind,

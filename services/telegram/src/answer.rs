@@ -16,7 +16,7 @@ const MOST_LISTED: usize = 8;
 /// Names and reasons in lists, in characters.
 const LONGEST_LISTED: usize = 60;
 
-/// What became of a command, by its name (sql/idempotent/telegram/722_telegram_updates.sql).
+/// What became of a command, by its name (sql/idempotent/telegram/telegram_updates.sql).
 #[derive(Debug, Clone, Deserialize)]
 #[serde(tag = "command", content = "did", rename_all = "snake_case")]
 pub enum Answer {

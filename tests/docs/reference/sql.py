@@ -69,10 +69,12 @@ def _signature(function: dict[str, Any]) -> str:
 
 
 def function_blocks() -> Iterator[str]:
-    """Describe every function, in the order of sql/idempotent/comments."""
+    """Describe every function, in the order in which the files of comments run."""
     left = sorted(query(_FUNCTIONS), key=lambda row: (row["name"], row["arguments"]))
-    for path in sorted(ROOT.glob("sql/idempotent/comments/*.sql")):
-        text = path.read_text(encoding="utf-8")
+    folder = ROOT / "sql/idempotent"
+    order = (folder / "order.txt").read_text(encoding="utf-8")
+    for file in " ".join(re.findall(r"^comments:(.*)", order, re.MULTILINE)).split():
+        text = (folder / f"comments/{file}.sql").read_text(encoding="utf-8")
         names = dict.fromkeys(re.findall(r"comment on function devart\.(\w+)", text))
         if names:
             yield "## " + text.partition("\n")[0].partition(": ")[2].rstrip(".")

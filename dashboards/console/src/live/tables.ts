@@ -1,6 +1,6 @@
 import type { Resource } from "@/api/queries";
 
-/** What the publication `supabase_realtime` has: sql/idempotent/views/850_realtime.sql. */
+/** What the publication `supabase_realtime` has: sql/idempotent/views/realtime.sql. */
 export const liveTables = [
   "tasks",
   "agents",

@@ -17,7 +17,7 @@ const TITLE_MOST_CHARS: usize = 500;
 const DESCRIPTION_MOST_BYTES: usize = 65_536;
 /// Elements of a fan-out, unless the template says otherwise.
 const DEFAULT_ITEMS: usize = 1_000;
-/// Of all tasks of a template, as their results may have (sql/idempotent/workflows/401_run_tasks.sql).
+/// Of all tasks of a template, as their results may have (sql/idempotent/workflows/run_tasks.sql).
 const TOGETHER_MOST_BYTES: usize = 16 * 1024 * 1024;
 
 /// What the plan depends on, of a row of devart.task_templates.

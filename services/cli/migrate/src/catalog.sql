@@ -1,6 +1,6 @@
 -- A fingerprint of all that idempotent files make and grant, so that what was changed by hand since
 -- is noticed. Raw columns, since the functions that show them nicely take locks. Not the parts of
--- tables: they come and go by themselves (sql/idempotent/retention/670_months.sql).
+-- tables: they come and go by themselves (sql/idempotent/retention/months.sql).
 with ours as (
     select n.oid from pg_catalog.pg_namespace n
     where n.nspname in ('devart', 'devart_private', 'auth')

@@ -6,7 +6,10 @@ use anyhow::{Context, Result, bail};
 use include_dir::{Dir, include_dir};
 use sha2::{Digest, Sha256};
 
+use crate::order::Order;
+
 static SQL: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../../sql");
+const ORDER: &str = include_str!("../../../../sql/idempotent/order.txt");
 
 /// What comes before the first file: where a database keeps what it was given, for one.
 pub(super) const PREPARATION: &str = include_str!("../../../../sql/prepare.sql");
@@ -14,7 +17,7 @@ pub(super) const PREPARATION: &str = include_str!("../../../../sql/prepare.sql")
 /// One file of `sql/`.
 #[derive(Debug, Clone, Copy)]
 pub struct SqlFile {
-    /// File name without directory.
+    /// The path below `sql/incremental/` or `sql/idempotent/`.
     pub name: &'static str,
     /// Its text.
     pub text: &'static str,
@@ -27,30 +30,36 @@ impl SqlFile {
     }
 }
 
-/// The SQL files of one directory of `sql/` and of its folders, in the order of their names.
-pub(super) fn files(directory: &str) -> Result<Vec<SqlFile>> {
-    let Some(dir) = SQL.get_dir(directory) else {
-        return Ok(Vec::new());
-    };
-    let mut files = Vec::new();
-    for file in dir
-        .files()
-        .chain(dir.dirs().flat_map(Dir::files))
-        .filter(|file| file.path().extension().is_some_and(|it| it == "sql"))
-    {
-        let name = file
-            .path()
-            .file_name()
-            .and_then(|name| name.to_str())
-            .context("a file name under sql/ is not UTF-8")?;
-        files.push(SqlFile {
-            name,
-            text: file
-                .contents_utf8()
-                .with_context(|| format!("sql/{directory}/{name} is not UTF-8"))?,
-        });
-    }
+/// The files of `sql/incremental/`, in the order of their names.
+pub(super) fn incremental() -> Result<Vec<SqlFile>> {
+    let mut files = files("incremental")?;
     files.sort_by_key(|file| file.name);
+    Ok(files)
+}
+
+/// The files of `sql/idempotent/`, in the order of its `order.txt`.
+pub(super) fn idempotent() -> Result<Order> {
+    Order::parse(ORDER, files("idempotent")?)
+}
+
+/// The SQL files at any depth below one directory of `sql/`.
+fn files(directory: &str) -> Result<Vec<SqlFile>> {
+    let mut folders = Vec::from_iter(SQL.get_dir(directory));
+    let mut files = Vec::new();
+    while let Some(folder) = folders.pop() {
+        folders.extend(folder.dirs());
+        for file in folder.files() {
+            if file.path().extension().is_none_or(|it| it != "sql") {
+                continue;
+            }
+            let name = file.path().strip_prefix(directory)?.to_str();
+            let name = name.context("a file name under sql/ is not UTF-8")?;
+            let text = file
+                .contents_utf8()
+                .with_context(|| format!("sql/{directory}/{name} is not UTF-8"))?;
+            files.push(SqlFile { name, text });
+        }
+    }
     Ok(files)
 }
 
@@ -118,7 +127,7 @@ pub fn script() -> Result<String> {
     );
     script.push_str(PREPARATION);
     script.push('\n');
-    for file in files("incremental")? {
+    for file in incremental()? {
         let record = format!(
             "insert into devart_private.migrations (name, sha256) values ('{}', '{}');\n",
             file.name,
@@ -126,8 +135,8 @@ pub fn script() -> Result<String> {
         );
         script.push_str(&section("incremental", &file, &record));
     }
-    for file in files("idempotent")? {
-        script.push_str(&section("idempotent", &file, ""));
+    for file in idempotent()?.files() {
+        script.push_str(&section("idempotent", file, ""));
     }
     Ok(script)
 }
@@ -196,18 +205,12 @@ mod tests {
     fn the_released_files_of_this_checkout_are_unchanged() {
         let frozen = frozen().expect("frozen.txt");
         assert!(frozen.contains_key("0001_roles.sql"), "{frozen:?}");
-        require_frozen(&files("incremental").expect("files"), &frozen).expect("unchanged");
+        require_frozen(&incremental().expect("files"), &frozen).expect("unchanged");
     }
 
     #[test]
-    fn files_come_in_the_order_of_their_numbers() {
-        for directory in ["incremental", "idempotent"] {
-            let names: Vec<&str> = files(directory)
-                .expect("files")
-                .iter()
-                .map(|file| file.name)
-                .collect();
-            assert!(names.is_sorted(), "{names:?}");
-        }
+    fn incremental_files_come_in_the_order_of_their_numbers() {
+        let files = incremental().expect("files");
+        assert!(files.is_sorted_by_key(|file| file.name));
     }
 }

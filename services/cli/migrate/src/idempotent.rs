@@ -7,10 +7,8 @@ use anyhow::{Context, Result};
 use sqlx::PgConnection;
 
 use super::files::SqlFile;
+use super::order::Order;
 use super::{explain_missing_function, locks, reset_role};
-
-/// Files from here on treat whatever the others have made: grants and owners.
-const SWEEPING: &str = "950";
 
 /// The row of the record that has the fingerprint of the catalog.
 const CATALOG: &str = "catalog";
@@ -19,11 +17,11 @@ const CATALOG: &str = "catalog";
 /// policies; gives how many files that were. After incremental files, `all`, that is all of them.
 pub(super) async fn apply(
     connection: &mut PgConnection,
-    files: &[SqlFile],
+    order: &Order,
     all: bool,
 ) -> Result<usize> {
     locks::in_transaction(connection, "applying sql/idempotent", async |connection| {
-        let needed = needed(connection, files, all).await?;
+        let needed = needed(connection, order, all).await?;
         if needed.iter().any(|file| wants_tables(file)) {
             lock_tables(connection).await?;
         }
@@ -31,7 +29,7 @@ pub(super) async fn apply(
             run(connection, file).await?;
         }
         if !needed.is_empty() {
-            record(connection, files).await?;
+            record(connection, order.files()).await?;
         }
         Ok(needed.len())
     })
@@ -40,17 +38,12 @@ pub(super) async fn apply(
 
 async fn needed<'a>(
     connection: &mut PgConnection,
-    files: &'a [SqlFile],
+    order: &'a Order,
     all: bool,
 ) -> Result<Vec<&'a SqlFile>> {
     let recorded = recorded(connection).await?;
     let all = all || recorded.get(CATALOG) != Some(&catalog(connection).await?);
-    let is_stale = |file: &SqlFile| all || recorded.get(file.name) != Some(&file.sha256());
-    if !files.iter().any(is_stale) {
-        return Ok(Vec::new());
-    }
-    let is_needed = |file: &&SqlFile| is_stale(file) || file.name >= SWEEPING;
-    Ok(files.iter().filter(is_needed).collect())
+    Ok(order.to_run(|file| all || recorded.get(file.name) != Some(&file.sha256())))
 }
 
 /// How many files the database does not have in this form.
@@ -59,7 +52,7 @@ pub(super) fn outstanding(files: &[SqlFile], recorded: &BTreeMap<String, String>
     files.iter().filter(is_stale).count()
 }
 
-/// What the database was given: file name to SHA-256.
+/// The SHA-256 of each applied file, by path.
 pub(super) async fn recorded(connection: &mut PgConnection) -> Result<BTreeMap<String, String>> {
     let rows: Vec<(String, String)> =
         sqlx::query_as("select name, sha256 from devart_private.idempotent_files")

@@ -22,12 +22,14 @@ mod exclusive;
 mod files;
 mod idempotent;
 mod locks;
+mod order;
 mod roles;
 
 use exclusive::MigrationLock;
 
-use files::{PREPARATION, files, frozen, require_frozen};
+use files::{PREPARATION, frozen, require_frozen};
 pub use files::{SqlFile, script};
+use order::Order;
 
 /// What one migrate did.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -43,13 +45,14 @@ pub struct Report {
 /// Migrates the database behind `database_url`, which must name an owner or superuser. Two at once
 /// are safe: the second waits, then finds nothing to do. Requests go on meanwhile.
 pub async fn migrate(database_url: &str) -> Result<Report> {
-    let incremental = files("incremental")?;
+    let incremental = files::incremental()?;
     require_frozen(&incremental, &frozen()?)?;
+    let order = files::idempotent()?;
     let mut connection = connect(database_url).await?;
     roles::require(&mut connection).await?;
     prepare(&mut connection).await?;
     let turn = MigrationLock::wait(connect(database_url).await?).await?;
-    let report = migrate_in_turn(&mut connection, &incremental).await;
+    let report = migrate_in_turn(&mut connection, &incremental, &order).await;
     // Closing the session ends the turn, also after a failure.
     turn.end().await?;
     connection.close().await.context("closing the connection")?;
@@ -93,7 +96,11 @@ fn is_already_there(error: &sqlx::Error) -> bool {
     matches!(code.as_deref(), Some("23505" | "42P06" | "42P07" | "42710"))
 }
 
-async fn migrate_in_turn(connection: &mut PgConnection, incremental: &[SqlFile]) -> Result<Report> {
+async fn migrate_in_turn(
+    connection: &mut PgConnection,
+    incremental: &[SqlFile],
+    order: &Order,
+) -> Result<Report> {
     let extension = update_extension(connection).await?;
     let recorded = recorded(connection).await?;
     let mut applied = Vec::new();
@@ -101,8 +108,7 @@ async fn migrate_in_turn(connection: &mut PgConnection, incremental: &[SqlFile])
         apply(connection, file).await?;
         applied.push(file.name.to_owned());
     }
-    let files = files("idempotent")?;
-    let idempotent = idempotent::apply(connection, &files, !applied.is_empty()).await?;
+    let idempotent = idempotent::apply(connection, order, !applied.is_empty()).await?;
     // PostgREST caches the schema. Without a listener this does nothing.
     sqlx::raw_sql("notify pgrst, 'reload schema'")
         .execute(&mut *connection)
@@ -251,8 +257,8 @@ pub async fn outstanding(database_url: &str) -> Result<usize> {
     } else {
         BTreeMap::new()
     };
-    let count = pending(&files("incremental")?, &incremental)?.len()
-        + idempotent::outstanding(&files("idempotent")?, &idempotent);
+    let count = pending(&files::incremental()?, &incremental)?.len()
+        + idempotent::outstanding(files::idempotent()?.files(), &idempotent);
     connection.close().await.context("closing the connection")?;
     Ok(count)
 }

@@ -77,7 +77,7 @@ impl Caller {
 }
 
 /// A connection that has no caller's role, and the caller for whom one of the functions in
-/// `sql/idempotent/system/780_as_caller.sql` is to be called over it: they take on role and claims in the
+/// `sql/idempotent/system/as_caller.sql` is to be called over it: they take on role and claims in the
 /// call itself.
 pub struct AsCaller<'a> {
     /// What to call over.

@@ -1,4 +1,4 @@
-//! Slash commands, clicks and dialogs (sql/idempotent/slack/727_slack_actions.sql).
+//! Slash commands, clicks and dialogs (sql/idempotent/slack/slack_actions.sql).
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! From the outbox to a channel (sql/idempotent/slack/726_slack_messages.sql).
+//! From the outbox to a channel (sql/idempotent/slack/slack_messages.sql).
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! The calls to the database (sql/idempotent/webhooks/773_webhook_sending.sql).
+//! The calls to the database (sql/idempotent/webhooks/webhook_sending.sql).
 
 use devart_kit::db::{OneTrip, Pool};
 use sqlx::FromRow;

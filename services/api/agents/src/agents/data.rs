@@ -70,7 +70,7 @@ pub async fn list(
     );
     let mut query = QueryBuilder::<Postgres>::new(columns);
     if let Some(status) = filter.status {
-        // A policy keeps the filter from its index (sql/idempotent/agents/257_agent_lists.sql).
+        // A policy keeps the filter from its index (sql/idempotent/agents/agent_lists.sql).
         query
             .push(" and id = any (array(select f.id from devart.find_agents(status => ")
             .push_bind(status.as_str())

@@ -1,5 +1,5 @@
 //! The embedded issuer: what people sign in with where there is no Supabase Auth. What is allowed is
-//! decided in the database (`sql/idempotent/access/104_accounts.sql` and after); endpoints are in
+//! decided in the database (`sql/idempotent/access/accounts.sql` and after); endpoints are in
 //! `services/api/access/src/sign_in/`.
 
 pub mod callback;

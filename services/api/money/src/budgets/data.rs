@@ -72,7 +72,7 @@ pub async fn list(
                 .push_bind(id);
         }
     } else if filter.customer.is_none() && (filter.scope.is_some() || filter.scope_id.is_some()) {
-        // A policy keeps the filter from its index (sql/idempotent/money/365_budget_lists.sql).
+        // A policy keeps the filter from its index (sql/idempotent/money/budget_lists.sql).
         query
             .push(" and id = any (array(select f.id from devart.find_budgets(scope => ")
             .push_bind(filter.scope.map(BudgetScope::as_str))

@@ -22,7 +22,7 @@ impl Listed for LedgerEntry {
     }
 }
 
-/// Else Postgres may go through all charges (sql/idempotent/money/367_charge_lists.sql).
+/// Else Postgres may go through all charges (sql/idempotent/money/charge_lists.sql).
 fn through_index(
     query: &mut QueryBuilder<Postgres>,
     service_id: Uuid,

@@ -181,7 +181,7 @@ impl Searched for TaskFilter {
     }
 
     /// A policy keeps filters from their indexes, so a function finds the ids
-    /// (sql/idempotent/tasks/240_task_lists.sql).
+    /// (sql/idempotent/tasks/task_lists.sql).
     fn push_ids(&self, query: &mut QueryBuilder<Postgres>, before: Option<Uuid>, rows: i32) {
         query
             .push("array(select f.id from devart.find_tasks(q => ")

@@ -72,7 +72,7 @@ pub async fn list(
     );
     let mut query = QueryBuilder::<Postgres>::new(columns);
     if let Some(status) = filter.status {
-        // A policy keeps the filter from its index (sql/idempotent/approvals/425_approval_lists.sql).
+        // A policy keeps the filter from its index (sql/idempotent/approvals/approval_lists.sql).
         query
             .push(" and id = any (array(select f.id from devart.find_approvals(status => ")
             .push_bind(status.as_str())

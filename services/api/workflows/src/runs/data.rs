@@ -56,7 +56,7 @@ pub async fn list(
 ) -> sqlx::Result<Page<Run>> {
     let mut query = QueryBuilder::<Postgres>::new(ALL);
     if filter.status.is_some() || filter.workflow_id.is_some() {
-        // A policy keeps the filter from its index (sql/idempotent/tasks/240_task_lists.sql).
+        // A policy keeps the filter from its index (sql/idempotent/tasks/task_lists.sql).
         query
             .push(" and id = any (array(select f.id from devart.find_runs(status => ")
             .push_bind(filter.status.map(RunStatus::as_str))

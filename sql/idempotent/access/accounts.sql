@@ -1,0 +1,337 @@
+-- Accounts of people: who gets a role by itself, and what operators do with accounts.
+-- (Signing in: sessions.sql and the files after it.)
+
+-- What a newcomer may do whose address was confirmed just now: the role of the invitation, which is
+-- used up, or new_user_role for the domains in new_user_domains; null for everybody else.
+create or replace function devart_private.role_of_newcomer(p_email text)
+returns devart.app_role language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_role devart.app_role;
+    -- What follows the last @: what comes before it may have one, too.
+    v_domain text := lower(substring(p_email from '[^@]*$'));
+begin
+    delete from devart_private.invitations i
+    where i.email = lower(p_email) and i.expires_at > now()
+    returning i.role into v_role;
+    if v_role is null and devart_private.setting('new_user_domains') ? v_domain then
+        -- What was set by hand and is no such role is passed over.
+        select r into v_role from unnest(enum_range(null::devart.app_role)) r
+        where r <> 'admin' and to_jsonb(r) = devart_private.setting('new_user_role');
+    end if;
+    return v_role;
+end
+$$;
+
+create or replace function devart_private.handle_new_user()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into devart.user_roles (user_id, role)
+    select new.id, r from devart_private.role_of_newcomer(new.email) r where r is not null
+    on conflict do nothing;
+    -- Of several links that would have made the account, the others open it no more. Who uses one
+    -- at this moment waits for us.
+    delete from devart_private.mailed_links l where l.token_sha256 = any (array(
+        select o.token_sha256 from devart_private.mailed_links o
+        where o.email = lower(new.email) and o.user_id is null
+        for update skip locked));
+    return null;
+end
+$$;
+
+-- Once for each account, when its address is confirmed: a role that was taken away stays away.
+create or replace trigger handle_new_user after insert on auth.users
+    for each row when (new.email_confirmed_at is not null)
+    execute function devart_private.handle_new_user();
+create or replace trigger handle_confirmed_user after update of email_confirmed_at on auth.users
+    for each row when (old.email_confirmed_at is null and new.email_confirmed_at is not null)
+    execute function devart_private.handle_new_user();
+
+-- The account with this address; null when there is none.
+create or replace function devart_private.user_of(p_email text)
+returns uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select u.id from auth.users u where lower(u.email) = lower(p_email)
+    order by u.email = lower(p_email) desc limit 1
+$$;
+
+-- Whether devart keeps the accounts, and not Supabase Auth.
+create or replace function devart_private.keeps_accounts()
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (select c.relowner = 'devart_owner'::regrole from pg_class c
+            where c.oid = 'auth.users'::regclass);
+end
+$$;
+
+-- Refuses what changes accounts where Supabase Auth keeps them: it has more to do then than devart
+-- knows of, and others may use them, too. Errors: P0002.
+create or replace function devart_private.require_own_accounts()
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not devart_private.keeps_accounts() then
+        raise exception 'accounts are managed by Supabase Auth: make this change there'
+            using errcode = 'P0002';
+    end if;
+end
+$$;
+
+-- Waits until nobody else changes an account, or lets somebody in. Accounts are locked before what
+-- opens them: sessions, links, codes, keys; and before asking whether somebody may add to these, by
+-- a further statement, since the answer may change during the wait.
+create or replace function devart_private.lock_user(p_user_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if devart_private.keeps_accounts() then
+        perform from auth.users u where u.id = p_user_id for no key update;
+    else
+        -- All that devart changes of accounts that are Supabase Auth's.
+        perform from devart.user_roles r where r.user_id = p_user_id for no key update;
+    end if;
+end
+$$;
+
+create or replace function devart_private.is_suspended(p_user_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (select from devart_private.suspended_users s where s.user_id = p_user_id)
+$$;
+
+-- Whether users may sign in with passwords and email links.
+create or replace function devart_private.passwords_are_on()
+returns boolean language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.setting('password_sign_in') is distinct from 'false';
+end
+$$;
+
+-- Makes everything worthless that was asked for in the name of an account, or mailed to its
+-- address, and not used yet.
+create or replace function devart_private.withdraw_links(p_user_id uuid)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    delete from devart_private.mailed_links l
+    where l.user_id = p_user_id or l.user_id is null and l.email = (
+        select lower(u.email) from auth.users u where u.id = p_user_id);
+    delete from devart_private.sign_in_codes c where c.user_id = p_user_id;
+    delete from devart_private.telegram_link_codes c where c.user_id = p_user_id;
+    delete from devart_private.slack_link_codes c where c.user_id = p_user_id;
+$$;
+
+-- Gives an account another password (Argon2id in PHC format). Whoever had the old one is out with
+-- it: of whatever else opens the account, only p_session_id goes on, and GitHub.
+create or replace function devart_private.set_password(
+    p_user_id uuid, p_encrypted_password text, p_session_id uuid
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_own_accounts();
+    -- First: who signs in with the old password at this moment waits here, or was before us.
+    update auth.users u set encrypted_password = p_encrypted_password, updated_at = now()
+    where u.id = p_user_id;
+    perform devart_private.end_sessions(p_user_id, p_session_id, 'others');
+    perform devart_private.withdraw_links(p_user_id);
+    delete from devart_private.telegram_links l where l.user_id = p_user_id;
+    delete from devart_private.slack_links l where l.user_id = p_user_id;
+end
+$$;
+
+-- The same by an operator: nothing that opened the account does any more. Whom GitHub knows by its
+-- address is linked again. While passwords are off, this one lets an admin in for an hour.
+create or replace function devart_private.replace_password(
+    p_user_id uuid, p_encrypted_password text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.set_password(p_user_id, p_encrypted_password, null);
+    delete from devart_private.identities i where i.user_id = p_user_id;
+    if not devart_private.passwords_are_on() then
+        insert into devart_private.password_recoveries (user_id, expires_at)
+        values (p_user_id, now() + interval '1 hour')
+        on conflict (user_id) do update set expires_at = excluded.expires_at;
+    end if;
+end
+$$;
+
+-- Makes an account or changes it: gives it this role and, if there is one, this password (Argon2id
+-- in PHC format), which ends its sessions.
+create or replace function devart_private.put_user(
+    email text, encrypted_password text, app_role devart.app_role
+)
+returns uuid language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_user_id uuid := devart_private.user_of(put_user.email);
+begin
+    if v_user_id is null then
+        perform devart_private.require_own_accounts();
+        insert into auth.users as u (email, email_confirmed_at)
+        values (lower(put_user.email), now())
+        on conflict on constraint users_email_key do update set updated_at = now()
+        returning u.id into v_user_id;
+    end if;
+    perform devart_private.lock_user(v_user_id);
+    if put_user.encrypted_password is not null then
+        perform devart_private.replace_password(v_user_id, put_user.encrypted_password);
+    end if;
+    -- Null for a member of another project, whose role in the installation stays as it is.
+    insert into devart.user_roles as r (user_id, role)
+    select v_user_id, put_user.app_role where put_user.app_role is not null
+    on conflict (user_id) do update set role = excluded.role, from_group = false
+        where r.role <> excluded.role or r.from_group;
+    return v_user_id;
+end
+$$;
+
+create or replace function devart_private.bootstrap_admin(email text, encrypted_password text)
+returns uuid language sql security definer
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.put_user(email, encrypted_password, 'admin')
+$$;
+
+-- Lets somebody come with this role. A second invitation replaces the first, and what others have
+-- asked for with this address. token_sha256: of the link that is mailed, null for none (Supabase
+-- Auth mails its own).
+-- Errors: 23505 there is an account with this address.
+create or replace function devart_private.invite_user(
+    email text, app_role devart.app_role, token_sha256 bytea default null
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_expires_at timestamptz := now() + interval '7 days';
+begin
+    if devart_private.user_of(invite_user.email) is not null then
+        perform devart_private.refuse_argument(
+            'email', 'An account with this email address already exists.', '23505');
+    end if;
+    insert into devart_private.invitations (email, role, expires_at, invited_by)
+    values (lower(invite_user.email), invite_user.app_role, v_expires_at, devart.my_user_id())
+    on conflict on constraint invitations_pkey do update
+        set role = excluded.role, created_at = now(), expires_at = excluded.expires_at,
+            invited_by = excluded.invited_by;
+    delete from devart_private.mailed_links l
+    where l.email = lower(invite_user.email) and l.user_id is null;
+    if invite_user.token_sha256 is not null then
+        insert into devart_private.mailed_links (token_sha256, purpose, email, expires_at)
+        values (invite_user.token_sha256, 'invite', lower(invite_user.email), v_expires_at);
+    end if;
+end
+$$;
+
+-- What an account may do from now on; null: nothing.
+create or replace function devart_private.give_role(p_user_id uuid, p_role devart.app_role)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.lock_user(p_user_id);
+    if p_role is null then
+        delete from devart.user_roles r where r.user_id = p_user_id;
+    else
+        insert into devart.user_roles as r (user_id, role) values (p_user_id, p_role)
+        on conflict (user_id) do update set role = excluded.role, from_group = false
+            where r.role <> excluded.role or r.from_group;
+    end if;
+end
+$$;
+
+-- What somebody may do from now on, who has an account or is invited; null: nothing.
+-- Errors: P0002 there is neither.
+create or replace function devart_private.set_user_role(email text, app_role devart.app_role)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_user_id uuid := devart_private.user_of(set_user_role.email);
+begin
+    if v_user_id is not null then
+        perform devart_private.give_role(v_user_id, set_user_role.app_role);
+        return;
+    end if;
+    update devart_private.invitations i
+    set role = set_user_role.app_role, invited_by = devart.my_user_id()
+    where i.email = lower(set_user_role.email) and set_user_role.app_role is not null;
+    if not found then
+        perform devart_private.refuse_argument(
+            'email', 'No account has this email address.', 'P0002');
+    end if;
+end
+$$;
+
+-- Removes an account with its sessions, and the invitation to this address. Errors: P0002 there is
+-- neither.
+create or replace function devart_private.remove_user(email text)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_user_id uuid := devart_private.user_of(remove_user.email);
+    v_withdrawn int;
+begin
+    if v_user_id is not null then
+        perform devart_private.require_own_accounts();
+        delete from auth.users u where u.id = v_user_id;
+    end if;
+    delete from devart_private.invitations i where i.email = lower(remove_user.email);
+    get diagnostics v_withdrawn = row_count;
+    delete from devart_private.mailed_links l where l.email = lower(remove_user.email);
+    if v_user_id is null and v_withdrawn = 0 then
+        perform devart_private.refuse_argument(
+            'email', 'No account has this email address.', 'P0002');
+    end if;
+end
+$$;
+
+-- Everybody with an account or an invitation, by address. (Supabase Auth has accounts without one,
+-- which stand here by their id.) id: of the account or the invitation. role: null for who sees
+-- nothing. known_at: where else somebody is known who may act for the account.
+drop function if exists devart_private.list_users();
+create or replace function devart_private.list_users()
+returns table (
+    id uuid, email text, role devart.app_role, last_sign_in_at timestamptz,
+    invited_until timestamptz, known_at text[]
+)
+language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select u.id, coalesce(nullif(u.email::text, ''), u.id::text), r.role, u.last_sign_in_at, null,
+    array(
+        select case
+            when i.provider = 'github'
+                then 'GitHub as ' || coalesce(i.identity_data ->> 'user_name', i.provider_id)
+            when i.identity_data -> 'groups_omitted' = 'true' then 'SSO (groups not sent)'
+            else 'SSO' end
+        from devart_private.identities i where i.user_id = u.id
+        union all
+        select 'Slack' from devart_private.slack_links l where l.user_id = u.id
+        union all
+        select 'Telegram' from devart_private.telegram_links l where l.user_id = u.id)
+    from auth.users u left join devart.user_roles r on r.user_id = u.id
+    union all
+    select i.id, i.email, i.role, null, i.expires_at, '{}'
+    from devart_private.invitations i where i.expires_at > now()
+    order by 2
+$$;
+
+-- Gives somebody another password, and ends whatever else opens the account. Errors: P0002 there is
+-- none.
+create or replace function devart_private.reset_password(email text, encrypted_password text)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_user_id uuid := devart_private.user_of(reset_password.email);
+begin
+    if v_user_id is null then
+        perform devart_private.refuse_argument(
+            'email', 'No account has this email address.', 'P0002');
+    end if;
+    perform devart_private.replace_password(v_user_id, reset_password.encrypted_password);
+    -- An intruder may have created or rotated any of them.
+    perform devart_private.end_gateway_key(k) from devart.gateway_keys k
+    where k.user_id = v_user_id and k.revoked_at is null;
+end
+$$;

@@ -1,0 +1,462 @@
+-- Links that are mailed to people, and codes that a page exchanges for a session.
+--
+-- Opening a link changes nothing, since programs that look for malware open links, too: the page
+-- that it leads to does, with a code that only the browser that asked can use (PKCE), or with the
+-- link's own token. Answers are as in sessions.sql.
+--
+-- A letter is a row of the outbox from the moment that decides it, and has no secret: the token of
+-- its link is made when the API mails it (write_letter). What such a link is for is here before,
+-- under a token that nobody has (docs/design/api.md).
+
+drop function if exists devart_private.ask_for_sign_up(uuid, text, text, jsonb, bytea, text);
+drop function if exists devart_private.use_link(devart_private.mailed_links, bytea, bytea, text);
+drop function if exists devart_private.sign_in_by_link(bytea, text, text, bytea, bytea, text);
+drop function if exists devart_private.change_account(
+    uuid, uuid, boolean, text, jsonb, text, bytea);
+drop function if exists devart_private.ask_for_email_change(uuid, text, text, bytea);
+
+-- Has the API mail a letter, one of those in services/kit/src/mail/letters. place: where its link
+-- leads in the end; null where no letters are mailed. link: under which what it is for is noted.
+-- For every address the same is done here: whether it has an account is asked when it is mailed.
+create or replace function devart_private.post_letter(
+    letter text, email text, place text, code_challenge text default null, link uuid default null
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if post_letter.place is null then
+        return;
+    end if;
+    insert into devart_private.outbox (topic, payload)
+    values ('api.letter', jsonb_strip_nulls(jsonb_build_object(
+        'letter', post_letter.letter, 'email', post_letter.email, 'place', post_letter.place,
+        'code_challenge', post_letter.code_challenge, 'link', post_letter.link)));
+    perform devart_private.wake('api.letter');
+end
+$$;
+
+-- What stands for the hash of a token in a link that is noted under this id: no token has it.
+create or replace function devart_private.hash_of_no_token(p_id uuid)
+returns bytea language sql immutable parallel safe
+set search_path = pg_catalog, pg_temp as $$
+    select uuid_send(p_id) || uuid_send(p_id)
+$$;
+
+-- Whether anybody may make an account.
+create or replace function devart_private.sign_up_is_open()
+returns boolean language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce(devart_private.setting('sign_up_open') = 'true', false);
+end
+$$;
+
+-- Notes a link by which the person can choose a new password.
+create or replace function devart_private.ask_for_recovery(
+    user_id uuid, token_sha256 bytea, code_challenge text
+)
+returns void language sql security definer
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.lock_user(ask_for_recovery.user_id);
+    insert into devart_private.mailed_links
+        (token_sha256, purpose, email, user_id, code_challenge, expires_at)
+    select ask_for_recovery.token_sha256, 'recovery', u.email, u.id,
+        ask_for_recovery.code_challenge, now() + interval '1 hour'
+    from auth.users u where u.id = ask_for_recovery.user_id
+$$;
+
+-- Notes one more link of an invitation; false where there is none.
+create or replace function devart_private.add_invitation_link(email text, token_sha256 bytea)
+returns boolean language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into devart_private.mailed_links (token_sha256, purpose, email, expires_at)
+    select add_invitation_link.token_sha256, 'invite', i.email, i.expires_at
+    from devart_private.invitations i
+    where i.email = lower(add_invitation_link.email) and i.expires_at > now()
+    -- Whoever withdraws it at this moment sees the link, or we see no invitation.
+    for share;
+    return found;
+end
+$$;
+
+-- Notes that somebody wants an account with this id, and with this password if the browser that
+-- asked is the one that uses the link. Nothing of it is there before, so nobody can take an address
+-- that is not theirs.
+create or replace function devart_private.ask_for_sign_up(
+    new_user_id uuid, email text, encrypted_password text, user_metadata jsonb,
+    code_challenge text, place text
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_link uuid := gen_random_uuid();
+begin
+    perform devart_private.check_json(ask_for_sign_up.user_metadata, 'data', 4096);
+    insert into devart_private.mailed_links
+        (token_sha256, purpose, email, code_challenge, new_user_id, encrypted_password,
+         user_metadata, expires_at)
+    values (devart_private.hash_of_no_token(v_link), 'signup', lower(ask_for_sign_up.email),
+            ask_for_sign_up.code_challenge, ask_for_sign_up.new_user_id,
+            ask_for_sign_up.encrypted_password, ask_for_sign_up.user_metadata,
+            now() + interval '1 day');
+    perform devart_private.post_letter(
+        'signup', ask_for_sign_up.email, ask_for_sign_up.place, null, v_link);
+end
+$$;
+
+-- Which letter somebody gets who wants an account: account_exists where there is one. Who is
+-- invited gets one more link of the invitation, which nothing else uses up. Null: none, as accounts
+-- are not for everybody, or one has come into being by another link.
+create or replace function devart_private.letter_of_sign_up(p_email text, p_link uuid)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case
+        when not devart_private.sign_up_is_open() or not exists (
+            select from devart_private.mailed_links l
+            where l.token_sha256 = devart_private.hash_of_no_token(p_link)) then null
+        when devart_private.user_of(p_email) is not null then 'account_exists'
+        when exists (
+            select from devart_private.invitations i
+            where i.email = lower(p_email) and i.expires_at > now()) then 'invite'
+        else 'signup' end
+$$;
+
+-- Gives what was noted a link with this token, which lasts from now on; false where it has been
+-- withdrawn.
+create or replace function devart_private.add_link(p_link uuid, p_token_sha256 bytea)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_link devart_private.mailed_links;
+begin
+    -- Whoever withdraws the links of an account at this moment would not see this one.
+    perform devart_private.lock_user(l.user_id)
+    from devart_private.mailed_links l
+    where l.token_sha256 = devart_private.hash_of_no_token(p_link);
+    select l.* into v_link from devart_private.mailed_links l
+    where l.token_sha256 = devart_private.hash_of_no_token(p_link) and l.expires_at > now();
+    if not found then
+        return false;
+    end if;
+    v_link.token_sha256 := p_token_sha256;
+    v_link.expires_at := now() + case v_link.purpose
+        when 'signup' then interval '1 day' else interval '1 hour' end;
+    insert into devart_private.mailed_links values (v_link.*);
+    return true;
+end
+$$;
+
+-- What of a letter in the outbox is to be mailed now, {"letter", "email", "place"}, with a link
+-- that has this token; null: nothing any more. After a crash it may be mailed once more: each of
+-- its links is good.
+create or replace function devart_private.write_letter(outbox_id bigint, token_sha256 bytea)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_row devart_private.outbox;
+    v_letter text;
+    v_email text;
+    v_link uuid;
+    v_user_id uuid;
+    v_is_wanted boolean;
+begin
+    select o.* into v_row from devart_private.outbox o
+    where o.id = write_letter.outbox_id and o.topic = 'api.letter';
+    v_letter := v_row.payload ->> 'letter';
+    v_email := v_row.payload ->> 'email';
+    v_link := v_row.payload ->> 'link';
+    if v_letter = 'signup' then
+        v_letter := devart_private.letter_of_sign_up(v_email, v_link);
+    end if;
+    case
+    when v_letter is null then
+        return null;
+    when v_letter = 'recovery' then
+        v_user_id := devart_private.user_of(v_email);
+        -- Who still wants to get in after a day has asked again.
+        v_is_wanted := v_user_id is not null and v_row.created_at > now() - interval '1 day'
+            and not devart_private.is_suspended(v_user_id);
+        if v_is_wanted then
+            perform devart_private.ask_for_recovery(
+                v_user_id, write_letter.token_sha256, v_row.payload ->> 'code_challenge');
+            -- To the address of the account, and not to what was taken for it.
+            select u.email into v_email from auth.users u where u.id = v_user_id;
+        end if;
+    when v_letter = 'invite' then
+        v_is_wanted := devart_private.add_invitation_link(v_email, write_letter.token_sha256);
+    when v_letter in ('account_exists', 'email_changed') then
+        v_is_wanted := true;
+    else
+        v_is_wanted := devart_private.add_link(v_link, write_letter.token_sha256);
+    end case;
+    return case when v_is_wanted then jsonb_build_object(
+        'letter', v_letter, 'email', v_email, 'place', v_row.payload -> 'place') end;
+end
+$$;
+
+-- The page that a link leads to gets a code, if a browser asked for it with a challenge; else it
+-- gets the link's token. {"purpose", "has_code"}, or {"refused": "otp_expired"}.
+create or replace function devart_private.open_link(token_sha256 bytea, code_sha256 bytea)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_link devart_private.mailed_links;
+begin
+    select l.* into v_link from devart_private.mailed_links l
+    where l.token_sha256 = open_link.token_sha256 and l.expires_at > now()
+    for key share;
+    if not found then
+        return '{"refused": "otp_expired"}';
+    end if;
+    if not devart_private.passwords_are_on() then
+        return '{"refused": "email_provider_disabled"}';
+    end if;
+    if v_link.code_challenge is not null then
+        insert into devart_private.sign_in_codes
+            (code_sha256, link_sha256, code_challenge, expires_at)
+        values (open_link.code_sha256, v_link.token_sha256, v_link.code_challenge,
+                now() + interval '5 minutes');
+    end if;
+    return jsonb_build_object(
+        'purpose', v_link.purpose, 'has_code', v_link.code_challenge is not null);
+end
+$$;
+
+-- Takes a link away, for whoever is the first to use it; null for others.
+create or replace function devart_private.take_away_link(p_token_sha256 bytea)
+returns devart_private.mailed_links language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_link devart_private.mailed_links;
+begin
+    perform devart_private.lock_user(l.user_id)
+    from devart_private.mailed_links l where l.token_sha256 = p_token_sha256;
+    delete from devart_private.mailed_links l
+    where l.token_sha256 = p_token_sha256 and l.expires_at > now()
+    returning l.* into v_link;
+    return v_link;
+end
+$$;
+
+-- Gives an account another address, which its owner has confirmed. False: somebody else has it.
+create or replace function devart_private.set_email(p_user_id uuid, p_email text)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update auth.users u set email = p_email, updated_at = now()
+    where u.id = p_user_id and devart_private.user_of(p_email) is null;
+    if not found then
+        return false;
+    end if;
+    -- An address with an account has no invitation: whoever withdrew that would remove the account.
+    delete from devart_private.invitations i where i.email = lower(p_email);
+    -- Among them are those that were mailed to the old address.
+    perform devart_private.withdraw_links(p_user_id);
+    return true;
+exception when unique_violation then
+    return false;
+end
+$$;
+
+-- Makes the account of somebody whose address is confirmed; returns the one that is there, if
+-- somebody was quicker.
+create or replace function devart_private.make_user(
+    p_user_id uuid, p_email text, p_encrypted_password text, p_user_metadata jsonb
+)
+returns uuid language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into auth.users
+        (id, email, encrypted_password, raw_user_meta_data, email_confirmed_at)
+    values (coalesce(p_user_id, gen_random_uuid()), lower(p_email), p_encrypted_password,
+            p_user_metadata, now())
+    on conflict on constraint users_email_key do nothing;
+    return devart_private.user_of(p_email);
+end
+$$;
+
+-- Does what a link is for, and begins a session for whoever had it. p_place: as that of
+-- post_letter, for a further one, which only a change of address needs.
+create or replace function devart_private.use_link(
+    p_link devart_private.mailed_links, p_refresh_sha256 bytea, p_address text, p_place text
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_user_id uuid := p_link.user_id;
+    v_email text;
+begin
+    if not devart_private.passwords_are_on() then
+        return '{"refused": "email_provider_disabled"}';
+    elsif p_link.purpose = 'signup' and not devart_private.sign_up_is_open() then
+        return '{"refused": "signup_disabled"}';
+    elsif p_link.purpose in ('invite', 'signup') then
+        v_user_id := devart_private.make_user(
+            p_link.new_user_id, p_link.email, p_link.encrypted_password, p_link.user_metadata);
+    elsif p_link.new_email is not null then
+        -- The old address agrees; now the new one is asked.
+        perform devart_private.ask_for_email_change(v_user_id, null, p_link.new_email, p_place);
+    elsif p_link.purpose = 'email_change' then
+        select u.email into v_email from auth.users u where u.id = v_user_id;
+        if not devart_private.set_email(v_user_id, p_link.email) then
+            return '{"refused": "email_exists"}';
+        end if;
+        perform devart_private.post_letter('email_changed', v_email, p_place);
+    end if;
+    return devart_private.begin_session(v_user_id, p_link.purpose, p_refresh_sha256, p_address);
+end
+$$;
+
+-- Uses a link by its own token. email: null, or where it was mailed to. place: as that of
+-- post_letter, for a further one.
+create or replace function devart_private.sign_in_by_link(
+    token_sha256 bytea, purpose text, email text, refresh_sha256 bytea, address text, place text
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_link devart_private.mailed_links;
+begin
+    if exists (
+        select from devart_private.mailed_links l
+        where l.token_sha256 = sign_in_by_link.token_sha256 and l.purpose = sign_in_by_link.purpose
+          and coalesce(lower(sign_in_by_link.email) = l.email, true)
+    ) then
+        v_link := devart_private.take_away_link(token_sha256);
+    end if;
+    if v_link.token_sha256 is null then
+        return '{"refused": "otp_expired"}';
+    end if;
+    -- Whoever has the link reads mail there. Who asked for it may be somebody else, and would know
+    -- the password: the person chooses one now.
+    v_link.encrypted_password := null;
+    v_link.user_metadata := null;
+    return devart_private.use_link(v_link, refresh_sha256, address, place);
+end
+$$;
+
+-- Exchanges a code for a session, once. code_verifier: what its challenge was made of (RFC 7636,
+-- S256).
+create or replace function devart_private.sign_in_by_code(
+    code_sha256 bytea, code_verifier text, refresh_sha256 bytea, address text
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_code devart_private.sign_in_codes;
+    v_link devart_private.mailed_links;
+    v_challenge text := translate(
+        encode(sha256(convert_to(code_verifier, 'UTF8')), 'base64'), '+/=', '-_');
+begin
+    select c.* into v_code from devart_private.sign_in_codes c
+    where c.code_sha256 = sign_in_by_code.code_sha256;
+    if not found then
+        return '{"refused": "flow_state_not_found"}';
+    elsif v_code.expires_at <= now() then
+        return '{"refused": "flow_state_expired"}';
+    elsif v_code.code_challenge <> v_challenge then
+        return '{"refused": "bad_code_verifier"}';
+    end if;
+    if v_code.link_sha256 is not null then
+        v_link := devart_private.take_away_link(v_code.link_sha256);
+        if v_link.token_sha256 is not null then
+            return devart_private.use_link(v_link, refresh_sha256, address, null);
+        end if;
+    else
+        perform devart_private.lock_user(v_code.user_id);
+        delete from devart_private.sign_in_codes c
+        where c.code_sha256 = sign_in_by_code.code_sha256;
+        if found then
+            return devart_private.begin_session(v_code.user_id, 'oauth', refresh_sha256, address);
+        end if;
+    end if;
+    return '{"refused": "flow_state_not_found"}';
+end
+$$;
+
+-- Changes what a person may change of their own account; null leaves a thing as it is. All or
+-- nothing. is_proved: the current password was given. A new password wants that or a sign-in of the
+-- last quarter of an hour. A new address is asked, and before it the old one unless is_proved.
+-- place: as that of post_letter. {"user"}, or refused.
+create or replace function devart_private.change_account(
+    user_id uuid, session_id uuid, is_proved boolean, encrypted_password text, user_metadata jsonb,
+    new_email text, place text
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_problem text;
+    v_email text;
+begin
+    perform devart_private.lock_user(change_account.user_id);
+    v_problem := devart_private.session_problem(user_id, session_id);
+    if v_problem is null and coalesce(encrypted_password, new_email) is not null
+       and not devart_private.passwords_are_on() then
+        v_problem := 'email_provider_disabled';
+    end if;
+    if v_problem is null and encrypted_password is not null and not is_proved and not exists (
+        select from devart_private.sessions s
+        where s.id = session_id and s.created_at > now() - interval '15 minutes'
+    ) then
+        v_problem := 'reauthentication_needed';
+    end if;
+    if v_problem is not null then
+        return jsonb_build_object('refused', v_problem);
+    end if;
+    if encrypted_password is not null then
+        perform devart_private.set_password(user_id, encrypted_password, session_id);
+    end if;
+    if user_metadata is not null then
+        perform devart_private.merge_user_metadata(user_id, user_metadata);
+    end if;
+    select u.email into v_email from auth.users u where u.id = change_account.user_id;
+    if lower(new_email) <> lower(v_email) then
+        perform devart_private.ask_for_email_change(
+            user_id, case when not is_proved then v_email end, lower(new_email), place);
+    end if;
+    return jsonb_build_object('user', devart_private.account_document(user_id));
+end
+$$;
+
+-- What a person keeps with the account: new members replace old ones, null removes one. It is in
+-- each access token, so there is little room. Errors: 22023 it is too large, or nobody could read
+-- it.
+create or replace function devart_private.merge_user_metadata(p_user_id uuid, p_changes jsonb)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_merged jsonb;
+begin
+    select coalesce(jsonb_object_agg(m.key, m.value), '{}') into v_merged
+    from auth.users u, jsonb_each(coalesce(u.raw_user_meta_data, '{}') || p_changes) m
+    where u.id = p_user_id and m.value <> 'null';
+    perform devart_private.check_json(v_merged, 'data', 4096);
+    update auth.users u set raw_user_meta_data = v_merged, updated_at = now()
+    where u.id = p_user_id;
+end
+$$;
+
+-- Notes a change of address, which replaces one that was asked for before, and has it confirmed by
+-- letter. p_old_email: to be asked first; null: need not be asked. Without PKCE: supabase-js
+-- forgets its verifier when it has changed an account.
+create or replace function devart_private.ask_for_email_change(
+    p_user_id uuid, p_old_email text, p_new_email text, p_place text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_link uuid := gen_random_uuid();
+begin
+    delete from devart_private.mailed_links l
+    where l.user_id = p_user_id and l.purpose = 'email_change';
+    insert into devart_private.mailed_links
+        (token_sha256, purpose, email, user_id, new_email, expires_at)
+    values (devart_private.hash_of_no_token(v_link), 'email_change',
+            coalesce(p_old_email, p_new_email), p_user_id,
+            case when p_old_email is not null then p_new_email end, now() + interval '1 day');
+    perform devart_private.post_letter(
+        case when p_old_email is null then 'email_change' else 'email_leave' end,
+        coalesce(p_old_email, p_new_email), p_place, null, v_link);
+end
+$$;

@@ -1,0 +1,214 @@
+-- Approvals of a task that needs a human before it runs (subject task; see approvals.sql).
+
+-- The digest of what is approved: a later edit of the task does not slip through under it. An old
+-- payload that nobody can read, which no claim hands out and no edit brings back, counts as the
+-- reason why: as text it may be a gigabyte, and an error here would stop whoever promotes, rescues
+-- or unblocks other tasks along with it.
+create or replace function devart_private.content_digest(
+    p_title text, p_description text, p_payload jsonb, p_service_id uuid,
+    p_estimated_cost_usd numeric, p_required_capabilities text[]
+)
+returns bytea language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select sha256(convert_to(jsonb_build_array(
+        p_title, p_description, devart.readable_json(p_payload), p_service_id,
+        p_estimated_cost_usd, p_required_capabilities)::text, 'UTF8'))
+$$;
+
+create or replace function devart_private.task_digest(p_task devart.tasks)
+returns bytea language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.content_digest(
+        p_task.title, p_task.description, p_task.payload, p_task.service_id,
+        p_task.estimated_cost_usd, p_task.required_capabilities)
+$$;
+
+-- Whether people voted for the task with exactly this content, and it was not reopened since. Asked
+-- by the one place that decides what may run, pg_devart/src/tasks/runnable.rs. The votes are
+-- counted again: a status alone is not enough.
+create or replace function devart_private.is_approved(p_task_id uuid, p_digest bytea)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart.approvals a
+        where a.subject = 'task' and a.subject_id = p_task_id and a.digest = p_digest
+          and a.status = 'APPROVED' and a.voided_at is null
+          and a.quorum <= (
+              select count(*) from devart_private.votes_for(a.id) v
+              where v.voter is distinct from a.requested_by or v.is_own_request)
+    )
+$$;
+
+-- Opens the approval that a task waits for; there is at most one at a time. What was asked or
+-- granted before counts no more.
+create or replace function devart_private.open_task_approval(
+    p_task devart.tasks, p_requested_by uuid
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_digest bytea := devart_private.task_digest(p_task);
+begin
+    update devart.approvals a set voided_at = now()
+    where a.subject = 'task' and a.subject_id = p_task.id and a.status = 'APPROVED'
+      and a.voided_at is null;
+    update devart.approvals a set status = 'EXPIRED', decided_at = now()
+    where a.subject = 'task' and a.subject_id = p_task.id and a.status = 'PENDING'
+      and a.digest <> v_digest;
+    perform devart_private.request_approval(
+        'task', p_task.id, v_digest, p_requested_by,
+        now() + make_interval(
+            secs => devart_private.setting_number('approval_expiry_seconds')::float8));
+    if devart_private.restored_at(p_task.id) is not null then
+        update devart.approvals a set summary = devart_private.with_restore_warning(a.summary)
+        where a.subject = 'task' and a.subject_id = p_task.id and a.status = 'PENDING';
+    end if;
+    if devart_private.give_turn_back(p_task.id) then
+        perform devart_private.look_at_turns(p_task.id);
+    end if;
+end
+$$;
+
+-- The same in the name of whoever calls; of a task that its run makes as it goes on, or lets run
+-- again, in that of who started the run. It is no wish of those who ended the task before it: they,
+-- or the owners of their agents, may vote.
+create or replace function devart_private.request_task_approval(p_task_id uuid)
+returns void language sql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+    select devart_private.open_task_approval(t, case when exists (
+            select from devart.task_templates k
+            join devart.run_nodes n on n.run_id = t.workflow_run_id and n.position = k.position
+            where k.id = t.template_id and n.status = 'BLOCKED'
+        ) then t.created_by else coalesce(devart.my_id(), t.created_by) end)
+    from devart.tasks t where t.id = p_task_id
+$$;
+
+-- The same in the name of whoever asked last: who only brings the money that the task waited for
+-- wishes nothing, and may vote.
+create or replace function devart_private.ask_again_about_task(p_task_id uuid)
+returns void language sql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+    select devart_private.open_task_approval(t, coalesce((
+        select a.requested_by from devart.approvals a
+        where a.subject = 'task' and a.subject_id = t.id
+        order by a.created_at desc limit 1), t.created_by))
+    from devart.tasks t where t.id = p_task_id
+$$;
+
+-- Called by the history (pg_devart/src/tasks/history.rs) for a task that needs approval and begins
+-- to wait for people. p_anew: it had ended, so that what was granted counts no more. Otherwise it
+-- may wait for money only, or for what its agent asked, with its approval intact; without anything
+-- to wait for, it would wait for ever.
+create or replace function devart_private.ask_about_task(p_task_id uuid, p_anew boolean)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_anew or not (
+        select devart_private.is_approved(t.id, devart_private.task_digest(t))
+        from devart.tasks t where t.id = p_task_id
+    ) or not exists (
+        select from devart_private.budget_waits w where w.task_id = p_task_id
+        union all
+        select from devart.task_waits w where w.task_id = p_task_id
+    ) then
+        perform devart_private.request_task_approval(p_task_id);
+    end if;
+end
+$$;
+
+-- An edit reopens the question. Whoever makes it is remembered in every state: a failed task may be
+-- given another life by somebody else, and what runs then is the editor's all the same.
+create or replace function devart_private.tasks_after_content_edit()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into devart_private.task_editors (task_id, editor)
+    select new.id, devart.my_id() where devart.my_id() is not null
+    on conflict (task_id, editor) do update set edited_at = excluded.edited_at;
+    if new.status = 'AWAITING_APPROVAL' then
+        perform devart_private.ask_again_about_step(new.id);
+        if new.needs_approval then
+            perform devart_private.request_task_approval(new.id);
+        end if;
+    end if;
+    return null;
+end
+$$;
+
+-- As text, which content_digest is of: 1.0 is not 1.
+create or replace trigger tasks_after_content_edit
+    after update of title, description, payload, service_id, estimated_cost_usd,
+        required_capabilities
+    on devart.tasks
+    for each row when (
+        (new.title::text, new.description::text, devart.readable_json(new.payload)::text,
+         new.service_id, new.estimated_cost_usd::text, new.required_capabilities::text[])
+        is distinct from
+        (old.title::text, old.description::text, devart.readable_json(old.payload)::text,
+         old.service_id, old.estimated_cost_usd::text, old.required_capabilities::text[])
+    )
+    execute function devart_private.tasks_after_content_edit();
+
+-- Called by the history for each task that leaves AWAITING_APPROVAL, however: nothing is asked any
+-- more.
+create or replace function devart_private.end_asking(p_task_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    update devart.approvals a set status = 'EXPIRED', decided_at = now()
+    where a.subject = 'task' and a.subject_id = p_task_id and a.status = 'PENDING';
+    perform devart_private.look_at_turns(p_task_id);
+end
+$$;
+
+create or replace function devart_private.tasks_after_delete_asking()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.end_asking(old.id);
+    -- Who edited it stays known: its children are their matter, too.
+    return null;
+end
+$$;
+
+create or replace trigger tasks_after_delete_asking after delete on devart.tasks
+    for each row execute function devart_private.tasks_after_delete_asking();
+
+drop function if exists devart_private.approval_interested_task(devart.approvals);
+
+create or replace function devart_private.approval_decisions_task()
+returns text[] language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select '{approve,reject,revise}'::text[]
+$$;
+
+create or replace function devart_private.approval_is_current_task(p_approval devart.approvals)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart.tasks t
+        where t.id = p_approval.subject_id and devart_private.task_digest(t) = p_approval.digest)
+$$;
+
+create or replace function devart_private.approval_granted_task(
+    p_approval devart.approvals, p_substitute uuid
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform t.id from devart.tasks t where t.id = p_approval.subject_id for no key update;
+    perform devart_private.resume_task(p_approval.subject_id);
+end
+$$;
+
+create or replace function devart_private.approval_rejected_task(
+    p_approval devart.approvals, p_why text
+)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.end_refused_task(p_approval, p_why)
+$$;

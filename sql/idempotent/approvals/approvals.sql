@@ -1,0 +1,382 @@
+-- Approvals: what waits for people, and their votes. Nobody approves their own request, nobody
+-- votes twice. (Who may decide: approval_deciders.sql.)
+--
+-- A subject, which is a value of devart.approval_subject, is one file approval_<subject>.sql.
+-- It calls request_approval and has these functions of devart_private; nothing else changes for it:
+--   approval_decisions_<subject>() returns text[]
+--     what people can decide, of approve, substitute, reject and revise
+--   approval_is_current_<subject>(devart.approvals) returns boolean
+--     whether what was to be approved is still the same: by its digest
+--   approval_granted_<subject>(devart.approvals, uuid) returns void
+--     does what was approved; with the service that people want billed instead, if they do
+--   approval_rejected_<subject>(devart.approvals, text) returns void
+--     what becomes of the subject without approval, and why; the approval's decision says whether
+--     it is rejected (reject), sent back (revise), or nobody decided in time (expire)
+-- and, if it is not (only) the matter of those whose task it is (devart_private.involved_in_task):
+--   approval_involved_<subject>(devart.approvals) returns table (id uuid, acted_at timestamptz)
+--     people, scripts and agents whose own matter it is, and when they made it that last
+-- A subject without a file of its own is an exact action that an agent asks for
+-- (approval_action.sql).
+--
+-- Lock order: the task that an approval is about, if any, then the approval.
+-- They are called by their name, which is made of an enum's value in a schema where only the owner
+-- creates functions, so no caller can put a function of their own there.
+
+-- Whether the subject has a file of its own.
+create or replace function devart_private.has_own_handlers(p_subject devart.approval_subject)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select to_regproc(format('devart_private.approval_rejected_%s', p_subject)) is not null
+$$;
+
+-- The function that handles an event of the subject's approvals; null when there is none.
+create or replace function devart_private.approval_handler(
+    p_event text, p_subject devart.approval_subject
+)
+returns regproc language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select to_regproc(format('devart_private.approval_%s_%s', p_event,
+        case when devart_private.has_own_handlers(p_subject) then p_subject::text
+             else 'action' end))
+$$;
+
+-- An approval that nothing handles could not be decided, and would hold up the expiry of all
+-- others. People are reminded when half of its time is over (approval_alerts.sql).
+-- An approval belongs to its subject's project. If the subject is none of the rows below, it keeps
+-- the project that it is inserted with.
+create or replace function devart_private.approvals_before_insert()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if new.action is null and not devart_private.has_own_handlers(new.subject) then
+        perform devart_private.refuse_argument('subject', 'is not a supported approval subject');
+    end if;
+    new.project_id := coalesce(case new.subject
+        when 'grant' then (
+            select g.project_id from devart.approval_grants g where g.id = new.subject_id)
+        when 'item' then (
+            select i.publisher_project_id from devart.marketplace_items i
+            where i.id = new.subject_id)
+        else (select t.project_id from devart.tasks t where t.id = new.subject_id)
+    end, new.project_id);
+    if new.expires_at > '1970-01-01 00:00+00' and new.expires_at < '3000-01-01 00:00+00'
+       and new.detail -> 'approver' is null then
+        new.remind_at := new.created_at + (new.expires_at - new.created_at) / 2;
+    end if;
+    return new;
+end
+$$;
+
+create or replace trigger approvals_before_insert before insert on devart.approvals
+    for each row execute function devart_private.approvals_before_insert();
+
+-- Asks people; gives the approval's id, or null when this is being asked already. p_expires_at
+-- null: for as long as it takes.
+create or replace function devart_private.request_approval(
+    p_subject devart.approval_subject, p_subject_id uuid, p_digest bytea, p_requested_by uuid,
+    p_expires_at timestamptz default null, p_detail jsonb default null
+)
+returns uuid language sql
+set search_path = pg_catalog, pg_temp as $$
+    insert into devart.approvals (
+        subject, subject_id, digest, quorum, requested_by, expires_at, detail, summary
+    ) values (
+        p_subject, p_subject_id, p_digest, devart_private.setting_number('approval_quorum')::int,
+        p_requested_by, p_expires_at, p_detail,
+        case when p_subject = 'task' then devart_private.repeated_child_in_words(p_subject_id) end
+    )
+    on conflict do nothing
+    returning id
+$$;
+
+-- Its forms without service_id or delegate_to, beside which calls would be ambiguous.
+drop function if exists
+    devart.decide_approval(uuid, text, text), devart.decide_approval(uuid, text, text, uuid);
+
+-- Votes on an approval, as a person; with enough votes for the same, or one rejection, the decision
+-- is made.
+-- decision: approve, reject or delegate; by subject also revise or substitute.
+--   approve: the task goes, or its agent may do what it asked for. Of a budget: the limits in its
+--     way are raised by what is missing, and its money is set aside.
+--   substitute (subject budget only): the task goes, and service_id pays for it.
+--   reject: the task is cancelled; of what an agent asked for, the agent goes on with that answer.
+--   revise: it goes back with the comment. An agent that asked gets its task again, and may ask for
+--     something else; a task that nobody has begun fails, which the one above it is told, and asks
+--     again when somebody has edited and retried it; of a grant another can be asked for.
+--   delegate: somebody else, delegate_to, votes in the caller's place.
+-- comment: nothing is rejected or sent back without one.
+-- Errors: P0002 no such approval, 55000 already decided, the task changed since it was requested,
+-- or the money cannot be set aside, 22023 unknown decision, or an argument that does not go with
+-- it, 23503 no such service, 23505 voted before, or gave the vote away, 42501 not a person who
+-- supervises, or who is asked, or one's own request.
+create or replace function devart.decide_approval(
+    approval_id uuid, decision text, comment text default null, service_id uuid default null,
+    delegate_to uuid default null
+)
+returns devart.approvals language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_approval devart.approvals;
+    v_voter uuid := coalesce(devart.my_user_id(), '00000000-0000-0000-0000-000000000000');
+    v_is_own boolean;
+begin
+    perform devart_private.require_supervisor('people');
+    perform devart_private.check_decision(
+        decide_approval.decision, decide_approval.service_id, decide_approval.delegate_to);
+    v_approval := devart_private.open_approval(decide_approval.approval_id);
+    if decide_approval.decision = 'delegate' then
+        return devart_private.delegate_vote(
+            v_approval, decide_approval.delegate_to, decide_approval.comment);
+    end if;
+    perform devart_private.check_decision_of(
+        v_approval, decide_approval.decision, decide_approval.comment);
+    v_is_own := devart_private.check_voter(v_approval, decide_approval.decision);
+    perform devart_private.refuse_second_vote(v_approval.id, v_voter);
+    if decide_approval.service_id is not null
+       and not devart_private.service_usable(decide_approval.service_id, v_approval.project_id) then
+        perform devart_private.refuse_argument(
+            'service_id', format('No service has the id %s.', decide_approval.service_id), '23503');
+    end if;
+    insert into devart.approval_votes (
+        approval_id, voter, approve, comment, substitute_service_id, is_revision, is_own_request
+    ) values (
+        v_approval.id, v_voter, decide_approval.decision in ('approve', 'substitute'),
+        decide_approval.comment, decide_approval.service_id, decide_approval.decision = 'revise',
+        v_is_own);
+    update devart.approvals a set last_vote_at = clock_timestamp() where a.id = v_approval.id;
+    return devart_private.conclude_approval(v_approval, decide_approval.service_id);
+end
+$$;
+
+-- Refuses a decision that there is for no subject, and arguments that do not go with it.
+-- Errors: 22023.
+create or replace function devart_private.check_decision(
+    p_decision text, p_service_id uuid, p_delegate_to uuid
+)
+returns void language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_decision is null
+       or p_decision not in ('approve', 'substitute', 'reject', 'revise', 'delegate') then
+        perform devart_private.refuse_argument(
+            'decision', 'must be approve, substitute, reject, revise or delegate');
+    end if;
+    if (p_decision = 'substitute') <> (p_service_id is not null) then
+        perform devart_private.refuse_argument(
+            'service_id', 'is required for the decision substitute, and not allowed otherwise');
+    end if;
+    if (p_decision = 'delegate') <> (p_delegate_to is not null) then
+        perform devart_private.refuse_argument(
+            'delegate_to', 'is required for the decision delegate, and not allowed otherwise');
+    end if;
+end
+$$;
+
+-- Refuses a decision that the subject does not know, and a no without a word to whoever asked.
+-- Errors: 22023.
+create or replace function devart_private.check_decision_of(
+    p_approval devart.approvals, p_decision text, p_comment text
+)
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_decisions text[] := devart_private.decisions_of(p_approval);
+begin
+    if p_decision <> all (v_decisions) then
+        perform devart_private.refuse_argument('decision', format(
+            'must be %s for subject %s', array_to_string(v_decisions, ' or '), p_approval.subject));
+    end if;
+    if p_decision in ('reject', 'revise') and coalesce(p_comment, '') !~ '[^[:space:]]' then
+        perform devart_private.refuse_argument('comment', 'must give a reason');
+    end if;
+end
+$$;
+
+-- What people can decide about this approval, beside giving their vote away.
+drop function if exists devart_private.decisions_of(devart.approval_subject);
+create or replace function devart_private.decisions_of(p_approval devart.approvals)
+returns text[] language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_decisions text[];
+begin
+    execute format('select %s()', devart_private.approval_handler('decisions', p_approval.subject))
+        into v_decisions;
+    -- No agent reads the comment on a question about a changed attempt.
+    return case when p_approval.detail ? 'changed' then '{approve,reject}' else v_decisions end;
+end
+$$;
+
+-- The approval, locked, if it still takes votes and its subject is still what was to be approved.
+create or replace function devart_private.open_approval(p_approval_id uuid)
+returns devart.approvals language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_approval devart.approvals;
+    v_is_current boolean;
+begin
+    -- A no cancels what depends on the task as well.
+    perform devart_private.lock_with_dependents(
+        array(select a.subject_id from devart.approvals a
+              where a.id = p_approval_id and devart_private.in_project(a.project_id)),
+        false);
+    select a.* into v_approval from devart.approvals a
+    where a.id = p_approval_id and devart_private.in_project(a.project_id) for update;
+    if not found then
+        perform devart_private.refuse_argument(
+            'approval_id', format('No approval has the id %s.', p_approval_id), 'P0002');
+    end if;
+    if v_approval.status <> 'PENDING' or v_approval.expires_at <= clock_timestamp() then
+        perform devart_private.refuse_argument(
+            'approval_id', 'The approval has already been decided or has expired.', '55000');
+    elsif v_approval.detail ? 'approver' then
+        perform devart_private.refuse_argument(
+            'approval_id', 'This request is for the customer. Answer it as a question.', '55000');
+    end if;
+    execute format(
+            'select %s($1)', devart_private.approval_handler('is_current', v_approval.subject))
+        into v_is_current using v_approval;
+    if not v_is_current then
+        perform devart_private.refuse_argument(
+            'approval_id', 'The subject of the approval has been changed or deleted.', '55000');
+    end if;
+    return v_approval;
+end
+$$;
+
+drop function if exists devart_private.conclude_approval(devart.approvals);
+drop function if exists devart_private.approval_is_current(devart.approvals);
+
+-- Closes the approval if the votes decide it, and does what follows. p_substitute: what this vote
+-- wants billed instead.
+create or replace function devart_private.conclude_approval(
+    p_approval devart.approvals, p_substitute uuid
+)
+returns devart.approvals language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_status devart.approval_status;
+begin
+    v_status := case
+        when exists (
+            select from devart.approval_votes v
+            where v.approval_id = p_approval.id and not v.approve) then 'REJECTED'
+        when p_approval.quorum <= (
+            select count(*) from devart_private.votes_for(p_approval.id) v
+            where v.substitute_service_id is not distinct from p_substitute) then 'APPROVED'
+        else 'PENDING' end;
+    if v_status = 'PENDING' then
+        return p_approval;
+    end if;
+    update devart.approvals a
+    set status = v_status, decided_at = now(),
+        decision = case
+            when v_status = 'APPROVED' and p_substitute is null then 'approve'
+            when v_status = 'APPROVED' then 'substitute'
+            when exists (
+                select from devart.approval_votes v
+                where v.approval_id = a.id and v.is_revision) then 'revise'
+            else 'reject' end,
+        note = (
+            select v.comment from devart.approval_votes v
+            where v.approval_id = a.id and v.approve = (v_status = 'APPROVED')
+              and v.comment <> ''
+            order by v.at desc limit 1),
+        is_own_request = v_status = 'APPROVED' and exists (
+            select from devart_private.votes_for(a.id) v where v.is_own_request),
+        -- Whoever asked late still has time to use the answer.
+        usable_until = case when v_status = 'APPROVED' and a.action is not null
+            then greatest(a.expires_at, now() + interval '1 hour') end
+    where a.id = p_approval.id returning a.* into p_approval;
+    if v_status = 'REJECTED' then
+        perform devart_private.reject_subject(p_approval, 'approval rejected');
+    else
+        execute format(
+                'select %s($1, $2)', devart_private.approval_handler('granted', p_approval.subject))
+            using p_approval, p_substitute;
+    end if;
+    return p_approval;
+end
+$$;
+
+create or replace function devart_private.reject_subject(p_approval devart.approvals, p_why text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    execute format(
+            'select %s($1, $2)', devart_private.approval_handler('rejected', p_approval.subject))
+        using p_approval, p_why;
+end
+$$;
+
+-- Ends these approvals, which nobody decided in time; those that somebody decides just now are left
+-- to them, and those of which somebody has a dependent to another time. Returns how many.
+create or replace function devart_private.expire_these_approvals(p_ids uuid[])
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_approval devart.approvals;
+    v_count int := 0;
+begin
+    -- All of them, in the order of all; tasks only come after them if they are free.
+    perform devart_private.lock_runs_to_complete(array(
+        select a.subject_id from devart.approvals a where a.id = any (p_ids)));
+    for v_approval in
+        select a.* from devart.approvals a where a.id = any (p_ids) order by a.expires_at
+    loop
+        perform t.id from devart.tasks t where t.id = v_approval.subject_id
+        for no key update skip locked;
+        continue when not found
+            and exists (select from devart.tasks t where t.id = v_approval.subject_id);
+        continue when not devart_private.try_lock_dependents(v_approval.subject_id);
+        update devart.approvals a set status = 'EXPIRED', decided_at = now(), decision = 'expire'
+        where a.id = v_approval.id and a.status = 'PENDING'
+        returning a.* into v_approval;
+        continue when not found;
+        perform devart_private.reject_subject(v_approval, 'approval expired');
+        v_count := v_count + 1;
+    end loop;
+    return v_count;
+end
+$$;
+
+-- Ends approvals that nobody decided in time. Returns how many.
+create or replace function devart_private.expire_approvals()
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.withdraw_ended_requests();
+    return devart_private.do_rows('expire_these_approvals', array(
+        select a.id from devart.approvals a
+        where a.status = 'PENDING' and a.expires_at <= now()
+          and a.id <> all ((select devart_private.put_off('expire_these_approvals'))::uuid[])
+        order by a.expires_at limit 1000));
+end
+$$;
+
+drop function if exists devart_private.cancel_waiting_task(uuid, text);
+
+-- What a task is told that goes back to the queue with a decision (steps/waits.sql).
+create or replace function devart_private.decision_in_short(p_approval devart.approvals)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_strip_nulls(jsonb_build_object(
+        'reason', case p_approval.decision when 'expire' then 'expired' else 'approval' end,
+        'approval_id', p_approval.id, 'decision', p_approval.decision, 'note', p_approval.note))
+$$;
+
+-- For subjects that are a task, if it still waits: cancels it, and says why. What is sent back has
+-- failed, and so can be edited and retried, which asks again.
+create or replace function devart_private.end_refused_task(
+    p_approval devart.approvals, p_why text
+)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    update devart.tasks t
+    set status = case when r.is_revision then 'FAILED' else 'CANCELLED' end::devart.task_status,
+        finished_at = now(),
+        last_error = concat_ws(
+            ': ', case when r.is_revision then 'sent back' else p_why end, p_approval.note)
+    from (select coalesce(p_approval.decision = 'revise', false)) as r (is_revision)
+    where t.id = p_approval.subject_id and t.status = 'AWAITING_APPROVAL'
+$$;

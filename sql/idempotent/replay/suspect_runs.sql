@@ -1,0 +1,179 @@
+-- The earlier runs that a `once` call may repeat, by the reason to think so. The guard asks a user
+-- about them (repeated_effects.sql).
+
+-- Whether the task could call this tool when it made a run of another one.
+create or replace function devart_private.was_available(
+    p_call devart.tool_calls, p_run devart.tool_calls
+)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.attempt <= p_run.attempt and c.tool = p_call.tool
+          and c.server is not distinct from p_call.server
+    ) or p_run.tool <> p_call.tool and p_run.asked_by <> p_call.asked_by and exists (
+        select from (
+            select distinct on (o.turn -> 'tools') o.id, o.turn -> 'tools' as tools
+            from devart.model_calls o
+            where o.outcome = 'succeeded' and o.id in (
+                select coalesce(c.replay_of, c.id) from devart.model_calls c
+                where c.task_id = p_call.task_id and c.attempt <= p_run.attempt
+                union all
+                select p_run.asked_by)) r
+        where r.tools = (
+                select n.turn -> 'tools' from devart.model_calls n where n.id = p_call.asked_by)
+           or devart_private.offered_tool(r.id, p_call.server, p_call.tool))
+$$;
+
+-- Runs that this attempt has not replayed, of a tool that this one seems to replace.
+create or replace function devart_private.runs_under_other_names(
+    p_call devart.tool_calls, p_options jsonb
+)
+returns setof uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_turn constant jsonb := (select m.turn from devart.model_calls m where m.id = p_call.asked_by);
+    v_old devart.tool_calls := p_call;
+begin
+    for v_old.server, v_old.tool in
+        select distinct c.server, c.tool from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.attempt < p_call.attempt and c.effect = 'once'
+          and devart_private.tool_name(c) <> devart_private.tool_name(p_call)
+          and p_call.asked_by is not null
+    loop
+        return query
+        select c.id from devart.tool_calls c
+        where c.id = any (devart_private.unreplayed_runs(v_old, p_options))
+          and c.asked_by is not null and case
+            when devart_private.was_available(p_call, c) then false
+            when c.tool = p_call.tool then true
+            -- The model knows both by one name.
+            when c.asked_by = p_call.asked_by then c.arguments = p_call.arguments and 0 in (
+                devart_private.times_called(v_turn, c.server, c.tool),
+                devart_private.times_called(v_turn, p_call.server, p_call.tool))
+            else devart_private.offered_tool(p_call.asked_by, c.server, c.tool) is not true and (
+                not devart_private.follow_other_messages(c.asked_by, p_call.asked_by)
+                or devart_private.equal_arguments(c.arguments, p_call.arguments) > 0) end;
+    end loop;
+end
+$$;
+
+-- Runs of this tool that failed in this attempt, or whose error it has replayed. Another call of
+-- the same response is no retry.
+create or replace function devart_private.failed_runs(p_call devart.tool_calls)
+returns setof uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select o.id
+    from devart.tool_calls c join devart.tool_calls o on o.id = coalesce(c.replay_of, c.id)
+    where c.task_id = p_call.task_id and c.attempt = p_call.attempt and c.tool = p_call.tool
+      and c.server is not distinct from p_call.server and c.effect = 'once'
+      and c.outcome in ('failed', 'unknown') and o.outcome in ('failed', 'unknown')
+      and o.had_no_effect is not true
+      and (c.asked_by = p_call.asked_by and c.digest <> p_call.digest) is not true
+$$;
+
+-- Runs of this tool in a turn of this attempt that broke off, and which this call's turn repeats.
+create or replace function devart_private.restarted_runs(p_call devart.tool_calls, p_context jsonb)
+returns setof uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_start devart.model_calls;
+    v_responses uuid[];
+begin
+    if p_call.asked_by is null or not exists (
+        select from devart.model_calls m
+        where m.task_id = p_call.task_id and m.attempt = p_call.attempt and not m.turn ? 'answers'
+        group by m.turn -> 'position' having count(*) > 1
+    ) then
+        return;
+    end if;
+    select s.* into v_start from devart.model_calls m, devart_private.turn_start(m) s
+    where m.task_id = p_call.task_id and m.attempt = p_call.attempt
+      and coalesce(m.replay_of, m.id) = p_call.asked_by;
+    v_responses := array(
+        select unnest(devart_private.broken_turn(e.call, v_start)) from (
+            select m as call from devart.model_calls m
+            where m.task_id = p_call.task_id and m.attempt = p_call.attempt
+              and m.turn -> 'position' = v_start.turn -> 'position' and m.outcome = 'succeeded'
+              and m.created_at < v_start.created_at
+            order by m.created_at desc limit 20) e);
+    return query
+    select coalesce(c.replay_of, c.id) from devart.tool_calls c
+    where c.task_id = p_call.task_id and c.attempt = p_call.attempt and c.tool = p_call.tool
+      and c.server is not distinct from p_call.server and c.effect = 'once'
+      and c.outcome in ('running', 'succeeded') and c.asked_by = any (v_responses)
+      -- The first turn's tools may have changed the context that both share.
+      and devart_private.differing_fields(c, p_call.task_id, p_context) <@ array(
+          select jsonb_object_keys(x.changed_fields)
+          from devart.tool_calls o join devart_private.tool_contexts x on x.call_id = o.id
+          where o.task_id = p_call.task_id);
+end
+$$;
+
+-- Runs of this tool in the conversation's failed and cancelled turns since its last finished one,
+-- and in the turns of which no model is told: replaced ones, and later ones after a retry.
+create or replace function devart_private.runs_of_earlier_turns(p_call devart.tool_calls)
+returns setof uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_own devart_private.conversation_turns := (
+        select t from devart_private.conversation_turns t where t.task_id = p_call.task_id);
+    v_turn record;
+    v_ids uuid[] := array(
+        select e.task_id from devart_private.conversation_turns e
+        where e.key_id = v_own.key_id and e.replaced_by <= v_own.turn and not v_own.is_copy
+        union all
+        select e.task_id from devart_private.conversation_turns e
+        where e.key_id = v_own.key_id and not e.is_copy and e.turn > v_own.turn
+          and not v_own.is_copy);
+begin
+    for v_turn in
+        select e.task_id, (select t.status from devart.tasks t where t.id = e.task_id)
+        from devart_private.conversation_turns e
+        where e.key_id = v_own.key_id and not e.is_copy and not v_own.is_copy
+          and e.turn < v_own.turn and (e.replaced_by is null or e.replaced_by > v_own.turn)
+        order by e.turn desc
+    loop
+        exit when v_turn.status = 'DONE';
+        v_ids := v_ids || v_turn.task_id;
+    end loop;
+    return query
+    select c.id from devart.tool_calls c
+    where c.task_id = any (v_ids) and c.tool = p_call.tool
+      and c.server is not distinct from p_call.server and c.effect = 'once'
+      and c.outcome in ('running', 'succeeded', 'failed', 'unknown') and c.replay_of is null
+      and c.had_no_effect is not true;
+end
+$$;
+
+-- Whether a user chose this run's result for a call that this attempt has made since.
+create or replace function devart_private.is_settled(p_call devart.tool_calls, p_run_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart.tool_calls s join devart.tool_calls c using (task_id, digest, occurrence)
+        where s.task_id = p_call.task_id and s.replay_of = p_run_id and s.result is not null
+          and c.attempt = p_call.attempt)
+$$;
+
+-- The reason is null for a run of an earlier attempt that this one has not replayed. p_options: as
+-- for decide_tool_call. A customer who confirms the tool is told of earlier turns instead.
+create or replace function devart_private.suspect_runs(p_call devart.tool_calls, p_options jsonb)
+returns table (id uuid, reason text) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select distinct on (s.id) s.id, s.reason from (
+        select r, 'failed', 1 from devart_private.failed_runs(p_call) r
+        where not devart_private.is_settled(p_call, r)
+        union all
+        select r, 'restarted', 2
+        from devart_private.restarted_runs(p_call, p_options -> 'context') r
+        union all
+        select r, null, 3 from unnest(devart_private.repeated_runs(p_call, p_options)) r
+        union all
+        select r, 'renamed', 4 from devart_private.runs_under_other_names(p_call, p_options) r
+        union all
+        select r, 'earlier_turn', 5 from devart_private.runs_of_earlier_turns(p_call) r
+        where not p_options ? 'approver' and not devart_private.is_settled(p_call, r)
+    ) s (id, reason, rank)
+    order by s.id, s.rank
+$$;

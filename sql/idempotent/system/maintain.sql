@@ -1,0 +1,455 @@
+-- What time causes. maintain() may be called from anywhere, at any rate: one caller at a time
+-- works, the others return at once, and each step is bounded, by rows and by time.
+--
+-- Each step that locks anything is a transaction of its own (docs/design/maintenance.md), and
+-- keeps to the lock order for itself.
+
+-- Lets these tasks go, which wait for nothing any more.
+create or replace function devart_private.promote_tasks(p_ids uuid[])
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_count int;
+begin
+    update devart.tasks t set status = 'TODO' where t.id = any (p_ids);
+    get diagnostics v_count = row_count;
+    return v_count;
+end
+$$;
+
+-- Lets tasks go whose time has come.
+create or replace function devart_private.promote_due_tasks(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.do_rows('promote_tasks', array(
+        select d.id from devart.tasks d
+        where d.status = 'SCHEDULED' and d.run_at <= now()
+          and d.id <> all ((select devart_private.put_off('promote_tasks'))::uuid[])
+        order by d.run_at limit p_limit
+        for no key update skip locked));
+end
+$$;
+
+-- Lets BLOCKED tasks go that depend on nothing open: inserted so, without what they depend on, or
+-- left so by an earlier version. Whoever inserts has a minute to say what they depend on.
+create or replace function devart_private.promote_stuck_tasks(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.do_rows('promote_tasks', array(
+        select s.id from devart.tasks s
+        where s.status = 'BLOCKED' and s.open_dependencies = 0
+          and s.ready_at < now() - interval '1 minute'
+          and s.id <> all ((select devart_private.put_off('promote_tasks'))::uuid[])
+        order by s.ready_at limit p_limit
+        for no key update skip locked));
+end
+$$;
+
+-- These tasks are scheduled for a time that never comes: they have failed, and people see why.
+create or replace function devart_private.fail_endless_tasks(p_ids uuid[])
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_count int;
+begin
+    perform devart_private.lock_runs_to_complete(p_ids);
+    update devart.tasks t
+    set status = 'FAILED', finished_at = now(),
+        last_error = 'run_at must be a time from 1970 to 2999: it never came'
+    where t.id = any (p_ids);
+    get diagnostics v_count = row_count;
+    return v_count;
+end
+$$;
+
+-- Sets tasks aside whose time never comes, from before there was a rule about it.
+create or replace function devart_private.set_endless_tasks_aside(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.do_rows('fail_endless_tasks', array(
+        select d.id from devart.tasks d
+        where d.status = 'SCHEDULED' and d.run_at >= '3000-01-01 00:00+00'
+          and d.id <> all ((select devart_private.put_off('fail_endless_tasks'))::uuid[])
+        order by d.run_at limit p_limit
+        for no key update skip locked));
+end
+$$;
+
+-- Takes these tasks back from workers whose lease expired. One that keeps losing its workers fails
+-- instead.
+create or replace function devart_private.rescue_tasks(p_ids uuid[])
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_max_rescues int := devart_private.setting_number('max_rescues');
+    v_count int;
+begin
+    perform devart_private.lock_runs_to_complete(array(
+        select t.id from devart.tasks t
+        where t.id = any (p_ids) and t.rescue_count >= v_max_rescues));
+    update devart.tasks t
+    set status = case when t.rescue_count < v_max_rescues then 'TODO' else 'FAILED' end
+            ::devart.task_status,
+        rescue_count = least(t.rescue_count, 999999999) + 1,
+        finished_at = case when t.rescue_count < v_max_rescues then null else now() end,
+        agent_id = case when t.rescue_count < v_max_rescues then null else t.agent_id end,
+        lease_token = null, lease_expires_at = null,
+        last_error = format('lease of attempt %s expired', t.attempt)
+    where t.id = any (p_ids);
+    get diagnostics v_count = row_count;
+    return v_count;
+end
+$$;
+
+create or replace function devart_private.rescue_expired_leases(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.do_rows('rescue_tasks', array(
+        select e.id from devart.tasks e
+        where e.status = 'IN_PROGRESS' and e.lease_expires_at < now()
+          and e.id <> all ((select devart_private.put_off('rescue_tasks'))::uuid[])
+        order by e.id limit p_limit
+        for no key update skip locked));
+end
+$$;
+
+-- Ends attempts that ran for longer than their task allows, whatever their workers say: each counts
+-- as a failure, with the backoff of report_task_failure.
+create or replace function devart_private.time_out_tasks(p_ids uuid[])
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_base float8 := devart_private.setting_number('retry_base_seconds');
+    v_max float8 := devart_private.setting_number('retry_max_seconds');
+    v_count int;
+begin
+    perform devart_private.lock_runs_to_complete(array(
+        select t.id from devart.tasks t
+        where t.id = any (p_ids) and t.retry_count >= t.max_retries));
+    update devart.tasks t
+    set status = case when t.retry_count < t.max_retries then 'SCHEDULED' else 'FAILED' end
+            ::devart.task_status,
+        retry_count = t.retry_count + (t.retry_count < t.max_retries)::int,
+        run_at = case
+            when t.retry_count < t.max_retries then clock_timestamp() + make_interval(
+                secs => least(v_max, v_base * 2.0 ^ least(t.retry_count, 60))
+                    * (1 + 0.2 * random()))
+            else t.run_at
+        end,
+        finished_at = case when t.retry_count < t.max_retries then null else now() end,
+        agent_id = case when t.retry_count < t.max_retries then null else t.agent_id end,
+        lease_token = null, lease_expires_at = null,
+        last_error = format('attempt %s ran for longer than timeout_seconds, which is %s',
+                            t.attempt, t.timeout_seconds)
+    where t.id = any (p_ids);
+    get diagnostics v_count = row_count;
+    return v_count;
+end
+$$;
+
+create or replace function devart_private.end_overdue_tasks(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.do_rows('time_out_tasks', array(
+        select o.id from devart.tasks o
+        where o.status = 'IN_PROGRESS' and o.timeout_seconds is not null
+          and o.claimed_at < now() - make_interval(secs => o.timeout_seconds)
+          and o.id <> all ((select devart_private.put_off('time_out_tasks'))::uuid[])
+        order by o.id limit p_limit
+        for no key update skip locked));
+end
+$$;
+
+-- What agents do where it differs from what is stored: silent ones are OFFLINE.
+create or replace function devart_private.changed_agents()
+returns table (id uuid, tasks int, status devart.agent_status) language plpgsql stable
+set search_path = pg_catalog, pg_temp
+set enable_seqscan = off set enable_nestloop = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return query
+    with offline as (
+        select make_interval(
+            secs => devart_private.setting_number('agent_offline_seconds')::float8) as after
+    ), busy as (
+        select t.agent_id, count(*)::int as tasks from devart.tasks t
+        where t.status = 'IN_PROGRESS' group by t.agent_id
+    ), actual as (
+        select a.id, coalesce(b.tasks, 0) as tasks, a.active_task_count, a.status as stored,
+            case
+                when a.last_heartbeat_at < now() - (select o.after from offline o) then 'OFFLINE'
+                when b.tasks > 0 then 'BUSY'
+                else 'IDLE'
+            end::devart.agent_status as status
+        from devart.agents a left join busy b on b.agent_id = a.id
+        where a.status in ('IDLE', 'BUSY')
+    )
+    select c.id, c.tasks, c.status from actual c
+    where (c.stored, c.active_task_count) is distinct from (c.status, c.tasks);
+end
+$$;
+
+-- Writes it of these agents, but for those that somebody has locked, as their heartbeats do, which
+-- write the same.
+create or replace function devart_private.refresh_agents(p_ids uuid[])
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_free uuid[] := array(
+        select a.id from devart.agents a where a.id = any (p_ids) for no key update skip locked);
+    v_count int;
+begin
+    update devart.agents a set status = c.status, active_task_count = c.tasks
+    from devart_private.changed_agents() c
+    where a.id = c.id and a.id = any (v_free) and a.status in ('IDLE', 'BUSY');
+    get diagnostics v_count = row_count;
+    return v_count;
+end
+$$;
+
+create or replace function devart_private.refresh_agent_status()
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.do_rows('refresh_agents', array(
+        select c.id from devart_private.changed_agents() c
+        where c.id <> all ((select devart_private.put_off('refresh_agents'))::uuid[])));
+end
+$$;
+
+-- Forgets keys that name no row: those of HTTP requests after a day, those of charges when no hold
+-- that was made under them can be open any more.
+create or replace function devart_private.forget_old_requests()
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_count int;
+    v_charges int;
+begin
+    delete from devart_private.charge_keys k
+    where (k.principal, k.key) in (
+        select o.principal, o.key from devart_private.charge_keys o
+        where o.created_at < now() - interval '31 days' limit 1000
+    );
+    get diagnostics v_charges = row_count;
+    delete from devart_private.idempotency i
+    where (i.principal, i.key) in (
+        select o.principal, o.key from devart_private.idempotency o
+        where o.created_at < now() - interval '1 day' limit 1000
+    );
+    get diagnostics v_count = row_count;
+    delete from devart_private.put_off_rows p where p.retry_at < now() - interval '1 day';
+    return v_count + v_charges;
+end
+$$;
+
+-- How long ago maintain() last did all of its work, in seconds; up to five more than it is.
+create or replace function devart_private.seconds_since_maintenance()
+returns float8 language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select greatest(extract(epoch from clock_timestamp() - m.succeeded_at), 0)::float8
+        from devart_private.maintenance m);
+end
+$$;
+
+-- Does a step of maintain(), with plans that are kept: a round that finds nothing to do is mostly
+-- what it takes to look. Returns how much it did.
+create or replace function devart_private.do_step(p_step text)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    case p_step
+    when 'titles_indexed' then return devart_private.index_titles(3000);
+    when 'estimates_reckoned' then return devart_private.refresh_estimates(5);
+    when 'charges_added_up' then return devart_private.add_up_charges(10000);
+    when 'days_recounted' then return devart_private.recount_day();
+    when 'task_costs_closed' then return devart_private.close_totals(5000);
+    when 'task_costs_folded' then return devart_private.fold_totals(5000);
+    when 'task_costs_forgotten' then return devart_private.forget_totals(1000);
+    when 'outliers_found' then return devart_private.flag_new_outliers(50);
+    when 'ended_tasks_counted' then return devart_private.count_ended_tasks();
+    when 'months_thinned' then return devart_private.thin_months(10000);
+    when 'tasks_forgotten' then return devart_private.forget_old_tasks(500);
+    when 'runs_forgotten' then return devart_private.forget_old_runs(100);
+    when 'holds_forgotten' then return devart_private.forget_old_holds(3000);
+    when 'model_calls_forgotten' then
+        return devart_private.forget_old_model_calls(1000)
+            + devart_private.forget_old_tool_calls(1000);
+    when 'erasures_continued' then return devart_private.continue_erasures();
+    when 'messages_swept' then return devart_private.sweep_messages(50);
+    when 'streams_forgotten' then return devart_private.forget_old_streams(50000);
+    when 'uploads_forgotten' then return devart_private.forget_old_uploads(20);
+    when 'vectors_renewed' then return devart_private.renew_vectors(200);
+    when 'embedder_recalled' then return devart_private.recall_embedder();
+    when 'embeddings_forgotten' then return devart_private.forget_embeddings(1000);
+    when 'prices_changed' then return devart_private.apply_price_changes();
+    when 'runs_started' then return devart_private.start_due_schedules(100);
+    when 'promoted' then return devart_private.promote_due_tasks(1000);
+    when 'deferrals_ended' then return devart_private.resume_deferred_tasks(2000);
+    when 'deferred' then return devart_private.defer_waiting_tasks(2000);
+    when 'unblocked' then return devart_private.promote_stuck_tasks(1000);
+    when 'set_aside' then return devart_private.set_endless_tasks_aside(1000);
+    when 'woken_by_events' then return devart_private.go_on_with_events(1000);
+    when 'waits_ended' then return devart_private.end_waits(1000);
+    when 'parents_woken' then return devart_private.look_after_parents(1000);
+    when 'events_forgotten' then return devart_private.forget_old_events(1000);
+    when 'timed_out' then return devart_private.end_overdue_tasks(1000);
+    when 'lanes_deleted' then return devart_private.tidy_lanes(100);
+    when 'outliers_marked' then return devart_private.mark_flagged(1000);
+    when 'rescued' then return devart_private.rescue_expired_leases(1000);
+    when 'slots_offered' then return devart_private.check_concurrency_keys(500);
+    when 'runs_timed_out' then return devart_private.end_overdue_runs(100);
+    when 'agents_refreshed' then return devart_private.refresh_agent_status();
+    when 'approvals_expired' then return devart_private.expire_approvals();
+    when 'approvals_reminded' then return devart_private.remind_of_approvals();
+    when 'approvals_asked_again' then return devart_private.remind_before_expiry();
+    when 'requests_forgotten' then return devart_private.forget_old_requests();
+    when 'alerts_forgotten' then
+        return devart_private.forget_old_alerts(1000) + devart_private.forget_old_webhooks(5000);
+    when 'outside_work_forgotten' then return devart_private.forget_outside_work(1000);
+    when 'starts_forgotten' then return devart_private.forget_old_starts(1000);
+    when 'traces_dropped' then return devart_private.trim_trace_backlog();
+    when 'telegram_forgotten' then return devart_private.forget_old_telegram();
+    when 'deliveries_forgotten' then return devart_private.forget_old_deliveries(1000);
+    when 'sign_ins_forgotten' then return devart_private.forget_old_sign_ins(1000);
+    when 'runs_ended' then return devart_private.end_runs(5000);
+    when 'runs_advanced' then return devart_private.go_on_with_runs(100);
+    when 'run_tasks_cancelled' then return devart_private.tidy_runs(100);
+    when 'checks_told' then
+        return devart_private.follow_changed_runs(100) + devart_private.follow_missed_checks(100);
+    when 'github_retried' then return devart_private.retry_github_words(1000);
+    when 'sandboxes_ended' then return devart_private.end_due_sandboxes(1000);
+    when 'sandboxes_paused' then return devart_private.pause_stopped_sandboxes(1000);
+    when 'sandboxes_paid' then return devart_private.pay_for_sandboxes(100);
+    when 'sandboxes_given_up' then return devart_private.watch_sandbox_runners(1000);
+    when 'sandboxes_forgotten' then return devart_private.forget_old_sandboxes(500);
+    when 'holds_ended' then return devart_private.end_orphaned_holds(1000);
+    when 'holds_expired' then return devart_private.expire_holds(1000);
+    when 'tasks_resumed' then return devart_private.resume_waiting_tasks();
+    when 'deferrals_forgotten' then return devart_private.forget_deferral_times();
+    when 'runs_added_up' then return devart_private.add_up_runs(1000);
+    end case;
+end
+$$;
+
+-- Does the next steps, up to the first that changes or locks anything, for which the transaction is
+-- then over: call it again while it answers left, how many steps come with the next call. Returns
+-- how much each step did. A row that meets an error is put off (row_by_row.sql); put_off tells
+-- of how many that is so. A step that fails as a whole is taken back and told in failed, with its
+-- SQLSTATE; the others are done all the same. busy: somebody else is at it. seconds_since_success:
+-- how long ago all of it was last done. The lock is one that only devart's own functions can take.
+create or replace function devart_private.maintain()
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_steps constant text[] := array[
+        'titles_indexed', 'estimates_reckoned', 'charges_added_up', 'days_recounted',
+        'task_costs_closed', 'task_costs_folded', 'task_costs_forgotten', 'outliers_found',
+        'ended_tasks_counted', 'months_thinned', 'tasks_forgotten', 'runs_forgotten',
+        'holds_forgotten', 'model_calls_forgotten', 'traces_dropped',
+        'streams_forgotten', 'uploads_forgotten', 'erasures_continued', 'messages_swept',
+        'vectors_renewed', 'embedder_recalled', 'embeddings_forgotten', 'prices_changed',
+        'runs_started', 'promoted', 'deferrals_ended', 'deferred', 'unblocked', 'set_aside',
+        'woken_by_events', 'waits_ended', 'parents_woken', 'events_forgotten', 'timed_out',
+        'lanes_deleted', 'outliers_marked', 'rescued', 'runs_timed_out', 'agents_refreshed',
+        'approvals_expired', 'approvals_reminded', 'approvals_asked_again', 'requests_forgotten',
+        'alerts_forgotten', 'outside_work_forgotten', 'starts_forgotten', 'telegram_forgotten',
+        'deliveries_forgotten', 'sign_ins_forgotten', 'runs_ended', 'runs_advanced',
+        'run_tasks_cancelled', 'checks_told', 'github_retried', 'sandboxes_ended',
+        'sandboxes_paused', 'sandboxes_paid', 'sandboxes_given_up', 'sandboxes_forgotten',
+        'slots_offered',
+        'holds_ended', 'holds_expired', 'tasks_resumed', 'deferrals_forgotten', 'runs_added_up'];
+    v_done jsonb;
+    v_failed jsonb := '{}';
+    v_counts int[] := '{}';
+    v_count int;
+    v_until timestamptz := statement_timestamp() + least(
+        interval '10 seconds', nullif(current_setting('statement_timeout')::interval, '0') / 2);
+    v_begun devart_private.maintenance;
+    v_first int;
+    v_step text;
+    v_left text;
+begin
+    if not devart_private.try_lock(hashtext('devart maintain')) then
+        return jsonb_build_object(
+            'busy', true, 'seconds_since_success', devart_private.seconds_since_maintenance());
+    end if;
+    begin
+        if devart_private.change_months() then
+            -- The rest is done by the next call: others wait for whole tables until this one ends.
+            return jsonb_build_object(
+                'months_changed', true, 'left', cardinality(v_steps),
+                'seconds_since_success', devart_private.seconds_since_maintenance());
+        end if;
+    exception
+    when disk_full then raise;
+    when others then
+        v_failed := jsonb_build_object('months_changed', sqlstate);
+        raise log 'maintain(): change_months() met %: %', sqlstate, sqlerrm;
+    end;
+    select m.* into v_begun from devart_private.maintenance m;
+    v_first := coalesce(array_position(v_steps, v_begun.next_step), 1);
+    -- What fails at the commit would do so again and again, and no other step be done.
+    set constraints all immediate;
+    while v_left is null and v_first + cardinality(v_counts) <= cardinality(v_steps) loop
+        -- One savepoint for many steps: what is taken back with one that fails had found nothing to
+        -- do, since who changes anything is the last of a call.
+        begin
+            foreach v_step in array v_steps[v_first + cardinality(v_counts):] loop
+                -- (Whoever locks a row has a transaction id.)
+                if v_counts <> '{}' and (
+                    pg_current_xact_id_if_assigned() is not null or clock_timestamp() > v_until
+                ) then
+                    v_left := v_step;
+                    exit;
+                end if;
+                v_counts := v_counts || devart_private.do_step(v_step);
+            end loop;
+        exception
+        -- Nothing else has room, either: whoever asked must know.
+        when disk_full then raise;
+        when query_canceled or others then
+            if sqlstate = '57014' and not devart_private.is_out_of_time() then
+                raise;
+            end if;
+            v_failed := v_failed || jsonb_build_object(v_step, sqlstate);
+            v_counts := v_counts || null::int;
+            raise log 'maintain(): % met %: %', v_step, sqlstate, sqlerrm;
+        end;
+    end loop;
+    select coalesce(jsonb_object_agg(d.step, d.count), '{}') into v_done
+    from unnest(v_steps[v_first:], v_counts) d (step, count)
+    where d.count is not null;
+    if v_left is not null then
+        v_done := v_done || jsonb_build_object(
+            'left', cardinality(v_steps) + 1 - v_first - cardinality(v_counts));
+    end if;
+    if v_failed <> '{}' then
+        v_done := v_done || jsonb_build_object('failed', v_failed);
+    elsif v_left is null and not (v_first > 1 and v_begun.has_failed) then
+        update devart_private.maintenance m set succeeded_at = clock_timestamp()
+        where m.succeeded_at
+            not between clock_timestamp() - interval '5 seconds' and clock_timestamp();
+    end if;
+    update devart_private.maintenance m set ran_at = now()
+    where (m.ran_at between now() - interval '5 seconds' and now()) is not true
+       or m.succeeded_at > now();
+    update devart_private.maintenance m
+    set next_step = v_left,
+        has_failed = v_left is not null and (v_failed <> '{}' or v_first > 1 and m.has_failed)
+    where v_left is not null or m.next_step is not null;
+    select count(*) into v_count from devart_private.put_off_rows;
+    if v_count > 0 then
+        v_done := v_done || jsonb_build_object('put_off', v_count);
+    end if;
+    return v_done || jsonb_build_object(
+        'seconds_since_success', devart_private.seconds_since_maintenance());
+end
+$$;

@@ -1,0 +1,325 @@
+-- The end of a run, and of what is open of it then: what can be cancelled at once is, and the rest
+-- in portions (devart_private.ended_work), by maintain().
+
+-- Ends a run. What of it is open is cancelled: the first thousand tasks now, if nobody has them
+-- locked, and the rest by maintain(); until then nobody can begin them. Nothing if it has ended
+-- already.
+create or replace function devart_private.end_run(
+    p_run_id uuid, p_status devart.run_status, p_reason text
+)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    update devart.workflow_runs r
+    set status = p_status, reason = left(p_reason, 10000), finished_at = now(), timeout_at = null
+    where r.id = p_run_id and r.status in ('RUNNING', 'PAUSED');
+    if not found then
+        return false;
+    end if;
+    if p_status = 'FAILED' then
+        perform devart_private.tell_of_failed_run(p_run_id);
+    end if;
+    if p_status <> 'COMPLETED' or exists (
+        select from devart.run_nodes n where n.run_id = p_run_id and n.failed_items > 0
+    ) then
+        insert into devart_private.ended_work (run_id, reason)
+        values (p_run_id, left(coalesce(p_reason, 'the run ended'), 10000)) on conflict do nothing;
+        if clock_timestamp() < devart_private.leaves_off_at() then
+            perform devart_private.cancel_portion(w)
+            from devart_private.ended_work w
+            where w.run_id = p_run_id and w.template_id = '00000000-0000-0000-0000-000000000000';
+        end if;
+    end if;
+    return true;
+end
+$$;
+
+-- Tells people that a run has failed: of several runs of one workflow within ten minutes only once,
+-- lest other alerts wait behind a thousand.
+create or replace function devart_private.tell_of_failed_run(p_run_id uuid)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.alert('run_failed', 'run ' || r.id, jsonb_build_object(
+        'run_id', r.id, 'workflow', w.name, 'reason', left(r.reason, 1000)), r.project_id)
+    from devart.workflow_runs r join devart.workflows w on w.id = r.workflow_id
+    where r.id = p_run_id and not exists (
+        select from (
+            select o.id, o.status, o.finished_at from devart.workflow_runs o
+            where o.workflow_id = r.workflow_id order by o.id desc limit 100) o
+        where o.id <> r.id and o.status = 'FAILED'
+          and o.finished_at > now() - interval '10 minutes')
+$$;
+
+-- Fails a run. While something of it compensates for a failure, it ends as soon as the last of that
+-- has, and everything else is over at once: what was to be undone is undone. p_reason: beside
+-- those that are due.
+create or replace function devart_private.fail_run(p_run_id uuid, p_reason text)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_reason text;
+begin
+    -- Of two at once, the second sees what the first has done.
+    select r.reason into v_reason from devart.workflow_runs r
+    where r.id = p_run_id and r.status in ('RUNNING', 'PAUSED') for no key update;
+    if not found then
+        return false;
+    end if;
+    if not devart_private.try_lock_compensation(p_run_id) then
+        -- Who has it may wait for the caller's nodes.
+        insert into devart_private.due_runs (run_id, failure)
+        select p_run_id, left(p_reason, 10000) where p_reason is not null;
+        return false;
+    end if;
+    v_reason := concat_ws('; ', v_reason, devart_private.take_due_failures(p_run_id), p_reason);
+    if not exists (
+        select from devart.run_nodes n join devart.task_templates t on t.id = n.template_id
+        where n.run_id = p_run_id and t.compensates
+          and (n.status = 'IN_PROGRESS' or n.status = 'BLOCKED' and n.open_predecessors = 0)
+    ) then
+        return devart_private.end_run(p_run_id, 'FAILED', v_reason);
+    end if;
+    update devart.workflow_runs r set reason = left(v_reason, 10000), timeout_at = null
+    where r.id = p_run_id;
+    insert into devart_private.ended_work (run_id, template_id, reason)
+    select p_run_id, t.id, left(v_reason, 10000)
+    from devart.run_nodes n join devart.task_templates t on t.id = n.template_id
+    where n.run_id = p_run_id and n.status in ('BLOCKED', 'IN_PROGRESS') and not t.compensates
+    order by t.id
+    on conflict do nothing;
+    return true;
+end
+$$;
+
+-- Cancels up to a thousand tasks of what has ended, as far as nobody has them locked: whoever does
+-- may wait for the caller. After the last of them those that agents have made below them, if the
+-- run was cancelled or has failed. reached: the last of them; null when there was no more.
+create or replace function devart_private.cancel_portion(
+    p_work devart_private.ended_work, out cancelled int, out reached uuid
+)
+language plpgsql
+set search_path = pg_catalog, pg_temp
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_locked uuid[] := array(
+        select t.id from devart.tasks t
+        where t.workflow_run_id = p_work.run_id and t.id > p_work.reached
+          and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+          and (t.template_id = p_work.template_id
+               or p_work.template_id = '00000000-0000-0000-0000-000000000000')
+        order by t.id limit 1000 for no key update skip locked);
+    v_left int := 1000 - cardinality(v_locked);
+    v_below uuid[];
+begin
+    cancelled := cardinality(devart_private.cancel_locked(v_locked, p_work.reason));
+    if v_left = 0 then
+        reached := v_locked[1000];
+        return;
+    end if;
+    v_below := devart_private.open_below(p_work, v_left);
+    if v_below = '{}' then
+        return;
+    end if;
+    v_locked := array(
+        select t.id from devart.tasks t
+        where t.id = any (v_below) and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+        order by t.id for no key update skip locked);
+    v_locked := devart_private.cancel_locked(v_locked, p_work.reason);
+    -- A retry lets them go on.
+    insert into devart_private.ended_below (run_id, task_id)
+    select p_work.run_id, u from unnest(v_locked) u on conflict do nothing;
+    cancelled := cancelled + cardinality(v_locked);
+    if cardinality(v_below) = v_left and v_locked <> '{}' then
+        reached := 'ffffffff-ffff-ffff-ffff-ffffffffffff';
+    end if;
+end
+$$;
+
+-- Up to p_limit open tasks that agents have made below those of what has ended, directly or not.
+-- The youngest first: otherwise what depends on them would end along with them, and no retry knew.
+-- None if the run has ended well; and none below what has compensated for a failure, which lasts.
+create or replace function devart_private.open_below(
+    p_work devart_private.ended_work, p_limit int
+)
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_lasting uuid[];
+begin
+    select array(select t.id from devart.task_templates t
+                 where t.workflow_id = r.workflow_id and t.compensates)
+    into v_lasting
+    from devart.workflow_runs r where r.id = p_work.run_id and r.reason is not null;
+    if not found then
+        return '{}';
+    end if;
+    return array(
+        with recursive below (id) as (
+            select c.id
+            from devart.tasks t join devart.tasks c on c.parent_task_id = t.id
+            where t.workflow_run_id = p_work.run_id
+              and (t.template_id = p_work.template_id
+                   or p_work.template_id = '00000000-0000-0000-0000-000000000000')
+              and not (t.status = 'DONE' and t.template_id = any (v_lasting))
+            union
+            select c.id from below b join devart.tasks c on c.parent_task_id = b.id
+        )
+        select t.id from below b join devart.tasks t on t.id = b.id
+        where t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+        order by t.id desc limit p_limit);
+end
+$$;
+
+-- Cancels these tasks, which the caller has locked. What depends on them is cancelled with them
+-- (tasks/dependencies.sql): where somebody has that locked, who may wait for the caller, the task
+-- stays for another time. Returns those that were cancelled.
+create or replace function devart_private.cancel_locked(p_task_ids uuid[], p_reason text)
+returns uuid[] language plpgsql
+set search_path = pg_catalog, pg_temp
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_dependent uuid[] := devart_private.dependents_of(p_task_ids);
+    v_free uuid[] := p_task_ids;
+    v_locked uuid[];
+begin
+    if v_dependent <> '{}' then
+        v_locked := array(
+            select t.id from devart.tasks t
+            where t.id = any (v_dependent) order by t.id for no key update skip locked);
+        v_free := array(
+            with recursive hindered (id) as (
+                (select u from unnest(v_dependent) u except select u from unnest(v_locked) u)
+                union
+                select d.depends_on
+                from hindered h cross join lateral (
+                    select d.depends_on from devart.task_dependencies d
+                    where d.task_id = h.id offset 0) d
+                where d.depends_on = any (p_task_ids) or d.depends_on = any (v_dependent)
+            )
+            select u from unnest(p_task_ids) u except select h.id from hindered h);
+    end if;
+    if v_free <> '{}' then
+        update devart.tasks t
+        set status = 'CANCELLED', finished_at = now(), lease_token = null, lease_expires_at = null,
+            last_error = p_reason
+        where t.id = any (v_free);
+    end if;
+    return v_free;
+end
+$$;
+
+-- Whether a task of this template can no longer begin, whatever its own state.
+create or replace function devart_private.is_over(p_run_id uuid, p_template_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart_private.ended_work w
+        where w.run_id = p_run_id
+          and w.template_id in (p_template_id, '00000000-0000-0000-0000-000000000000'))
+$$;
+
+-- Goes on cancelling what is left of these runs, for two seconds; what people are just retrying is
+-- theirs. Also what was still locked when they ended, or was made by who did not see that yet: a
+-- row stays until nobody is left who could. Their schedules learn of failures here.
+create or replace function devart_private.tidy_ended_work(p_ids uuid[])
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_until timestamptz := clock_timestamp() + interval '2 seconds';
+    v_work devart_private.ended_work;
+    v_portion record;
+    v_count int := 0;
+begin
+    for v_work in
+        select w.* from devart_private.ended_work w
+        where w.run_id = any (p_ids) and w.look_at <= clock_timestamp()
+        order by w.look_at for update skip locked
+    loop
+        loop
+            exit when clock_timestamp() > v_until;
+            select * into v_portion from devart_private.cancel_portion(v_work);
+            v_count := v_count + v_portion.cancelled;
+            v_work.reached := v_portion.reached;
+            exit when v_work.reached is null;
+        end loop;
+        exit when v_work.reached is not null;
+        perform devart_private.finish_ended_work(v_work);
+        perform devart_private.pause_schedule_of(v_work.run_id);
+    end loop;
+    if v_work.reached is not null then
+        update devart_private.ended_work w set reached = v_work.reached
+        where w.run_id = v_work.run_id and w.template_id = v_work.template_id;
+    end if;
+    return v_count;
+end
+$$;
+
+-- All of this was looked at: forgets it, or says when to look again.
+create or replace function devart_private.finish_ended_work(p_work devart_private.ended_work)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_is_whole_run boolean := p_work.template_id = '00000000-0000-0000-0000-000000000000';
+    v_again interval := case
+        when p_work.seen_until is null then interval '0'
+        when pg_snapshot_xmin(pg_current_snapshot()) < p_work.seen_until then interval '5 seconds'
+        when exists (
+            select from devart.tasks t
+            where t.workflow_run_id = p_work.run_id
+              and (v_is_whole_run or t.template_id = p_work.template_id)
+              and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+        ) or devart_private.open_below(p_work, 1) <> '{}' then interval '1 second' end;
+begin
+    if v_again is null then
+        delete from devart_private.ended_work w
+        where w.run_id = p_work.run_id and w.template_id = p_work.template_id;
+        return;
+    end if;
+    update devart_private.ended_work w
+    set reached = '00000000-0000-0000-0000-000000000000', look_at = clock_timestamp() + v_again,
+        seen_until = coalesce(w.seen_until, pg_snapshot_xmax(pg_current_snapshot()))
+    where w.run_id = p_work.run_id and w.template_id = p_work.template_id;
+end
+$$;
+
+create or replace function devart_private.tidy_runs(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.do_rows('tidy_ended_work', array(
+        select distinct l.run_id
+        from (
+            select w.run_id from devart_private.ended_work w
+            where w.look_at <= clock_timestamp()
+              and w.run_id <> all ((select devart_private.put_off('tidy_ended_work'))::uuid[])
+            order by w.look_at limit p_limit
+        ) l));
+end
+$$;
+
+-- What belongs to a run goes with it. No foreign keys: a task that ends would lock the run.
+create or replace function devart_private.runs_after_delete()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    delete from devart.run_nodes n where n.run_id = old.id;
+    delete from devart_private.run_slots s where s.run_id = old.id;
+    delete from devart_private.due_runs d where d.run_id = old.id;
+    return null;
+end
+$$;
+create or replace trigger runs_after_delete after delete on devart.workflow_runs
+    for each row execute function devart_private.runs_after_delete();

@@ -1,0 +1,536 @@
+-- How a run goes on. Each of its templates is a node (devart.run_nodes), which counts how many
+-- others it still waits for; its tasks are made in the transaction that ends the last of these.
+-- Who completes a task never locks the run's own row (p_spares_run): where the run ends by that,
+-- maintain() writes it (due_run_ends.sql).
+--
+-- Nodes are numbered in an order in which each comes after those that it depends on. Whoever ends
+-- one goes on to those after it in that order, so nobody waits in a circle. Lock order: task,
+-- slots, nodes by position, run; then what a task locks (ARCHITECTURE.md).
+--
+-- No run, whatever it is like, may cost those their change who end a task or the run: should what
+-- follows take longer than their statement may, as tens of thousands of tasks do, the rest is left
+-- in rows to maintain(), which goes on in portions (devart_private.due_runs, ended_work).
+
+-- Until when this statement does what follows from its change; what is left then is maintain()'s.
+-- All 2,000 templates that a workflow may have take a second or two. Who waits for this statement
+-- has as much time left.
+create or replace function devart_private.leaves_off_at()
+returns timestamptz language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return statement_timestamp() + least(
+        interval '7 seconds', nullif(current_setting('statement_timeout')::interval, '0') / 2);
+end
+$$;
+
+drop function if exists
+    devart_private.end_node(devart.workflow_runs, devart.task_templates, text, text),
+    devart_private.advance_run(devart.workflow_runs, int[], int[], timestamptz),
+    devart_private.leave_to_maintain(uuid, int[], int[]),
+    devart_private.complete_run(uuid, int);
+
+-- What follows when a node has come to an end: ends (those after it go on), cascades (those after
+-- it are skipped), over (the run has ended) or compensates. p_outcome: done, unmet, failed or
+-- cascaded.
+create or replace function devart_private.end_node(
+    p_run devart.workflow_runs, p_template devart.task_templates, p_outcome text, p_reason text,
+    p_spares_run boolean
+)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_rule text := case
+        when p_outcome = 'done' then 'done'
+        when p_outcome = 'cascaded' then 'skip_cascade'
+        when p_outcome = 'unmet' and p_template.when_unmet <> 'fail' then p_template.when_unmet
+        else p_template.when_exhausted end;
+    v_failed devart.task_templates;
+    v_failure text;
+begin
+    update devart.run_nodes n
+    set status = case when v_rule = 'done' then 'DONE'
+                      when v_rule in ('skip', 'skip_cascade') then 'SKIPPED'
+                      else 'FAILED' end::devart.task_status,
+        reason = left(p_reason, 10000), cascades = v_rule = 'skip_cascade'
+    where n.run_id = p_run.id and n.position = p_template.position;
+    if p_template.compensates then
+        select t.* into v_failed from devart.task_templates t
+        where t.workflow_id = p_run.workflow_id and t.compensate_with = p_template.key;
+        v_failure := format(
+            '%s failed, %s %s', v_failed.key, p_template.key,
+            case when p_outcome = 'done' then 'has compensated for it'
+                 else 'should have compensated for it: ' || coalesce(p_reason, p_outcome) end);
+    elsif v_rule = 'fail_run' then
+        v_failure := format('%s failed: %s', p_template.key, p_reason);
+    else
+        return case v_rule when 'skip_cascade' then 'cascades' when 'compensate' then 'compensates'
+                           else 'ends' end;
+    end if;
+    if p_spares_run then
+        insert into devart_private.due_runs (run_id, failure)
+        values (p_run.id, left(v_failure, 10000));
+    else
+        perform devart_private.fail_run(p_run.id, v_failure);
+    end if;
+    return 'over';
+end
+$$;
+
+-- What follows for a node when all before it has ended; as end_node, or waits, or later. A
+-- failure of the run is due then, and not yet written.
+create or replace function devart_private.begin_node(
+    p_run devart.workflow_runs, p_template devart.task_templates, p_is_cascaded boolean
+)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_made record;
+begin
+    if p_is_cascaded then
+        perform devart_private.note_in_run(
+            p_run, p_template, 'SKIPPED', 'a dependency was skipped');
+        return devart_private.end_node(
+            p_run, p_template, 'cascaded', 'a dependency was skipped', true);
+    end if;
+    select * into v_made from devart_private.try_make_tasks(p_run, p_template);
+    if v_made.outcome in ('waits', 'later') then
+        return v_made.outcome;
+    end if;
+    if v_made.outcome <> 'done' then
+        perform devart_private.note_in_run(
+            p_run, p_template,
+            case when v_made.outcome = 'unmet' and p_template.when_unmet <> 'fail' then 'SKIPPED'
+                 else 'FAILED' end::devart.task_status,
+            v_made.reason);
+    end if;
+    return devart_private.end_node(p_run, p_template, v_made.outcome, v_made.reason, true);
+end
+$$;
+
+-- The positions that come next after an effect of end_node.
+create or replace function devart_private.due_after(
+    p_template devart.task_templates, p_effect text
+)
+returns int[] language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_effect in ('ends', 'cascades') then
+        return p_template.successors;
+    elsif p_effect = 'compensates' then
+        return array(
+            select t.position from devart.task_templates t
+            where t.workflow_id = p_template.workflow_id and t.key = p_template.compensate_with);
+    end if;
+    return '{}';
+end
+$$;
+
+create or replace function devart_private.lock_of_compensation(p_run_id uuid)
+returns bigint language sql immutable parallel safe
+set search_path = pg_catalog, pg_temp as $$
+    select hashtextextended('devart compensation ' || p_run_id::text, 0)
+$$;
+
+-- Sees to it that whoever fails the run at this moment sees what has begun to compensate: fail_run
+-- needs both of these locks. They come after all nodes.
+create or replace function devart_private.show_compensation(p_run_id uuid, p_spares_run boolean)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_spares_run then
+        perform devart_private.take_lock(devart_private.lock_of_compensation(p_run_id));
+    else
+        perform r.id from devart.workflow_runs r where r.id = p_run_id for no key update;
+    end if;
+end
+$$;
+
+-- Takes the first of these, for who has the run locked; false when somebody is beginning to
+-- compensate. Only of a workflow that can: Postgres has room for some thousands of such locks.
+create or replace function devart_private.try_lock_compensation(p_run_id uuid)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    if not exists (
+        select from devart.workflow_runs r
+        join devart.task_templates t on t.workflow_id = r.workflow_id
+        where r.id = p_run_id and t.compensates
+    ) then
+        return true;
+    end if;
+    return devart_private.try_lock(devart_private.lock_of_compensation(p_run_id));
+end
+$$;
+
+-- Goes on with a run, if it is open. p_due: positions for which something that they waited for has
+-- ended, once for each; p_cascading: those of them that are skipped for it. In a loop and not by
+-- recursion, so that a long chain of skipped templates ends. What is not done at p_until is left to
+-- maintain().
+create or replace function devart_private.advance_run(
+    p_run devart.workflow_runs, p_due int[], p_cascading int[] default '{}',
+    p_until timestamptz default null, p_spares_run boolean default false
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_until timestamptz := coalesce(p_until, devart_private.leaves_off_at());
+    -- In order; those before v_next are through.
+    v_due int[] := array(select u from unnest(p_due) u order by u);
+    v_next int := 1;
+    v_cascading int[] := p_cascading;
+    v_is_failing boolean;
+    v_has_failed boolean := false;
+    v_compensates boolean := false;
+    v_position int;
+    v_ended int;
+    v_node devart.run_nodes;
+    v_template devart.task_templates;
+    v_effect text;
+    v_more int[];
+begin
+    select r.reason is not null or exists (
+        select from devart_private.due_runs d where d.run_id = r.id and d.failure is not null)
+    into v_is_failing from devart.workflow_runs r
+    where r.id = p_run.id and r.status in ('RUNNING', 'PAUSED');
+    if not found then
+        return;
+    end if;
+    while v_next <= cardinality(v_due) loop
+        if clock_timestamp() > v_until then
+            perform devart_private.leave_to_maintain(
+                p_run.id, v_due[v_next:], v_cascading, p_spares_run);
+            return;
+        end if;
+        v_position := v_due[v_next];
+        v_ended := 0;
+        while v_due[v_next] = v_position loop
+            v_ended := v_ended + 1;
+            v_next := v_next + 1;
+        end loop;
+        update devart.run_nodes n
+        set open_predecessors = n.open_predecessors - v_ended,
+            is_cascaded = n.is_cascaded or v_position = any (v_cascading)
+        where n.run_id = p_run.id and n.position = v_position and n.status = 'BLOCKED'
+        returning n.* into v_node;
+        continue when not found or v_node.open_predecessors > 0;
+        if v_node.template_id is null then
+            continue when v_is_failing;
+            -- Who fails or cancels a task waits for nobody, either.
+            if (case when p_spares_run then true
+                     else not devart_private.end_if_due(p_run.id) end) then
+                insert into devart_private.due_runs (run_id) values (p_run.id);
+            end if;
+            return;
+        end if;
+        select t.* into v_template from devart.task_templates t where t.id = v_node.template_id;
+        continue when v_is_failing and not v_template.compensates;
+        v_effect := devart_private.begin_node(p_run, v_template, v_node.is_cascaded);
+        if v_effect = 'over' then
+            -- What is due to compensate is made all the same.
+            v_is_failing := true;
+            v_has_failed := true;
+        elsif v_effect = 'later' then
+            insert into devart_private.due_runs (run_id) values (p_run.id);
+        end if;
+        v_compensates := v_compensates or v_template.compensates;
+        v_more := devart_private.due_after(v_template, v_effect);
+        if v_more <> '{}' then
+            v_due := array(select u from unnest(v_due[v_next:] || v_more) u order by u);
+            v_next := 1;
+        end if;
+        if v_effect = 'cascades' then
+            v_cascading := v_cascading || v_template.successors;
+        end if;
+    end loop;
+    if v_compensates then
+        perform devart_private.show_compensation(p_run.id, p_spares_run);
+    end if;
+    if v_has_failed and not p_spares_run then
+        perform devart_private.fail_run(p_run.id, null);
+    end if;
+end
+$$;
+
+-- Counts what these positions no longer wait for, as advance_run does, and makes nothing: those
+-- that wait for nothing more are due.
+create or replace function devart_private.leave_to_maintain(
+    p_run_id uuid, p_due int[], p_cascading int[], p_spares_run boolean
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    perform n.position from devart.run_nodes n
+    where n.run_id = p_run_id and n.position = any (p_due)
+    order by n.position for no key update;
+    update devart.run_nodes n
+    set open_predecessors = n.open_predecessors - d.ended,
+        is_cascaded = n.is_cascaded or n.position = any (p_cascading)
+    from (select u as position, count(*)::int as ended from unnest(p_due) u group by u) d
+    where n.run_id = p_run_id and n.position = d.position and n.status = 'BLOCKED';
+    insert into devart_private.due_runs (run_id) values (p_run_id);
+    perform devart_private.show_compensation(p_run_id, p_spares_run)
+    where exists (
+        select from devart.run_nodes n join devart.task_templates t on t.id = n.template_id
+        where n.run_id = p_run_id and n.position = any (p_due) and t.compensates);
+end
+$$;
+
+-- Goes on with what was left of these runs (rows of due_runs), for two seconds.
+create or replace function devart_private.advance_due_runs(p_ids uuid[])
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_until timestamptz := clock_timestamp() + interval '2 seconds';
+    v_run devart.workflow_runs;
+    v_takes_up boolean;
+    v_due int[];
+    v_count int := 0;
+begin
+    -- Of runs that were deleted meanwhile.
+    delete from devart_private.due_runs d
+    where d.id = any (p_ids)
+      and not exists (select from devart.workflow_runs r where r.id = d.run_id);
+    for v_run in
+        select r.* from devart.workflow_runs r
+        where r.id in (select d.run_id from devart_private.due_runs d where d.id = any (p_ids))
+        -- Whose turn was longest ago: one that is never through takes no time from others.
+        order by (
+            select d.id from devart_private.due_runs d where d.run_id = r.id order by d.id limit 1)
+    loop
+        exit when clock_timestamp() > v_until;
+        with taken as (
+            delete from devart_private.due_runs d
+            where d.id = any (array(
+                select k.id from devart_private.due_runs k
+                where k.run_id = v_run.id
+                  and (k.failure is null or not exists (
+                      select from devart.workflow_runs r
+                      where r.id = k.run_id and r.status in ('RUNNING', 'PAUSED')))
+                for update skip locked))
+            returning d.takes_up
+        )
+        select coalesce(bool_or(t.takes_up), false) into v_takes_up from taken t;
+        -- People may have retried it since the loop began, and these rows be of that.
+        select r.* into v_run from devart.workflow_runs r
+        where r.id = v_run.id and r.status in ('RUNNING', 'PAUSED');
+        continue when not found;
+        if v_takes_up and not devart_private.take_up_below(v_run.id, v_until) then
+            insert into devart_private.due_runs (run_id, takes_up) values (v_run.id, true);
+            exit;
+        end if;
+        perform devart_private.give_turns(v_run.id);
+        v_due := array(
+            select n.position from devart.run_nodes n
+            where n.run_id = v_run.id and n.status = 'BLOCKED' and n.open_predecessors = 0
+            order by n.position for no key update skip locked);
+        -- As if the last that each waited for had just ended.
+        update devart.run_nodes n set open_predecessors = 1
+        where n.run_id = v_run.id and n.position = any (v_due);
+        perform devart_private.advance_run(v_run, v_due, '{}', v_until);
+        v_count := v_count + cardinality(v_due);
+        -- Those that somebody had locked.
+        insert into devart_private.due_runs (run_id)
+        select v_run.id
+        where exists (
+            select from devart.run_nodes n
+            join devart.workflow_runs r on r.id = n.run_id
+            left join devart.task_templates t on t.id = n.template_id
+            where n.run_id = v_run.id and n.status = 'BLOCKED' and n.open_predecessors = 0
+              and r.status in ('RUNNING', 'PAUSED') and (r.reason is null or t.compensates)
+        ) and not exists (select from devart_private.due_runs d where d.run_id = v_run.id);
+        if v_takes_up then
+            perform devart_private.take_up_rest_below(v_run.id, v_until);
+        end if;
+    end loop;
+    return v_count;
+end
+$$;
+
+create or replace function devart_private.go_on_with_runs(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.do_rows('advance_due_runs', array(
+        select d.id from devart_private.due_runs d
+        where d.id <> all ((select devart_private.put_off('advance_due_runs'))::uuid[])
+        order by d.id limit p_limit
+        for update skip locked));
+end
+$$;
+
+-- Counts a task of a fan-out that ends (p_open -1), or runs once more (1). Gives by how much the
+-- open parts of its node change; null when it has none that are counted apart.
+create or replace function devart_private.count_in_slot(
+    p_run_id uuid, p_position int, p_item_index int, p_open int
+)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_open int;
+begin
+    update devart_private.run_slots s set open = s.open + p_open
+    where s.run_id = p_run_id and s.position = p_position and s.slot = p_item_index % 32
+    returning s.open into v_open;
+    return case when not found then p_open
+                when v_open = 0 and p_open < 0 then -1
+                when v_open = 1 and p_open > 0 then 1
+                else 0 end;
+end
+$$;
+
+-- Called by the history (pg_devart/src/tasks/history.rs) for each task of a run that ends, and for
+-- one that had ended and runs once more (p_ends false). p_went_well: whether it is, or was, DONE or
+-- SKIPPED. p_waits_for_nothing, p_task_id: whether it has had its turn, so that another one may go
+-- in its place. The common case of a large fan-out locks one slot.
+create or replace function devart_private.task_of_run_changed(
+    p_run_id uuid, p_template_id uuid, p_item_index int, p_ends boolean, p_went_well boolean,
+    p_error text, p_waits_for_nothing boolean, p_task_id uuid default null
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_run devart.workflow_runs;
+    v_template devart.task_templates;
+    v_node devart.run_nodes;
+    v_parts int := case when p_ends then -1 else 1 end;
+    v_is_lost boolean;
+    v_effect text;
+begin
+    select r.* into v_run from devart.workflow_runs r
+    where r.id = p_run_id and r.status in ('RUNNING', 'PAUSED');
+    if not found then
+        return;
+    end if;
+    select t.* into v_template from devart.task_templates t where t.id = p_template_id;
+    if v_run.reason is not null and not v_template.compensates then
+        -- The run has failed, and only waits for what compensates.
+        return;
+    end if;
+    if p_item_index is not null and v_template.max_parallel is null then
+        -- Whoever has ended the node cancels what is left of it, and must not wait for the slots of
+        -- those who wait for the node.
+        if not exists (
+            select from devart.run_nodes n
+            where n.run_id = p_run_id and n.position = v_template.position
+              and n.status = 'IN_PROGRESS'
+        ) then
+            return;
+        end if;
+        v_parts := devart_private.count_in_slot(
+            p_run_id, v_template.position, p_item_index, v_parts);
+        if v_parts = 0 and p_went_well then
+            return;
+        end if;
+    end if;
+    update devart.run_nodes n
+    set open_parts = n.open_parts + v_parts,
+        failed_items = n.failed_items
+            + case when p_went_well then 0 when p_ends then 1 else -1 end
+    where n.run_id = p_run_id and n.position = v_template.position and n.status = 'IN_PROGRESS'
+    returning n.* into v_node;
+    if not found then
+        return;
+    elsif not p_ends then
+        if v_template.max_parallel is not null then
+            perform devart_private.look_at_turns(p_task_id);
+        end if;
+        return;
+    end if;
+    v_is_lost := v_node.failed_items > coalesce(
+        v_node.items - least(v_template.min_success, v_node.items), 0);
+    if not v_is_lost and v_node.open_parts > 0 then
+        if v_template.max_parallel is null then
+            return;
+        elsif p_waits_for_nothing or not devart_private.waits_for_turn(p_task_id, (
+            select t.open_dependencies from devart.tasks t where t.id = p_task_id)) then
+            if not p_went_well then
+                -- Somebody may retry it: then it gets in line.
+                perform devart_private.give_turn_back(p_task_id);
+            end if;
+            perform devart_private.release_next(v_node);
+        elsif p_task_id is null then
+            -- It is deleted, and nobody knows any more whether it had a turn.
+            insert into devart_private.due_runs (run_id) values (p_run_id);
+        end if;
+        return;
+    end if;
+    v_effect := devart_private.end_node(
+        v_run, v_template, case when v_is_lost then 'failed' else 'done' end,
+        case when v_is_lost then coalesce(p_error, 'it was cancelled') end, p_went_well);
+    if v_is_lost and v_node.open_parts > 0 and v_effect <> 'over' then
+        insert into devart_private.ended_work (run_id, template_id, reason)
+        values (p_run_id, p_template_id, 'other tasks of its template failed')
+        on conflict do nothing;
+        if clock_timestamp() < devart_private.leaves_off_at() then
+            perform devart_private.cancel_portion(w) from devart_private.ended_work w
+            where w.run_id = p_run_id and w.template_id = p_template_id;
+        end if;
+    end if;
+    if v_effect <> 'over' then
+        perform devart_private.advance_run(
+            v_run, devart_private.due_after(v_template, v_effect),
+            case when v_effect = 'cascades' then v_template.successors else '{}' end,
+            p_spares_run => p_went_well);
+    end if;
+end
+$$;
+
+-- A task of a run that is deleted before it ended was lost.
+create or replace function devart_private.tasks_after_delete_from_run()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.task_of_run_changed(
+        old.workflow_run_id, old.template_id, old.item_index, true, false, 'it was deleted',
+        old.open_dependencies = 0);
+    perform devart_private.look_at_check_of_run(old.workflow_run_id);
+    return null;
+end
+$$;
+create or replace trigger tasks_after_delete_from_run after delete on devart.tasks
+    for each row when (
+        old.template_id is not null
+        and old.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED'))
+    execute function devart_private.tasks_after_delete_from_run();
+
+-- Locks what the end of these tasks will change of their runs, in order: two batches of
+-- complete_tasks do not wait for each other in a circle.
+create or replace function devart_private.lock_runs_to_complete(p_task_ids uuid[])
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_run_ids uuid[] := array(
+        select distinct r.id
+        from devart.tasks t join devart.workflow_runs r on r.id = t.workflow_run_id
+        where t.id = any (p_task_ids) and t.template_id is not null
+          and r.status in ('RUNNING', 'PAUSED'));
+begin
+    if v_run_ids = '{}' then
+        return;
+    end if;
+    perform s.slot from devart_private.run_slots s
+    where (s.run_id, s.position, s.slot) in (
+        select t.workflow_run_id, k.position, t.item_index % 32
+        from devart.tasks t join devart.task_templates k on k.id = t.template_id
+        where t.id = any (p_task_ids) and t.item_index is not null)
+    order by s.run_id, s.position, s.slot for no key update;
+    perform n.position from devart.run_nodes n
+    where n.run_id = any (v_run_ids) and n.status in ('BLOCKED', 'IN_PROGRESS')
+    order by n.run_id, n.position for no key update;
+end
+$$;

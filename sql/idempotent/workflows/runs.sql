@@ -1,0 +1,348 @@
+-- Runs of workflows: how people start and cancel them, and how they see them. How they go on by
+-- themselves: run_progress.sql.
+
+-- The nodes of a new run: one for each template, and its end.
+create or replace function devart_private.begin_nodes(p_run devart.workflow_runs)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+begin
+    insert into devart.run_nodes (run_id, position, template_id, open_predecessors)
+    select p_run.id, t.position, t.id, t.predecessors
+    from devart.task_templates t where t.workflow_id = p_run.workflow_id
+    union all
+    select p_run.id, count(*), null, count(*) filter (where t.successors = array[l.templates])
+    from devart.task_templates t,
+        (select count(*)::int as templates from devart.task_templates t
+         where t.workflow_id = p_run.workflow_id) l
+    where t.workflow_id = p_run.workflow_id;
+end
+$$;
+
+-- From its first run on a version stays as it is (keep_version_after_run), also for those who do
+-- not see that run.
+create or replace function devart_private.note_first_run(p_run devart.workflow_runs)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    if not exists (
+        select from devart.workflow_runs r
+        where r.workflow_id = p_run.workflow_id and r.id <> p_run.id
+    ) then
+        perform devart_private.touch_workflow(p_run.workflow_id);
+    end if;
+end
+$$;
+
+-- Starts a run in somebody's name; the same key from the same person gives the run that it started
+-- the first time (is_new false), with which nothing is to be done. p_as: what else its row says
+-- (forked_from, schedule_id, trust, repository, priority). Errors: P0002 no such workflow, 55000 it
+-- is not active, 22023 variables.<path>, 23505 the key was used for another run.
+create or replace function devart_private.start_run(
+    p_workflow_id uuid, p_variables jsonb, p_idempotency_key text, p_started_by uuid,
+    p_as jsonb default '{}', out run devart.workflow_runs, out is_new boolean
+)
+language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_workflow devart.workflows;
+    v_variables jsonb;
+    v_digest bytea;
+    v_run devart.workflow_runs;
+begin
+    is_new := false;
+    select w.* into v_workflow from devart.workflows w where w.id = p_workflow_id for key share;
+    if not found then
+        perform devart_private.refuse_argument(
+            'workflow_id', format('No workflow has the id %s.', p_workflow_id), 'P0002');
+    end if;
+    v_variables := devart_private.fill_variables(
+        v_workflow.variables_schema, coalesce(p_variables, '{}'));
+    v_digest := sha256(convert_to(
+        jsonb_build_array(p_workflow_id, v_variables, p_as)::text, 'UTF8'));
+    if p_idempotency_key is not null then
+        perform devart_private.check_length('idempotency_key', p_idempotency_key, 200);
+        select r.* into v_run from devart.workflow_runs r
+        where r.idempotency_key = p_idempotency_key and r.project_id = v_workflow.project_id
+          and coalesce(r.started_by, '00000000-0000-0000-0000-000000000000')
+              = coalesce(p_started_by, '00000000-0000-0000-0000-000000000000');
+    end if;
+    if v_run.id is null then
+        perform devart_private.require_same_by_now(
+            'select w.is_active::text from devart.workflows w where w.id = $1', p_workflow_id);
+        perform devart_private.require_active_project(v_workflow.project_id);
+        if not v_workflow.is_active then
+            perform devart_private.refuse_argument(
+                'workflow_id',
+                format('Workflow %s, version %s, is not active.',
+                       v_workflow.name, v_workflow.version), '55000');
+        end if;
+        insert into devart.workflow_runs as r (
+            workflow_id, variables, idempotency_key, request_digest, started_by, timeout_at,
+            forked_from, schedule_id, trust, repository, priority, project_id, customer)
+        values (
+            p_workflow_id, v_variables, p_idempotency_key, v_digest, p_started_by,
+            now() + make_interval(secs => v_workflow.timeout_seconds),
+            (p_as ->> 'forked_from')::uuid, (p_as ->> 'schedule_id')::uuid,
+            coalesce((p_as ->> 'trust')::devart.task_trust, 'internal'), p_as ->> 'repository',
+            (p_as ->> 'priority')::devart.task_priority, v_workflow.project_id,
+            coalesce(p_as ->> 'customer', (
+                select o.customer from devart.workflow_runs o
+                where o.id = (p_as ->> 'forked_from')::uuid)))
+        on conflict (
+            coalesce(started_by, '00000000-0000-0000-0000-000000000000'), idempotency_key,
+            project_id
+        ) where idempotency_key is not null do nothing
+        returning r.* into v_run;
+        if found then
+            perform devart_private.note_first_run(v_run);
+            perform devart_private.begin_nodes(v_run);
+            run := v_run;
+            is_new := true;
+            return;
+        end if;
+        select r.* into v_run from devart.workflow_runs r
+        where r.idempotency_key = p_idempotency_key and r.project_id = v_workflow.project_id
+          and coalesce(r.started_by, '00000000-0000-0000-0000-000000000000')
+              = coalesce(p_started_by, '00000000-0000-0000-0000-000000000000');
+    end if;
+    if v_run.request_digest is distinct from v_digest then
+        perform devart_private.refuse_argument(
+            'idempotency_key', 'was used for another run', '23505');
+    end if;
+    run := v_run;
+end
+$$;
+
+-- Lets a run that was just started go on with all that depends on nothing.
+create or replace function devart_private.begin_run(p_run devart.workflow_runs)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.advance_run(p_run, array(
+        select n.position
+        from devart.run_nodes n join devart.task_templates t on t.id = n.template_id
+        where n.run_id = p_run.id and n.status = 'BLOCKED' and t.depends_on = '{}'
+          and not t.compensates and n.open_predecessors > 0));
+end
+$$;
+
+-- Starts a run of a workflow: checks the variables, fills their defaults in and makes the first
+-- tasks. The same idempotency_key from the same caller gives the first run. Returns its id.
+-- Errors: P0002, 55000 the workflow is not active, 22023 variables.<path>, 23505, 42501.
+drop function if exists devart.trigger_workflow(uuid, jsonb, text);
+create or replace function devart.trigger_workflow(
+    workflow_id uuid, variables jsonb default '{}', idempotency_key text default null,
+    customer text default null
+)
+returns uuid language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_started record;
+begin
+    perform devart_private.require_supervisor('tasks');
+    if not exists (
+        select from devart.workflows w
+        where w.id = trigger_workflow.workflow_id and devart_private.in_project(w.project_id)
+    ) then
+        perform devart_private.refuse_argument(
+            'workflow_id', format('No workflow has the id %s.', trigger_workflow.workflow_id),
+            'P0002');
+    end if;
+    perform devart_private.check_length('customer', trigger_workflow.customer, 200);
+    select * into v_started from devart_private.start_run(
+        trigger_workflow.workflow_id, trigger_workflow.variables,
+        trigger_workflow.idempotency_key, devart.my_id(),
+        jsonb_strip_nulls(jsonb_build_object('customer', trigger_workflow.customer)));
+    if v_started.is_new then
+        perform devart_private.begin_run(v_started.run);
+    end if;
+    return (v_started.run).id;
+end
+$$;
+
+-- How a run stands. Errors: P0002 no such run, or none that the caller may see.
+create or replace function devart.check_workflow_completion(run_id uuid)
+returns devart.run_status language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_status devart.run_status;
+begin
+    select r.status into v_status from devart.workflow_runs r
+    where r.id = check_workflow_completion.run_id;
+    if not found then
+        raise exception 'No run has the id %.', check_workflow_completion.run_id
+            using errcode = 'P0002', detail = '{"field": "run_id"}';
+    end if;
+    return v_status;
+end
+$$;
+
+-- Refuses a caller who may not manage this run, before anything is locked. Errors: P0002, 42501.
+create or replace function devart_private.require_run_manager(p_run_id uuid)
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_supervisor('tasks');
+    if not exists (
+        select from devart.workflow_runs r
+        where r.id = p_run_id and devart_private.in_project(r.project_id)
+    ) then
+        perform devart_private.refuse_argument(
+            'run_id', format('No run has the id %s.', p_run_id), 'P0002');
+    end if;
+end
+$$;
+
+-- The run, locked, for who manages tasks, if it is in one of the states. p_verb: what is to be done
+-- to it. Errors: P0002, 55000, 42501.
+create or replace function devart_private.run_in_state(
+    p_run_id uuid, p_states devart.run_status[], p_verb text
+)
+returns devart.workflow_runs language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_run devart.workflow_runs;
+begin
+    perform devart_private.require_run_manager(p_run_id);
+    select r.* into v_run from devart.workflow_runs r where r.id = p_run_id for no key update;
+    if not found then
+        perform devart_private.refuse_argument(
+            'run_id', format('No run has the id %s.', p_run_id), 'P0002');
+    end if;
+    if v_run.status <> all (p_states) then
+        perform devart_private.refuse_argument(
+            'run_id', format('The run is %s and cannot be %s.', v_run.status, p_verb), '55000');
+    end if;
+    return v_run;
+end
+$$;
+
+-- Ends a run and cancels what is open of it; who works on a task learns it with the next heartbeat.
+-- Errors: P0002, 55000 it has ended, 22023 reason is longer than 10,000 characters, 42501.
+create or replace function devart.cancel_run(run_id uuid, reason text default null)
+returns devart.workflow_runs language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_run devart.workflow_runs;
+begin
+    perform devart_private.check_length('reason', cancel_run.reason, 10000);
+    perform devart_private.require_run_manager(cancel_run.run_id);
+    perform devart_private.end_if_due(cancel_run.run_id);
+    perform devart_private.run_in_state(cancel_run.run_id, '{RUNNING,PAUSED}', 'cancelled');
+    perform devart_private.end_run(
+        cancel_run.run_id, 'CANCELLED', coalesce(cancel_run.reason, 'its run was cancelled'));
+    select r.* into v_run from devart.workflow_runs r where r.id = cancel_run.run_id;
+    return v_run;
+end
+$$;
+
+-- What the tasks of a run and all below them cost: own_usd, and total_usd with all below. Those of
+-- the run first, each before its children. Rows that the caller may not see are left out.
+create or replace function devart.run_costs(run_id uuid)
+returns table (task_id uuid, parent_task_id uuid, own_usd numeric, total_usd numeric)
+language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with recursive work (id, parent_id, path) as (
+        select t.id, null::uuid, array[t.id] from devart.tasks t
+        where t.workflow_run_id = run_costs.run_id
+        union all
+        select t.id, w.id, w.path || t.id
+        from work w join devart.tasks t on t.parent_task_id = w.id
+        where t.workflow_run_id is distinct from run_costs.run_id and cardinality(w.path) < 256
+    ), spent as (
+        select w.id, w.parent_id, w.path, coalesce((
+            select sum(c.amount_usd) from devart.charges c
+            where c.task_id = w.id and c.kind in ('settle', 'overage', 'adjustment')), 0) as usd
+        from work w
+    ), rolled_up as (
+        select u.id, sum(s.usd) as usd from spent s, unnest(s.path) as u (id) group by u.id
+    )
+    select s.id, s.parent_id, s.usd, r.usd
+    from spent s join rolled_up r on r.id = s.id
+    order by s.path
+$$;
+
+-- Ids of the runs that the caller may see, newest first, through an index (tasks/task_lists.sql says
+-- why by a function): at most max_rows (1 to 1000), of those before an id; null asks for any.
+-- Errors: 22023 max_rows out of range.
+create or replace function devart.find_runs(
+    status devart.run_status default null, workflow_id uuid default null,
+    before uuid default null, max_rows int default 50
+)
+returns setof uuid language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project_id uuid := devart.current_project();
+    v_before bytea := devart_private.place_before(find_runs.before);
+begin
+    perform devart_private.check_max_rows(find_runs.max_rows);
+    if find_runs.workflow_id is not null then
+        v_project_id := w.project_id from devart.workflows w where w.id = find_runs.workflow_id;
+    end if;
+    if not devart_private.sees_project(v_project_id) then
+        return;
+    end if;
+    if find_runs.status is not null and find_runs.workflow_id is null then
+        return query
+        select r.id from devart.workflow_runs r
+        where r.project_id = v_project_id
+          and r.status = find_runs.status and uuid_send(r.id) < v_before
+        order by uuid_send(r.id) desc limit find_runs.max_rows;
+    elsif find_runs.status is not null then
+        return query
+        select r.id from devart.workflow_runs r
+        where r.workflow_id = find_runs.workflow_id and r.status = find_runs.status
+          and uuid_send(r.id) < v_before
+        order by uuid_send(r.id) desc limit find_runs.max_rows;
+    else
+        return query
+        select r.id from devart.workflow_runs r
+        where (find_runs.workflow_id is null and r.project_id = v_project_id
+               or r.workflow_id = find_runs.workflow_id)
+          and (find_runs.before is null or r.id < find_runs.before)
+        order by r.id desc limit find_runs.max_rows;
+    end if;
+end
+$$;
+
+-- The templates of a run in their order: what became of each, when, and what its tasks and all
+-- below them have cost so far. What had not ended when its run did is shown as CANCELLED.
+create or replace function devart.run_templates(run_id uuid)
+returns table (
+    key text, "position" int, level int, depends_on text[], status devart.task_status, reason text,
+    items int, done int, failed int, task_id uuid, started_at timestamptz, finished_at timestamptz,
+    cost_usd numeric
+)
+language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with work as (
+        select t.template_id, count(*) filter (where t.status = 'DONE')::int as done,
+            count(*) filter (where t.status in ('FAILED', 'CANCELLED'))::int as failed,
+            (array_agg(t.id order by t.id))[1] as task_id, min(t.claimed_at) as started_at,
+            max(t.finished_at) as finished_at, sum(c.total_usd) as usd
+        from devart.run_costs(run_templates.run_id) c join devart.tasks t on t.id = c.task_id
+        where c.parent_task_id is null
+        group by t.template_id
+    )
+    select
+        t.key, t.position, t.level, t.depends_on,
+        case when n.status in ('BLOCKED', 'IN_PROGRESS') and r.status not in ('RUNNING', 'PAUSED')
+            then 'CANCELLED' else n.status end::devart.task_status,
+        n.reason, n.items,
+        -- Of another run, whose results a fork reuses: as many as there were.
+        coalesce(w.done, case when n.status = 'DONE' then coalesce(n.items, 1) end, 0),
+        coalesce(w.failed, 0),
+        coalesce(w.task_id, n.first_task_id), w.started_at,
+        case when n.status not in ('BLOCKED', 'IN_PROGRESS') then w.finished_at end,
+        coalesce(w.usd, 0)
+    from devart.run_nodes n
+    join devart.workflow_runs r on r.id = n.run_id
+    join devart.task_templates t on t.id = n.template_id
+    left join work w on w.template_id = n.template_id
+    where n.run_id = run_templates.run_id
+      -- What only runs after a failure is nothing to wait for.
+      and (n.status <> 'BLOCKED' or not t.compensates)
+    order by t.position
+$$;

@@ -1,0 +1,193 @@
+-- Workflows: graphs of task templates. What is wrong with one is found here, before it can run, by
+-- devart_private.check_workflow (pg_devart/core/src/workflow). A version that has run stays as it
+-- is. How runs go on: run_progress.sql.
+
+create or replace trigger workflows_audit after insert or delete on devart.workflows
+    for each row execute function devart_private.audit();
+create or replace trigger workflows_update_audit after update on devart.workflows
+    for each row when (new.* is distinct from old.*) execute function devart_private.audit();
+
+-- Writes a workflow's row as it is: who sees it as it was before, and changes it or starts its
+-- first run, fails with 40001.
+create or replace function devart_private.touch_workflow(p_workflow_id uuid)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    update devart.workflows w set created_at = w.created_at where w.id = p_workflow_id
+$$;
+
+-- A version that has run stays as it is, whoever writes: its runs go on by its templates. Called
+-- with the name of the column that says which workflow it is. Errors: 55000; 40001 its first run
+-- is younger than what the transaction sees.
+create or replace function devart_private.keep_version_after_run()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_ids uuid[] := array[to_jsonb(old) ->> tg_argv[0], to_jsonb(new) ->> tg_argv[0]];
+    v_version int;
+begin
+    -- Waits for who is starting a run, whom the next statement sees.
+    perform from devart.workflows w where w.id = any (v_ids) order by w.id for update;
+    select w.version into v_version
+    from devart.workflows w
+    where w.id = any (v_ids)
+      and exists (select from devart.workflow_runs r where r.workflow_id = w.id);
+    if found then
+        perform devart_private.refuse_argument(
+            'version', format('%s has already run and cannot be changed', v_version), '55000');
+    end if;
+    -- Its templates are not in its row. (A new one nobody else has seen.)
+    perform devart_private.touch_workflow(w.id)
+    from devart.workflows w
+    where tg_table_name = 'task_templates' and w.id = any (v_ids) and w.created_at <> now();
+    return coalesce(new, old);
+end
+$$;
+create or replace trigger workflows_before_update before update on devart.workflows
+    for each row when (
+        to_jsonb(new) - '{is_active,item_id}'::text[]
+        is distinct from to_jsonb(old) - '{is_active,item_id}'::text[])
+    execute function devart_private.keep_version_after_run('id');
+create or replace trigger workflows_before_delete before delete on devart.workflows
+    for each row execute function devart_private.keep_version_after_run('id');
+create or replace trigger task_templates_before_change
+    before insert or update or delete on devart.task_templates
+    for each row execute function devart_private.keep_version_after_run('workflow_id');
+
+-- The service that a template names by its id or its name. Errors: 22023.
+create or replace function devart_private.service_of_template(p_template jsonb)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_field text := case when p_template ->> 'service' is null then 'service_id' else 'service' end;
+    v_named text := p_template ->> v_field;
+    v_service_id uuid;
+begin
+    if v_named is null then
+        return null;
+    end if;
+    select s.id into v_service_id from devart.service_registry s
+    where case v_field when 'service' then s.name = v_named else s.id::text = lower(v_named) end
+      and devart_private.service_usable(s.id, (select devart.current_project()));
+    if not found then
+        perform devart_private.refuse_argument(
+            format('templates.%s.%s', p_template ->> 'key', v_field),
+            format('refers to an unknown service: %s', left(v_named, 100)));
+    end if;
+    return v_service_id;
+end
+$$;
+
+-- Stores the templates of a workflow as check_workflow gives them. Errors: 22023.
+create or replace function devart_private.put_templates(p_workflow_id uuid, p_templates jsonb)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.refuse_argument(
+        format('templates.%s.required_capabilities', t.key), 'must be 20 at most')
+    from jsonb_to_recordset(p_templates) as t (key text, required_capabilities text[])
+    where cardinality(t.required_capabilities) > 20;
+    -- Refused here, and not when its first run comes to them.
+    perform devart_private.lane_of(
+        devart_private.canonical_capabilities(c.required_capabilities),
+        format('templates.%s.required_capabilities', c.key))
+    from (
+        select distinct on (t.required_capabilities) t.required_capabilities, t.key
+        from jsonb_to_recordset(p_templates) as t (key text, required_capabilities text[])
+        where t.required_capabilities <> '{}'
+    ) c;
+    insert into devart.task_templates (
+        workflow_id, key, title_template, description_template, payload_template, priority,
+        required_capabilities, service_id, estimated_cost_usd, depends_on, condition, when_unmet,
+        for_each, max_items, max_parallel, min_success, needs_approval, max_retries,
+        timeout_seconds, when_exhausted, compensate_with, position, level, predecessors,
+        successors, reads, compensates, concurrency_key, concurrency_limit)
+    select
+        p_workflow_id, t.key, t.title_template, t.description_template, t.payload_template,
+        t.priority, t.required_capabilities, devart_private.service_of_template(e.template),
+        ceil(t.estimated_cost_usd * 1e6) / 1e6, t.depends_on, t.condition, t.when_unmet,
+        t.for_each, t.max_items, t.max_parallel, t.min_success, t.needs_approval, t.max_retries,
+        t.timeout_seconds, t.when_exhausted, t.compensate_with, t.position, t.level,
+        t.predecessors, t.successors, t.reads, t.compensates, t.concurrency_key, t.concurrency_limit
+    from jsonb_array_elements(p_templates) as e (template)
+    cross join lateral jsonb_to_record(e.template) as t (
+        key text, title_template text, description_template text, payload_template jsonb,
+        priority devart.task_priority, required_capabilities text[], estimated_cost_usd numeric,
+        depends_on text[], condition text, when_unmet text, for_each text, max_items int,
+        max_parallel int, min_success int, needs_approval boolean, max_retries int,
+        timeout_seconds int, when_exhausted text, compensate_with text, "position" int, level int,
+        predecessors int, successors int[], reads int[], compensates boolean,
+        concurrency_key text, concurrency_limit int);
+end
+$$;
+
+-- Creates a workflow, or a new version of one. definition: name, version (null: the next one),
+-- description, variables_schema, timeout_seconds, templates (docs/guides/workflows.md). The same
+-- definition again gives what is there; a version that has not run yet is replaced.
+-- Errors: 22023 naming the place: templates.review.condition, 55000 this version has run already,
+-- 42501.
+create or replace function devart.create_workflow(definition jsonb)
+returns devart.workflows language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project_id uuid := devart.current_project();
+    v_templates jsonb;
+    v_name text;
+    v_version int;
+    v_workflow devart.workflows;
+begin
+    perform devart_private.require_supervisor('tasks');
+    perform devart_private.require_active_project(v_project_id);
+    if create_workflow.definition is null then
+        perform devart_private.refuse_argument('definition', 'must be given');
+    end if;
+    -- It measures the definition, of which nothing is written out before.
+    v_templates := devart_private.check_workflow(create_workflow.definition);
+    v_name := create_workflow.definition ->> 'name';
+    v_version := (create_workflow.definition ->> 'version')::int;
+    -- Two that are created at once do not get the same number.
+    perform devart_private.take_lock(
+        hashtextextended('devart workflow ' || v_project_id || v_name, 0));
+    select w.* into v_workflow from devart.workflows w
+    where w.project_id = v_project_id and w.name = v_name
+      and (v_version is null or w.version = v_version)
+    order by w.version desc limit 1;
+    if v_workflow.definition - 'version' = create_workflow.definition - 'version' then
+        return v_workflow;
+    end if;
+    if v_workflow.id is not null and v_version is not null then
+        delete from devart.workflows w where w.id = v_workflow.id;
+    end if;
+    insert into devart.workflows (
+        name, version, description, variables_schema, timeout_seconds, definition, created_by)
+    values (
+        v_name, coalesce(v_version, v_workflow.version + 1, 1),
+        create_workflow.definition ->> 'description',
+        coalesce(nullif(create_workflow.definition -> 'variables_schema', 'null'), '{}'),
+        (create_workflow.definition ->> 'timeout_seconds')::int, create_workflow.definition,
+        devart.my_id())
+    returning * into v_workflow;
+    perform devart_private.put_templates(v_workflow.id, v_templates);
+    return v_workflow;
+end
+$$;
+
+-- Lets a version be started or not. What runs goes on. Errors: P0002, 42501.
+create or replace function devart.set_workflow_activation(workflow_id uuid, active boolean)
+returns devart.workflows language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_workflow devart.workflows;
+begin
+    perform devart_private.require_supervisor('tasks');
+    update devart.workflows w set is_active = coalesce(set_workflow_activation.active, true)
+    where w.id = set_workflow_activation.workflow_id and devart_private.in_project(w.project_id)
+    returning w.* into v_workflow;
+    if not found then
+        perform devart_private.refuse_argument(
+            'workflow_id',
+            format('No workflow has the id %s.', set_workflow_activation.workflow_id), 'P0002');
+    end if;
+    return v_workflow;
+end
+$$;
