@@ -26,6 +26,7 @@ Object.assign(process.env, { DEVART_TOKEN: "", DEVART_MODEL: "mock", MOCK_DELAY_
 const root = mkdtempSync(`${tmpdir()}/devart-chat-`);
 mkdirSync(`${root}/.devart/bin`, { recursive: true });
 symlinkSync(DEVART, `${root}/.devart/bin/devart`);
+symlinkSync(fileURLToPath(new URL("../../dev", import.meta.url)), `${root}/dev`);
 writeFileSync(`${root}/.devart/env`, `API_URL=${DEVART_API_URL}\n`);
 
 let browser;

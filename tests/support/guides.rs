@@ -28,8 +28,10 @@ fn installation(folder: &Path, db: &Database, api: &Api) -> Result<()> {
         venv.canonicalize().context("devart setup --tests")?,
         own.join("venv"),
     )?;
-    let agents = Path::new(env!("CARGO_MANIFEST_DIR")).join("../agents");
-    symlink(agents.canonicalize()?, folder.join("agents"))?;
+    for name in ["agents", "dev"] {
+        let original = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(name);
+        symlink(original.canonicalize()?, folder.join(name))?;
+    }
     let environment = format!(
         "API_URL='{}'\nDATABASE_URL='{}'\nGITHUB_WEBHOOK_SECRET='{WEBHOOK_SECRET}'\n",
         api.url,

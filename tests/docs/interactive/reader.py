@@ -36,7 +36,8 @@ class Reader:
         programs = self.clone / ".devart/bin"
         programs.mkdir(parents=True)
         (programs / "devart").symlink_to(os.environ["DEVART"])
-        (self.clone / "pg_devart").symlink_to(ROOT / "pg_devart")
+        for folder in ("pg_devart", "dev"):
+            (self.clone / folder).symlink_to(ROOT / folder)
         lines = (f"{name}='{os.environ[name]}'\n" for name in _RECORDED)
         (self.clone / ".devart/env").write_text("".join(lines))
         hidden = ("DEVART", "XDG_", "RABBITMQ_", *_RECORDED)
