@@ -37,6 +37,26 @@ async fn people_see_what_their_role_shows_them() -> Result<()> {
 }
 
 #[tokio::test]
+async fn only_callers_who_may_read_settings_receive_their_changes() -> Result<()> {
+    let world = World::start().await?;
+    let mut pages = Vec::new();
+    for (caller, changes) in [
+        (world.db.person("viewer").await?, 1),
+        (world.db.newcomer().await?, 0),
+        (world.db.agent(&[]).await?.caller(), 0),
+    ] {
+        let tables = ["tasks", "system_settings"];
+        pages.push((world.follows(caller, &tables).await?, changes));
+    }
+    world.db.set("max_rescues", json!(7)).await?;
+    for (page, changes) in &mut pages {
+        let received = world.told(page).await?;
+        assert_eq!(received.len(), *changes, "{received:?}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn an_agent_sees_its_own_tasks_and_each_other_agent_its_own() -> Result<()> {
     let world = World::start().await?;
     let [busy, idle] = [world.db.agent(&[]).await?, world.db.agent(&[]).await?];

@@ -26,6 +26,7 @@ fn with_old_rows(tasks: bool) -> Vec<(String, bool)> {
         ("devart.budgets", true),
         ("devart.service_registry", true),
         ("devart.stops", true),
+        ("devart.system_settings", true),
         ("devart.tasks", tasks),
         ("devart.user_roles", true),
         ("devart.workflow_runs", true),

@@ -33,7 +33,7 @@ begin
         from pg_class c
         where c.relnamespace = 'devart'::regnamespace and c.relkind in ('r', 'p')
           and c.relname in ('tasks', 'agents', 'service_registry', 'budgets', 'approvals', 'stops',
-                            'user_roles', 'workflow_runs', 'agent_sandboxes')
+                            'user_roles', 'workflow_runs', 'agent_sandboxes', 'system_settings')
         order by c.relname
     loop
         begin

@@ -13,6 +13,7 @@ export interface Change {
 }
 
 export function changeOf(table: LiveTable, type: Change["type"], row: Row): Change {
+  if (table === "system_settings") return { table, type, id: String(row.key), row };
   if (table !== "user_roles") return { table, type, id: String(row.id), row };
   // Lists show people, by their own ids. Who loses a role is still one of them.
   const isGone = type === "DELETE";

@@ -11,6 +11,7 @@ export const liveTables = [
   "user_roles",
   "workflow_runs",
   "agent_sandboxes",
+  "system_settings",
 ] as const;
 
 export type LiveTable = (typeof liveTables)[number];
@@ -32,6 +33,7 @@ export const shownBy: Record<LiveTable, Shown> = {
   user_roles: { rows: "users", derived: ["me"] },
   workflow_runs: { rows: "workflow-runs", derived: ["inbox", "overview"] },
   agent_sandboxes: { rows: "sandboxes", derived: [] },
+  system_settings: { rows: "settings", derived: [] },
 };
 
 /** The table whose changes a resource's lists follow. */
@@ -55,6 +57,7 @@ const followedFor: Record<Resource, readonly LiveTable[]> = {
   approvals: ["approvals"],
   stop: ["stops"],
   sandboxes: ["agent_sandboxes"],
+  settings: ["system_settings"],
   users: ["user_roles"],
   me: ["user_roles"],
 };
