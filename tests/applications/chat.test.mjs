@@ -11,6 +11,7 @@ import { after, before, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { eventually, start } from "../../agents/sdk-ts/test/process.mjs";
 import { launch } from "../console/chromium.mjs";
+import { watch } from "../console/failures.mjs";
 
 const { ADMIN_TOKEN, DEVART, DEVART_API_URL, GATEWAY_URL, PROVIDER_URL, PYTHON } = process.env;
 const cwd = fileURLToPath(new URL("../../agents/examples/chat", import.meta.url));
@@ -70,7 +71,7 @@ async function slowLink(t) {
 /** A new customer's page, which must throw no error. */
 async function visit(t, site) {
   const context = await browser.newContext({ viewport: { width: 900, height: 900 } });
-  const page = await context.newPage();
+  const page = watch(await context.newPage());
   page.setDefaultTimeout(60_000);
   const errors = [];
   page.on("pageerror", (error) => errors.push(error));

@@ -9,6 +9,7 @@ import { createInterface } from "node:readline";
 import { after, afterEach } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { launch } from "./chromium.mjs";
+import { watch } from "./failures.mjs";
 
 export const { API_URL, GRAFANA_URL } = process.env;
 export const ROOT = `${import.meta.dirname}/../..`;
@@ -51,7 +52,7 @@ export async function visitor(options = {}) {
   });
   context.setDefaultTimeout(PATIENCE_MS);
   context.on("weberror", (error) => mistakes.push(error.error()));
-  return context.newPage();
+  return watch(await context.newPage());
 }
 
 /** Fills in the form that is shown, as people do. */

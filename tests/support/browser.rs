@@ -1,14 +1,16 @@
 //! Scripts of `tests/console` that look at pages in Chromium.
 
+use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::{Result, bail, ensure};
 use tokio::process::Command;
+use tokio::time::timeout;
 
+use super::cli::Folder;
 use super::program;
-use super::wait::ends_within;
 
 /// Each wait in a script has a minute; this ends what hangs.
 const PATIENCE: Duration = Duration::from_secs(600);
@@ -27,7 +29,8 @@ pub fn script(file: &str) -> Result<Command> {
     );
     let mut script = program::node()?;
     script
-        .arg(file)
+        // This reporter repeats the failures at the end, where a truncated log still has them.
+        .args(["--test-reporter=spec", file])
         .current_dir(&folder)
         .env_remove("RABBITMQ_URL")
         .env_remove("SUPABASE_URL")
@@ -39,10 +42,22 @@ pub fn script(file: &str) -> Result<Command> {
     Ok(script)
 }
 
-/// Runs it to its end: all its tests must pass.
+/// Runs the script. If it fails or hangs, the error has all of its output.
 pub async fn passes(mut script: Command) -> Result<()> {
-    let output = ends_within(PATIENCE, "a script ends", script.output()).await?;
-    let said = String::from_utf8_lossy(&output.stdout);
-    ensure!(output.status.success(), "{said}");
+    let folder = Folder::new()?;
+    let path = folder.path("output");
+    let file = File::create(&path)?;
+    script.stdout(file.try_clone()?).stderr(file);
+    let ended = timeout(PATIENCE, script.status()).await;
+    let output = fs::read(path)?;
+    let output = String::from_utf8_lossy(&output);
+    let Ok(status) = ended else {
+        bail!("{output}\nThe script did not end within {PATIENCE:?}.");
+    };
+    let status = status?;
+    ensure!(
+        status.success(),
+        "{output}\nThe script ended with {status}."
+    );
     Ok(())
 }
