@@ -290,7 +290,7 @@ test("the guide's code runs", async (t) => {
   const shared = { absWorkingDir: folder, outdir: ".", bundle: true, format: "esm", alias: { ai: "ai" } };
   await build({ ...shared, entryPoints: ["agent.ts", "server.ts"], platform: "node", packages: "external" });
   await build({ ...shared, entryPoints: ["page.tsx"] });
-  const [, keys] = guide.match(/```sh\n(\. \.devart\/env.*?)```/s);
+  const [, keys] = guide.match(/```sh\n(\. dev\/activate.*?)```/s);
   const printed = execFileSync("bash", ["-ec", `${keys}echo "$DEVART_API_KEY $DEVART_SERVICE_KEY"`], { cwd: root });
   const [DEVART_API_KEY, DEVART_SERVICE_KEY] = String(printed).trim().split(" ");
   const options = { cwd: folder, env: { ...process.env, DEVART_API_KEY, DEVART_SERVICE_KEY } };
