@@ -2,10 +2,10 @@
 //! forks and committed calls.
 
 use anyhow::{Context, Result};
-use serde_json::{Value, json};
+use serde_json::json;
 use uuid::Uuid;
 
-use super::{keeps_each_value, status};
+use super::{keeps_each_value, status, value};
 use crate::support::Database;
 use crate::support::api::Api;
 use crate::support::gateway::{Gateway, MockProvider};
@@ -31,11 +31,6 @@ async fn a_conversation_a_fork_and_a_committed_call_survive() -> Result<()> {
         where title = 'Write to Bob' and replay_of is not null";
     assert_eq!(value(&db, related).await?, true);
     Ok(())
-}
-
-async fn value(db: &Database, query: &str) -> Result<Value> {
-    let query = sqlx::AssertSqlSafe(format!("select to_jsonb(({query}))"));
-    Ok(sqlx::query_scalar(query).fetch_one(&db.owner).await?)
 }
 
 /// A new system prompt gets the committed response, and neither effect needs a further decision.

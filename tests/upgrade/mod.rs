@@ -8,6 +8,7 @@
 mod bodies;
 mod from_0_5;
 mod from_0_6;
+mod from_0_7;
 
 use std::path::Path;
 use std::process::Command;
@@ -372,6 +373,11 @@ async fn assert_like_a_fresh_one(db: &Database) -> Result<()> {
         .collect();
     assert!(differences.is_empty(), "{differences:#?}");
     Ok(())
+}
+
+async fn value(db: &Database, query: &str) -> Result<Value> {
+    let query = AssertSqlSafe(format!("select to_jsonb(({query}))"));
+    Ok(sqlx::query_scalar(query).fetch_one(&db.owner).await?)
 }
 
 async fn title(db: &Database, task_id: uuid::Uuid) -> sqlx::Result<String> {
