@@ -1,5 +1,5 @@
-//! `include_dir!` does not tell cargo which files it read, and needs the folder of the built console
-//! to be there, be it empty.
+//! `include_dir!` does not tell cargo which files it read. It also needs the console's build folder
+//! to exist, even if it is empty.
 
 const CONSOLE: &str = "../../dashboards/console/dist";
 

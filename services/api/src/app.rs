@@ -1,4 +1,4 @@
-//! The router: endpoints, documents, and what is wrapped around them.
+//! The router: endpoints, API documentation and middleware.
 
 use axum::Router;
 use axum::http::StatusCode;

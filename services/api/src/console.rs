@@ -1,7 +1,7 @@
-//! The console: pages at `/`, built from `dashboards/console` and a part of this program.
+//! Serves the console at `/`. It is built from `dashboards/console` and embedded in this program.
 //!
-//! They are served while the API refuses everything else, so that they can say why, and are counted
-//! against no limit of requests.
+//! Its files are exempt from rate limits. They are also served while the API rejects other
+//! requests, so that the console can show the reason.
 
 mod files;
 
@@ -14,10 +14,10 @@ use axum::response::{IntoResponse, Response};
 use devart_api_base::console::Console;
 use devart_api_base::error::ApiError;
 
-/// What the console reads first.
+/// The settings file that the console loads at startup.
 pub const SETTINGS_PATH: &str = "/config.json";
 
-/// What is not there below these is missed by programs, which want a problem document.
+/// Unknown paths below these prefixes come from API clients, so they get a problem document.
 const OF_PROGRAMS: [&str; 3] = ["api", "auth", "realtime"];
 
 const NOT_BUILT: &str = "The console is not built into this program. `make up` does that; by hand: \
@@ -28,14 +28,15 @@ pub fn is_built() -> bool {
     files::has("index.html")
 }
 
-/// `/config.json`. Whoever serves the files elsewhere learns the policy from here.
+/// Serves `/config.json`. Its Content-Security-Policy header shows the policy to use when the
+/// console is hosted elsewhere.
 pub async fn settings(State(console): State<Arc<Console>>) -> impl IntoResponse {
     let policy = [(header::CONTENT_SECURITY_POLICY, console.policy.clone())];
     (policy, Json(console.settings.clone()))
 }
 
-/// Fallback, for what the API has no endpoint for: a file of the console, or its page, which finds
-/// out by itself what was meant.
+/// The fallback for paths without an endpoint. Serves a file of the console, or `index.html` for
+/// client-side routing.
 pub async fn answer(State(console): State<Arc<Console>>, request: Request) -> Response {
     let path = request.uri().path().trim_start_matches('/');
     let is_read = matches!(*request.method(), Method::GET | Method::HEAD);
@@ -57,7 +58,7 @@ fn file_or_page(path: &str, base_path: &str, asked: &HeaderMap) -> Option<Respon
     files::answer(path, asked).or_else(|| is_page.then(|| page(base_path, asked)))
 }
 
-/// Whether somebody wants to see this place, rather than a page something that belongs to it.
+/// Whether the request is a browser navigation, rather than a request for an asset.
 fn is_visited(path: &str, asked: &HeaderMap) -> bool {
     let mut taken = files::listed(asked, header::ACCEPT);
     files::media_type(path).is_none() && taken.any(|it| it.starts_with("text/html"))

@@ -1,5 +1,5 @@
-//! The HTTP gateway: REST under `/api`, GitHub webhooks, OpenAPI. Holds no business rule: whatever
-//! a caller may do or not is decided in the database, under the caller's own role.
+//! The HTTP API: REST under `/api`, GitHub webhooks and OpenAPI. It has no business rules. The
+//! database decides what a caller may do, under the caller's own role.
 
 mod app;
 mod console;
@@ -16,14 +16,14 @@ use clap::Parser;
 use devart_api_base::config;
 use devart_kit::{memory, shutdown, telemetry};
 
-/// The argument with which the OpenAPI document is written, which needs no settings.
+/// The subcommand that prints the OpenAPI document. It needs no settings.
 const DOCUMENT: &str = "openapi";
 
-/// The process, from its settings to its orderly end. Here and not in `main.rs`, where all that
-/// this library has compiled of other crates would be compiled again.
+/// Runs the process until shutdown. It is not in `main.rs`, because generic code from other crates
+/// would then be compiled a second time.
 ///
 /// # Errors
-/// When a setting is unusable or the address cannot be bound.
+/// When a setting is invalid or the address cannot be bound.
 #[tokio::main]
 pub async fn main() -> anyhow::Result<()> {
     if std::env::args_os().nth(1).is_some_and(|it| it == DOCUMENT) {

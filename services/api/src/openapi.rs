@@ -9,10 +9,10 @@ use crate::webhook_events::WebhookEvents;
 
 /// Where the document is served.
 pub const DOCUMENT_PATH: &str = "/api/openapi.json";
-/// Where it can be read and tried.
+/// Where Swagger UI is served.
 pub const DOCS_PATH: &str = "/api/docs";
 
-/// What is said of the API as a whole.
+/// The top-level metadata of the OpenAPI document.
 #[derive(OpenApi)]
 #[openapi(
     info(
@@ -53,7 +53,7 @@ pub const DOCS_PATH: &str = "/api/docs";
 )]
 pub struct ApiDocument;
 
-/// Says that a body may be left out where all of its members may.
+/// Marks a request body as optional if all of its members are.
 pub fn with_optional_bodies(mut document: Document) -> Document {
     let components = document.components.clone().unwrap_or_default();
     for path in document.paths.paths.values_mut() {

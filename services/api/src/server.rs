@@ -1,4 +1,4 @@
-//! From settings to a running server, and to its orderly end.
+//! Starts the server and its background tasks, and shuts them down gracefully.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -28,22 +28,22 @@ use crate::{app, console};
 /// Fires when tasks became claimable.
 const TASKS_CHANNEL: &str = "devart_tasks";
 
-/// Fires when what somebody searches for was embedded.
+/// Fires when a search query has been embedded.
 const KNOWLEDGE_CHANNEL: &str = "devart_knowledge";
 
-/// Fires when a sandbox began to run, or ended.
+/// Fires when a sandbox starts or ends.
 const SANDBOXES_CHANNEL: &str = "devart_sandbox_states";
 
-/// How long requests under way may take after the order to stop.
+/// How long in-flight requests may continue after the shutdown signal.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A whole fleet reconnects after a restart. The kernel caps this at `net.core.somaxconn`.
 const BACKLOG: u32 = 16_384;
 
-/// Serves until `shutdown`, then finishes what is under way. Does not need the database to be up.
+/// Serves until `shutdown`, then drains in-flight requests. Does not need the database to be up.
 ///
 /// # Errors
-/// When a setting is unusable, the address cannot be bound, or the schema of the database is older
+/// When a setting is invalid, the address cannot be bound, or the schema of the database is older
 /// than this program.
 pub async fn serve(
     config: Config,
@@ -111,7 +111,7 @@ pub async fn serve(
             tracing::warn!("requests were still in progress after {DRAIN_TIMEOUT:?}");
         }
     }
-    // It has been told to stop, too; what it cannot finish comes back.
+    // The email worker is also shutting down. Emails that it does not finish are retried later.
     let _ = tokio::time::timeout(DRAIN_TIMEOUT, letters).await;
     let outcome = startup_check.outcome().await;
     state.pools.close().await;
@@ -129,7 +129,7 @@ fn listen(address: SocketAddr) -> std::io::Result<TcpListener> {
     socket.listen(BACKLOG)
 }
 
-/// The certificate, where one is set.
+/// Loads the TLS certificate, if one is configured.
 fn tls(config: &Config, shutdown: &CancellationToken) -> anyhow::Result<Option<Tls>> {
     let Some((certificate, key)) = config.tls.files()? else {
         return Ok(None);
@@ -139,7 +139,7 @@ fn tls(config: &Config, shutdown: &CancellationToken) -> anyhow::Result<Option<T
         .map(Some)
 }
 
-/// Wakes the requests that wait for something.
+/// On each wake-up, notifies the requests that wait on `whom`.
 async fn tell(state: AppState, mut wakeups: Wakeups, whom: fn(&AppState) -> &Notify) {
     loop {
         tokio::select! {
@@ -170,7 +170,7 @@ fn too_many_connections() -> Response {
     protected(ApiError::new(status, "too_many_connections", detail))
 }
 
-/// What a head is answered that is no request, or too large for one.
+/// The response to a request head that is malformed or too large.
 fn unreadable(status: StatusCode) -> Response {
     let (code, detail) = match status {
         StatusCode::URI_TOO_LONG => ("uri_too_long", "the request's URL is too long"),
@@ -183,7 +183,7 @@ fn unreadable(status: StatusCode) -> Response {
     protected(ApiError::new(status, code, detail))
 }
 
-/// For answers that no middleware sees.
+/// Adds the security headers to a response that bypasses the middleware.
 fn protected(error: ApiError) -> Response {
     let mut response = error.into_response();
     security_headers::add_to(&mut response);

@@ -1,7 +1,7 @@
-//! How often somebody may try something on an account that is not theirs yet.
+//! Rate limits for unauthenticated attempts on an account, such as logins.
 //!
-//! Counted for each address that attempts come from, and for all addresses together from which the
-//! account was never used: so strangers are slowed, however many they are, and keep no owner out.
+//! Attempts are counted per client address, and also jointly for all addresses that the account has
+//! never been used from. This slows a distributed attack without locking the owner out.
 
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -12,19 +12,20 @@ use std::time::{Duration, Instant};
 
 use sha2::{Digest, Sha256};
 
-/// What all strangers together have more than one address.
+/// The limit shared by all unknown addresses, as a multiple of the limit for one address.
 const STRANGERS: f64 = 5.0;
 
-/// An account by a hash of its address of e-mail, as `mail::address` gives it. It need not exist.
+/// The hash of an account's email address, normalized by `mail::address`. The account need not
+/// exist.
 type Account = [u8; 32];
 
-/// The attempts on all accounts.
+/// The attempt counters of all accounts.
 pub struct AccountAttempts {
     from_here: Attempts<(Account, IpAddr)>,
     from_strangers: Attempts<Account>,
 }
 
-/// An attempt that counts unless it turns out to be the owner's.
+/// A counted attempt, which is refunded if it succeeds.
 pub struct Attempt<'a> {
     attempts: &'a AccountAttempts,
     account: Account,
@@ -33,7 +34,7 @@ pub struct Attempt<'a> {
 }
 
 impl AccountAttempts {
-    /// So many in a period from one address.
+    /// Allows `most` attempts per `period` from one address.
     pub fn new(most: NonZeroU32, period: Duration) -> Self {
         let most = f64::from(most.get());
         Self {
@@ -42,10 +43,10 @@ impl AccountAttempts {
         }
     }
 
-    /// Counts an attempt. `is_known`: the account was used from this address before.
+    /// Counts an attempt. `is_known` is true if the account was used from this address before.
     ///
     /// # Errors
-    /// How long to wait, when there were too many.
+    /// The time to wait, if a limit is exceeded.
     pub fn begin(
         &self,
         email: &str,
@@ -64,23 +65,23 @@ impl AccountAttempts {
         })
     }
 
-    /// Counts an attempt from one address only.
+    /// Counts an attempt against the per-address limit only.
     ///
     /// # Errors
-    /// How long to wait, when there were too many.
+    /// The time to wait, if the limit is exceeded.
     pub fn count(&self, email: &str, address: IpAddr) -> Result<(), Duration> {
         self.from_here.take((account(email), address))
     }
 
-    /// Counts an attempt among those of all strangers.
+    /// Counts an attempt against the limit that all unknown addresses share.
     ///
     /// # Errors
-    /// How long to wait, when there were too many.
+    /// The time to wait, if the limit is exceeded.
     pub fn count_stranger(&self, email: &str) -> Result<(), Duration> {
         self.from_strangers.take(account(email))
     }
 
-    /// Forgets accounts that nobody has tried for long enough.
+    /// Removes the counters that have drained to zero.
     pub fn forget_quiet_keys(&self) {
         self.from_here.forget_quiet_keys();
         self.from_strangers.forget_quiet_keys();
@@ -88,7 +89,7 @@ impl AccountAttempts {
 }
 
 impl Attempt<'_> {
-    /// It was the owner's: it does not count.
+    /// Refunds the attempt, because it came from the account's owner.
     pub fn succeeded(self) {
         let attempts = self.attempts;
         attempts.from_here.give_back((self.account, self.address));
@@ -102,7 +103,8 @@ fn account(email: &str) -> Account {
     Sha256::digest(email).into()
 }
 
-/// Attempts by key: each takes one of `most`, which come back evenly over the period.
+/// A token bucket per key. Each attempt takes one of `most` tokens, which refill evenly over the
+/// period.
 struct Attempts<K> {
     most: f64,
     period: Duration,
@@ -144,7 +146,7 @@ impl<K: Eq + Hash> Attempts<K> {
         }
     }
 
-    /// How many are still taken at a later moment.
+    /// Returns how many tokens are still taken at the later time `at`.
     fn left_of(&self, taken: Taken, at: Instant) -> f64 {
         let periods = at.duration_since(taken.at).as_secs_f64() / self.period.as_secs_f64();
         (taken.count - periods * self.most).max(0.0)

@@ -1,7 +1,7 @@
-//! Sending the routine requests of many agents to the database in one statement.
+//! Sends the routine requests of many agents to the database in one statement.
 //!
-//! Unlike model calls, they are in no hurry, so a batch gathers for a fixed time. A request to a
-//! quiet API does not wait.
+//! Unlike model calls, they are not latency-sensitive, so a batch collects items for a fixed time.
+//! A request to an idle API does not wait.
 
 use std::time::Duration;
 
@@ -20,7 +20,7 @@ const BATCHES_AT_ONCE: usize = 3;
 /// The pause after a batch that was not full.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// After a single item, there is probably little to gather.
+/// The shorter pause after a batch of one item, when few others are likely to arrive.
 const QUIET_PAUSE: Duration = Duration::from_millis(10);
 
 type Queued<Item, Answer> = (Item, oneshot::Sender<ApiResult<Answer>>);
@@ -39,7 +39,7 @@ impl<Item: Send + 'static, Answer: Send + 'static> Batches<Item, Answer> {
             let (mut batch, mut under_way) = (Vec::new(), JoinSet::new());
             while queued.recv_many(&mut batch, LARGEST_BATCH).await > 0 {
                 let size = batch.len();
-                // Without those whose clients gave up, the queue cannot grow without end.
+                // Dropping the items of disconnected clients keeps the queue bounded.
                 batch.retain(|(_, sender)| !sender.is_closed());
                 if batch.is_empty() {
                     continue;
@@ -63,7 +63,7 @@ impl<Item: Send + 'static, Answer: Send + 'static> Batches<Item, Answer> {
     /// Runs the item with the next batch.
     ///
     /// # Errors
-    /// That of the whole statement.
+    /// The error of the batch's statement.
     pub async fn run(&self, item: Item) -> ApiResult<Answer> {
         let (sender, answer) = oneshot::channel();
         let _ = self.0.send((item, sender));

@@ -1,5 +1,5 @@
-//! Where RabbitMQ asks whom to let in: who knows its secret is the broker, and which virtual host
-//! agents may use.
+//! State for RabbitMQ's HTTP auth backend: the secret that identifies the broker, and the virtual
+//! host that agents may use.
 
 use std::collections::HashSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -12,23 +12,23 @@ use uuid::Uuid;
 
 use crate::error::{ApiError, ApiResult};
 
-/// Questions that are looked up at the same time: when a broker starts, all agents come at once,
-/// and claims need the same connections to the database.
+/// The maximum number of concurrent lookups. When a broker starts, all agents reconnect at once,
+/// and claims need the same database connections.
 const AT_ONCE: usize = 2;
 
-/// The same for logins with which nobody was let in yet: whoever floods us with wrong keys keeps
-/// those waiting who come for the first time, and nobody else.
+/// The same limit for credentials that have never been accepted. A flood of wrong keys then delays
+/// only agents that log in for the first time.
 const STRANGERS_AT_ONCE: usize = 1;
 
-/// Of so many logins it is remembered that they were right.
+/// The maximum number of accepted logins to remember.
 const MOST_KNOWN: usize = 10_000;
 
-/// What somebody logs in with, as a digest.
+/// A digest of the credentials of a broker login.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct PresentedLogin([u8; 32]);
 
 impl PresentedLogin {
-    /// Of an agent and a key.
+    /// Hashes an agent's id and key.
     pub fn of(agent_id: Uuid, key: &SecretString) -> Self {
         let both = Sha256::new()
             .chain_update(agent_id)
@@ -37,19 +37,19 @@ impl PresentedLogin {
     }
 }
 
-/// The broker's way in.
+/// Authenticates the broker and limits its concurrent lookups.
 pub struct BrokerAuth {
-    /// Of the secret; none when there is no broker to answer to.
+    /// The hash of the secret, or `None` if no broker is configured.
     secret_sha256: Option<[u8; 32]>,
     virtual_host: String,
     turns: Semaphore,
     turns_of_strangers: Semaphore,
-    /// Logins that were right once. Each is looked up again all the same.
+    /// Logins that were accepted before. They are still checked in the database every time.
     known: Mutex<HashSet<PresentedLogin>>,
 }
 
 impl BrokerAuth {
-    /// An empty secret lets nobody in.
+    /// With an empty secret, every request is rejected.
     pub fn new(secret: &SecretString, virtual_host: &str) -> Self {
         let secret = Some(secret.expose_secret().trim()).filter(|it| !it.is_empty());
         Self {
@@ -61,8 +61,8 @@ impl BrokerAuth {
         }
     }
 
-    /// Whether this is the broker's secret. Digests are compared, so that the time it takes tells
-    /// nothing about the secret.
+    /// Whether this is the broker's secret. Compares digests, so that timing reveals nothing about
+    /// the secret.
     pub fn opens_with(&self, secret: &str) -> bool {
         self.secret_sha256 == Some(sha256(secret))
     }
@@ -72,16 +72,16 @@ impl BrokerAuth {
         self.virtual_host == virtual_host
     }
 
-    /// Waits for a turn to look something up.
+    /// Waits for a permit to run a lookup.
     ///
     /// # Errors
-    /// 500 when there are no turns any more, which does not happen.
+    /// 500 if the semaphore is closed, which never happens.
     pub async fn turn(&self) -> ApiResult<SemaphorePermit<'_>> {
         let turn = self.turns.acquire().await;
         turn.map_err(|_| ApiError::internal())
     }
 
-    /// Waits for a turn to look a login up.
+    /// Waits for a permit to check a login.
     ///
     /// # Errors
     /// As [`Self::turn`].
@@ -93,7 +93,7 @@ impl BrokerAuth {
         turn.map_err(|_| ApiError::internal())
     }
 
-    /// Notes that a login was right.
+    /// Records that a login was accepted.
     pub fn remember(&self, login: PresentedLogin) {
         let mut known = self.known();
         if known.len() >= MOST_KNOWN {

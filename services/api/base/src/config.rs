@@ -155,10 +155,10 @@ pub struct TlsArgs {
 }
 
 impl TlsArgs {
-    /// The files of certificate and key; none without TLS.
+    /// The paths of the certificate and the key, or `None` without TLS.
     ///
     /// # Errors
-    /// When one of them is missing: nobody who wants TLS shall be served without.
+    /// When only one of them is set, so that a mistake cannot silently disable TLS.
     pub fn files(&self) -> anyhow::Result<Option<(PathBuf, PathBuf)>> {
         match (self.tls_cert.trim(), self.tls_key.trim()) {
             ("", "") => Ok(None),
@@ -368,8 +368,8 @@ pub struct ConnectionArgs {
 }
 
 impl ConnectionArgs {
-    /// Behind a proxy all connections come from its address, so there they are not counted by
-    /// address.
+    /// The connection limit per address. Behind a proxy all connections have the same address, so
+    /// only the total limit applies.
     pub fn most_per_address(&self, behind_proxy: bool) -> usize {
         match behind_proxy {
             true => self.max_client_connections,
@@ -377,7 +377,7 @@ impl ConnectionArgs {
         }
     }
 
-    /// How long each client may keep the API waiting.
+    /// The timeouts of client connections.
     pub fn times(&self) -> Times {
         Times {
             handshake: self.handshake_timeout,
@@ -397,10 +397,10 @@ impl Config {
             .collect()
     }
 
-    /// Refuses secrets by which others get in here and that anybody could guess.
+    /// Rejects guessable values for the secrets that authenticate other systems.
     ///
     /// # Errors
-    /// When one is such; it is named and not repeated.
+    /// When a secret is weak. The error names the setting, but not its value.
     pub fn require_strong_secrets(&self) -> anyhow::Result<()> {
         for secret in self.github_secrets() {
             require_secret("GITHUB_WEBHOOK_SECRET", secret.expose_secret())?;
@@ -410,7 +410,7 @@ impl Config {
             ("API_SANDBOX_SECRET", &self.sandbox_secret),
         ];
         for (name, secret) in others {
-            // Without one nobody gets in by it.
+            // An empty secret disables the feature, so it grants no access.
             if !secret.expose_secret().trim().is_empty() {
                 require_secret(name, secret.expose_secret())?;
             }
@@ -418,7 +418,7 @@ impl Config {
         Ok(())
     }
 
-    /// Whose tokens count, those of Supabase Auth included where people log in there.
+    /// The settings for verifying tokens, including those of Supabase Auth if users sign in there.
     pub fn checking_of_tokens(&self) -> CheckingArgs {
         self.checking.clone().beside_supabase(&self.supabase_url)
     }

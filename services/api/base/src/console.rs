@@ -1,5 +1,5 @@
-//! What the console is told when it starts, so that one build serves every installation; and whom it
-//! may speak to.
+//! The console's runtime settings, which let one build serve every installation, and its
+//! Content-Security-Policy.
 
 use std::num::NonZeroU32;
 
@@ -13,21 +13,21 @@ use url::Url;
 
 use crate::config::Config;
 
-/// What clients of Supabase must have as a key and the embedded issuer does not ask for.
+/// A placeholder: Supabase clients require a key, but the embedded issuer ignores it.
 const ANY_KEY: &str = "sb_publishable_devart";
 
-/// `/config.json`. The API is where the console came from.
+/// The content of `/config.json`. It has no API URL, because the console uses its own origin.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Settings {
-    /// None: people sign in here, too.
+    /// `None` if users sign in through this API.
     supabase_url: Option<String>,
-    /// None: nobody can sign in.
+    /// `None` if the key is not configured, in which case sign-in is unavailable.
     supabase_anon_key: Option<String>,
     /// None: no dashboards are shown.
     grafana_url: Option<String>,
     /// None: the documentation is not hosted.
     docs_url: Option<String>,
-    /// People who do nothing for so long are signed out.
+    /// Users are signed out after this many minutes of inactivity.
     idle_minutes: NonZeroU32,
     /// Whether this is the local stack, which has the demo and the examples.
     is_clone: bool,
@@ -44,7 +44,7 @@ pub struct Console {
 
 impl Console {
     /// # Errors
-    /// When an address cannot be used.
+    /// When a URL is invalid, or `SUPABASE_ANON_KEY` is a server key.
     pub fn new(config: &Config) -> anyhow::Result<Self> {
         let args = &config.console;
         let supabase = address("SUPABASE_URL", &config.supabase_url)?;
@@ -77,7 +77,7 @@ impl Console {
     }
 }
 
-/// None when it is not set.
+/// Parses a URL setting. Returns `None` if it is empty.
 fn address(name: &str, text: &str) -> anyhow::Result<Option<Url>> {
     let text = text.trim();
     if text.is_empty() {
@@ -95,8 +95,8 @@ fn address(name: &str, text: &str) -> anyhow::Result<Option<Url>> {
     Ok(Some(url))
 }
 
-/// Whether a key of Supabase opens everything: it stands right beside the one for pages there, and
-/// is a token of another role, or begins otherwise.
+/// Whether a Supabase key is a server key with full access, which is easy to copy by mistake. Such
+/// a key starts with `sb_secret_`, or is a JWT for a role other than `anon`.
 fn is_for_servers(key: &str) -> bool {
     let claims = key.split('.').nth(1);
     let claims = claims.and_then(|part| BASE64_URL_SAFE_NO_PAD.decode(part).ok());
@@ -104,8 +104,9 @@ fn is_for_servers(key: &str) -> bool {
     key.starts_with("sb_secret_") || claims.is_some_and(|it| it["role"] != "anon")
 }
 
-/// Scripts come from here only and none is written into a page; styles are, by the parts that place
-/// menus and lock scrolling. `'self'` covers WebSockets to the same origin.
+/// Builds the Content-Security-Policy. Scripts must come from this origin and cannot be inline.
+/// Inline styles are allowed, for the components that position menus and lock scrolling. `'self'`
+/// covers WebSockets to the same origin.
 fn policy(supabase: Option<&Url>, grafana: Option<&Url>) -> String {
     let origin = |url: &Url| url.origin().ascii_serialization();
     let supabase = supabase.map(origin).map(|https| {
@@ -122,7 +123,7 @@ fn policy(supabase: Option<&Url>, grafana: Option<&Url>) -> String {
     )
 }
 
-/// Where people come in who follow a mailed link, or return from GitHub.
+/// The console page that users land on from an email link or a GitHub sign-in.
 pub const LANDING: &str = "login/link";
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! The one error of the API, answered as RFC 9457 `application/problem+json`.
+//! The API's error type, sent as RFC 9457 `application/problem+json`.
 
 mod auth;
 mod sign_in;
@@ -9,13 +9,13 @@ use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde_json::{Map, Value, json};
 
-/// Media type of every error this API answers.
+/// The media type of every error response.
 pub const PROBLEM_JSON: &str = "application/problem+json";
 
-/// What handlers return.
+/// The result type of handlers.
 pub type ApiResult<T> = Result<T, ApiError>;
 
-/// A refused or failed request: a status, a stable code, and a sentence for people.
+/// A refused or failed request: a status, a stable code, and a human-readable message.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ApiError {
     status: StatusCode,
@@ -23,7 +23,7 @@ pub struct ApiError {
     detail: String,
     field: Option<String>,
     extensions: Map<String, Value>,
-    /// When trying again may help, in seconds.
+    /// The value of `Retry-After`, in seconds.
     retry_after: u64,
 }
 
@@ -40,17 +40,17 @@ impl ApiError {
         }
     }
 
-    /// 401: who is asking is not known.
+    /// 401: the caller is not authenticated.
     pub fn unauthenticated(detail: impl Into<String>) -> Self {
         Self::new(StatusCode::UNAUTHORIZED, "unauthenticated", detail)
     }
 
-    /// 403: who is asking may not do this.
+    /// 403: the caller is not allowed to do this.
     pub fn forbidden(detail: impl Into<String>) -> Self {
         Self::new(StatusCode::FORBIDDEN, "forbidden", detail)
     }
 
-    /// 404: there is no such thing, or not for this caller.
+    /// 404: the resource does not exist, or is not visible to the caller.
     pub fn not_found(detail: impl Into<String>) -> Self {
         Self::new(StatusCode::NOT_FOUND, "not_found", detail)
     }
@@ -70,35 +70,35 @@ impl ApiError {
         Self::new(StatusCode::BAD_REQUEST, "malformed_request", detail)
     }
 
-    /// 422: a field has a value that it cannot have.
+    /// 422: a field has an invalid value.
     pub fn invalid(field: impl Into<String>, detail: impl Into<String>) -> Self {
         let status = StatusCode::UNPROCESSABLE_ENTITY;
         Self::new(status, "invalid_argument", detail).with_field(field)
     }
 
-    /// 408: nobody waits for it any longer.
+    /// 408: the request timed out.
     pub fn took_too_long() -> Self {
         let detail = "the request took too long";
         Self::new(StatusCode::REQUEST_TIMEOUT, "timeout", detail)
     }
 
-    /// 429: the caller has had as much as it may have for now.
+    /// 429: the caller has exceeded a rate or concurrency limit.
     pub fn too_many_requests() -> Self {
         let detail = "too many requests; slow down";
         Self::new(StatusCode::TOO_MANY_REQUESTS, "rate_limited", detail)
     }
 
-    /// 503: the database cannot answer just now; trying again is right.
+    /// 503: the database is temporarily unavailable, and the client should retry.
     pub fn unavailable() -> Self {
         Self::unavailable_because("the database is temporarily unavailable; try again")
     }
 
-    /// 503 for a reason that people can do something about.
+    /// 503 with a specific reason.
     pub fn unavailable_because(reason: impl Into<String>) -> Self {
         Self::new(StatusCode::SERVICE_UNAVAILABLE, "unavailable", reason)
     }
 
-    /// 500: our fault. The reason is in the log, not in the answer.
+    /// 500: an internal error. The cause is in the log, not in the response.
     pub fn internal() -> Self {
         let detail = "internal error; see the API's log for details";
         Self::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", detail)
@@ -118,24 +118,24 @@ impl ApiError {
         self
     }
 
-    /// Says when trying again may help, for 429 and 503.
+    /// Sets `Retry-After`, for 429 and 503.
     #[must_use]
     pub fn after(mut self, wait: Duration) -> Self {
         self.retry_after = wait.as_secs() + 1;
         self
     }
 
-    /// The HTTP status this error is answered with.
+    /// The HTTP status of the response.
     pub fn status(&self) -> StatusCode {
         self.status
     }
 
-    /// The field that is wrong, if one is.
+    /// The invalid field, if any.
     pub fn field(&self) -> Option<&str> {
         self.field.as_deref()
     }
 
-    /// The sentence for people.
+    /// The human-readable message.
     pub fn detail(&self) -> &str {
         &self.detail
     }

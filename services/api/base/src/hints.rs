@@ -1,4 +1,4 @@
-//! What one request leaves for the caller's next one, to save it a query.
+//! Values that a request caches for the caller's next request, to save a query.
 
 use std::collections::HashMap;
 use std::hash::Hash;

@@ -1,4 +1,4 @@
-//! How many at a time: each key has so many turns, and who finds none waits for one.
+//! A concurrency limit per key. Each key has a fixed number of permits, and further callers wait.
 
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -9,20 +9,20 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::error::{ApiError, ApiResult};
 
-/// The turns of all keys.
+/// One semaphore for each key.
 pub struct KeyedSemaphore<K> {
     at_once: usize,
     patience: Duration,
     lines: Mutex<HashMap<K, Weak<Semaphore>>>,
 }
 
-/// The right to go on, until it is dropped.
+/// A permit, which is released on drop.
 pub struct KeyedPermit {
     _permit: OwnedSemaphorePermit,
 }
 
 impl<K: Eq + Hash> KeyedSemaphore<K> {
-    /// `at_once` for each key; who waits longer than `patience` is sent away.
+    /// Gives each key `at_once` permits. `patience` is the timeout for acquiring one.
     pub fn new(at_once: usize, patience: Duration) -> Self {
         Self {
             at_once,
@@ -31,13 +31,13 @@ impl<K: Eq + Hash> KeyedSemaphore<K> {
         }
     }
 
-    /// Waits for a turn.
+    /// Waits for a permit.
     ///
     /// # Errors
-    /// 429 when none comes in time.
+    /// 429 on a timeout.
     pub async fn take(&self, key: K) -> ApiResult<KeyedPermit> {
         let line = self.line(key);
-        // Nearly always there is one: no timer is set for that.
+        // A permit is almost always free, so try first without setting a timer.
         if let Ok(permit) = Arc::clone(&line).try_acquire_owned() {
             return Ok(KeyedPermit { _permit: permit });
         }
@@ -48,7 +48,7 @@ impl<K: Eq + Hash> KeyedSemaphore<K> {
         Ok(KeyedPermit { _permit: permit })
     }
 
-    /// Forgets those who neither have a turn nor wait for one.
+    /// Removes keys that have no holder and no waiter.
     pub fn forget_quiet_keys(&self) {
         let mut lines = self.lines.lock().unwrap_or_else(PoisonError::into_inner);
         lines.retain(|_, line| line.strong_count() > 0);

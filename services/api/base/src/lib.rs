@@ -1,5 +1,5 @@
-//! What all areas of the HTTP API share: settings, state, errors, authentication, extractors and
-//! paging.
+//! Code that all areas of the HTTP API share: settings, state, errors, authentication, extractors
+//! and paging.
 
 mod account_attempts;
 pub mod auth;

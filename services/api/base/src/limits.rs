@@ -1,5 +1,4 @@
-//! Rate limits per person or agent, per address, and for logins; and what one person or agent may
-//! have under way at the same time.
+//! Rate limits per user or agent, per address and for logins, and limits on concurrent requests.
 
 use std::net::IpAddr;
 use std::num::NonZeroU32;
@@ -21,13 +20,13 @@ use crate::intake::webhook_quotas::WebhookQuotas;
 use crate::keyed_semaphore::KeyedSemaphore;
 use crate::password;
 
-/// Keys that have been quiet for long enough are forgotten this often.
+/// How often idle keys are removed.
 const FORGET_INTERVAL: Duration = Duration::from_secs(60);
 
 const MINUTE: Duration = Duration::from_secs(60);
 
-/// One search of a person or agent at a time: with two connections for all, a second one would take
-/// those of others.
+/// One search at a time per caller. The pool has two connections by default, so a second search
+/// would block all other callers.
 const SEARCHES_AT_ONCE: usize = 1;
 
 /// A sign-in from a terminal through an identity provider takes up to four requests.
@@ -35,18 +34,18 @@ const STEPS_PER_LOGIN: NonZeroU32 = NonZeroU32::new(5).expect("not zero");
 
 const BROWSERS_PER_TASK: usize = 16;
 
-/// Of the largest log-ins there is room for so many: 16 MiB.
+/// The quota for sign-in bodies fits this many of the maximum size, or 16 MiB.
 const SIGN_INS_AT_ONCE: usize = 1024;
 
-/// Of the connections from clients one person or agent has at most this part for requests that last.
+/// One user or agent may use 1/`LASTING_SHARE` of the client connections for long-running requests.
 const LASTING_SHARE: usize = 8;
 
-/// With a token for one task a program has this part of them, within the agent's: it leaves the
-/// others to the agent, which has to keep its leases.
+/// A task token may use 1/`TASK_TOKEN_SHARE` of the pool, within its agent's limit. The rest is
+/// left for the agent, which must keep renewing its leases.
 const TASK_TOKEN_SHARE: u32 = 8;
 
-/// Nobody tells us which of an agent's connections to the broker have ended, so that after a number
-/// of them each further one takes so long to come.
+/// The broker does not report closed connections, so new ones are rate-limited instead: after the
+/// initial burst, an agent may open one per this interval.
 const PAUSE_BETWEEN_BROKER_CONNECTIONS: Duration = Duration::from_secs(300);
 
 /// The limiters of this process.
@@ -56,36 +55,36 @@ pub struct Limits {
     logins: DefaultKeyedRateLimiter<IpAddr>,
     login_steps: DefaultKeyedRateLimiter<IpAddr>,
     device_codes: DefaultKeyedRateLimiter<IpAddr>,
-    /// Passwords that are tried.
+    /// Password attempts, by account.
     pub logins_to: AccountAttempts,
-    /// Mails that are asked for.
+    /// Email requests, by account.
     pub mails_to: AccountAttempts,
-    /// Of agents, at the broker, by a hash of all that is presented.
+    /// Broker logins, by a hash of the agent's id and key.
     broker_logins: DefaultKeyedRateLimiter<PresentedLogin>,
-    /// Of agents that were let in there.
+    /// Accepted broker connections, by agent.
     broker_connections: DefaultKeyedRateLimiter<Uuid>,
-    /// Requests of people.
+    /// Concurrent requests of users and service accounts.
     pub people: KeyedSemaphore<Uuid>,
-    /// Requests of agents.
+    /// Concurrent requests of agents.
     pub agents: KeyedSemaphore<Uuid>,
-    /// Those with a token for one task, by task. They take a turn of their agent's, too.
+    /// Concurrent requests with a task token, by task. They also count against the agent's limit.
     pub task_tokens: KeyedSemaphore<Uuid>,
-    /// Requests that last, each of which holds a connection from its client for as long: claims that
-    /// wait for tasks; commands, logs and files of sandboxes.
+    /// Long-running requests, each of which occupies a client connection, such as long polls and
+    /// the commands, logs and files of sandboxes.
     pub lasting: KeyedSemaphore<Uuid>,
     /// Streams and downloads with access tokens, by task.
     pub browsers: KeyedSemaphore<Uuid>,
-    /// Searches.
+    /// Concurrent searches.
     pub searches: KeyedSemaphore<Uuid>,
-    /// Bodies of deliveries, whose senders are not known yet.
+    /// Bodies of webhook deliveries, whose senders are not authenticated yet.
     pub deliveries: WebhookQuotas,
-    /// Bodies of those who want to log in.
+    /// Bodies of sign-in requests.
     pub sign_ins: BodyQuota,
 }
 
 impl Limits {
-    /// Limiters with the configured rates; bursts of one period's worth are let through. Who waits
-    /// for a turn does so for as long as for a connection.
+    /// Creates limiters with the configured rates, which allow a burst of one period's worth.
+    /// Waiting for a permit has the same timeout as waiting for a database connection.
     pub fn new(args: &LimitArgs, pool: &PoolArgs, client_connections: usize) -> Self {
         let patience = pool.acquire_timeout;
         // One agent leaves half of the connections to the others.
@@ -118,7 +117,7 @@ impl Limits {
         }
     }
 
-    /// Counts a request of a person or an agent.
+    /// Counts a request from a user or an agent.
     ///
     /// # Errors
     /// 429 when there were too many.
@@ -138,7 +137,7 @@ impl Limits {
             .map_err(|_| ApiError::too_many_requests())
     }
 
-    /// Counts an attempt to log in, or to have a mail sent, from this address.
+    /// Counts a login attempt or an email request from this address.
     ///
     /// # Errors
     /// 429 when there were too many.
@@ -166,8 +165,8 @@ impl Limits {
         counted.map_err(|_| ApiError::too_many_requests())
     }
 
-    /// Counts an attempt to log in to the broker. By agent and key: who does not have the key keeps
-    /// nobody who has it from logging in. Not by address: all come from the broker.
+    /// Counts a broker login attempt by agent and key, so that wrong keys cannot lock out the real
+    /// agent. The address is of no use here, because all requests come from the broker.
     ///
     /// # Errors
     /// 429 when there were too many.
@@ -177,8 +176,8 @@ impl Limits {
             .map_err(|_| ApiError::too_many_requests())
     }
 
-    /// Counts a connection to the broker that this agent is let in with: one agent leaves those of
-    /// the others to them.
+    /// Counts an accepted broker connection, so that one agent cannot use up the broker's
+    /// connections.
     ///
     /// # Errors
     /// 429 when there were too many.
@@ -187,7 +186,7 @@ impl Limits {
         counted.map_err(|_| ApiError::too_many_requests())
     }
 
-    /// Forgets quiet keys until shutdown, so that memory does not grow with every caller ever seen.
+    /// Periodically removes idle keys, so that memory does not grow with every caller ever seen.
     pub fn forget_quiet_keys(self: Arc<Self>, shutdown: CancellationToken) {
         tokio::spawn(async move {
             while shutdown

@@ -1,7 +1,7 @@
-//! Where claims wait for tasks without a database connection (docs/design/fleet.md).
+//! Long polls: claims wait here for tasks, without a database connection (docs/design/fleet.md).
 //!
-//! One query finds the lanes that have tasks. A lane that has changed calls the claim that has
-//! waited longest among those that serve it. Each claim that finds a task lets the lane call two
+//! One query finds the lanes that have tasks. When a lane changes, it calls (wakes) the
+//! longest-waiting claim that can serve it. For each claim that finds a task, the lane wakes two
 //! more, if it still has tasks.
 
 use std::collections::{BTreeMap, HashMap};
@@ -19,10 +19,10 @@ use crate::data::fleet::{self, Claimant, ReadyLane};
 /// Wake-ups may be lost, so the lanes are read at least this often.
 pub const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// How many more claims are called for each one that found a task.
+/// How many more claims are woken for each one that found a task.
 const FAN_OUT: i32 = 2;
 
-/// How many lanes whose tasks nobody could take twice are tried again per interval.
+/// How many unchanged lanes that were already retried once are retried again per interval.
 const RETRIES_PER_INTERVAL: usize = 10;
 
 /// A slower query is followed by a pause of its own length, so that it cannot occupy a core.
@@ -42,11 +42,11 @@ struct Room {
     seats: Seats,
     last_ticket: u64,
     lanes: HashMap<i32, Lane>,
-    /// The lanes were not read because nobody waited.
+    /// The lanes were not read because no claim was waiting.
     is_stale: bool,
 }
 
-/// By ticket, and so in order of arrival. A call sends the lane's id.
+/// The waiting claims by ticket, and so in order of arrival. Each is woken with the lane's id.
 type Seats = BTreeMap<u64, (Claimant, oneshot::Sender<i32>)>;
 
 #[derive(Default)]
@@ -54,9 +54,9 @@ struct Lane {
     ready: ReadyLane,
     /// Claims that found tasks since the lanes were last read.
     finds: i32,
-    /// A call reached nobody, and goes to the next claim that serves the lane.
+    /// A wake-up found no waiting claim, and goes to the next claim that can serve the lane.
     is_calling: bool,
-    /// The last retry since it changed.
+    /// The time of the last retry since the lane changed.
     retried_at: Option<Instant>,
 }
 
@@ -66,12 +66,12 @@ impl LongPoll {
         Arc::strong_count(&self.waiting) - 1
     }
 
-    /// Counts a claim as waiting, seated or not, until the result is dropped.
+    /// Counts a claim as waiting, whether or not it is queued, until the result is dropped.
     pub fn enter(&self) -> Arc<()> {
         Arc::clone(&self.waiting)
     }
 
-    /// Queues a claim for one call.
+    /// Queues a claim for one wake-up.
     pub fn take_seat(&self, claimant: Claimant) -> Seat<'_> {
         let (sender, call) = oneshot::channel();
         let room = &mut *self.room();
@@ -94,7 +94,7 @@ impl LongPoll {
         }
     }
 
-    /// Reads the lanes and calls claims, for as long as it is polled.
+    /// Reads the lanes and wakes claims. Never returns.
     pub async fn serve(&self, pool: &Pool, mut wakeups: Wakeups) {
         let mut ticks = tokio::time::interval(POLL_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -122,7 +122,7 @@ impl LongPoll {
         }
     }
 
-    /// The room is consistent between any two statements, so a panic elsewhere does not spoil it.
+    /// Ignores poisoning, because a panic cannot leave the state inconsistent.
     fn room(&self) -> MutexGuard<'_, Room> {
         self.room.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -158,7 +158,8 @@ impl Room {
         self.retry(unchanged);
     }
 
-    /// A task may have been locked, so each lane is retried once. After that they take turns.
+    /// A task may have been locked, so each unchanged lane is retried once. Further retries are
+    /// round-robin.
     fn retry(&mut self, mut lanes: Vec<(Option<Instant>, i32)>) {
         lanes.sort_unstable();
         let first_retries = lanes.partition_point(|(retried_at, _)| retried_at.is_none());
@@ -190,7 +191,7 @@ impl Lane {
     }
 }
 
-/// A place in the queue. Dropped without an outcome, it passes its call on to another claim.
+/// A place in the queue. If it is dropped without an outcome, its wake-up passes to another claim.
 pub struct Seat<'a> {
     long_poll: &'a LongPoll,
     ticket: u64,
@@ -199,12 +200,13 @@ pub struct Seat<'a> {
 }
 
 impl Seat<'_> {
-    /// Waits for the seat's one call.
+    /// Waits for the wake-up.
     pub async fn called(&mut self) {
         self.called_by = (&mut self.call).await.ok();
     }
 
-    /// The lane may have more, or the tasks were those of another lane.
+    /// Reports that the claim found tasks. The lane may still have some, because the claim may not
+    /// have taken all of them, or took them from another lane.
     pub fn found_tasks(mut self) {
         let mut room = self.long_poll.room();
         if let Some(lane) = self.called_by.take().and_then(|id| room.lanes.get_mut(&id)) {
@@ -213,7 +215,8 @@ impl Seat<'_> {
         }
     }
 
-    /// No other claim would find anything in the lane either.
+    /// Reports that the claim found nothing. Other claims would not either, so the wake-up is
+    /// dropped.
     pub fn found_nothing(mut self) {
         self.called_by = None;
     }

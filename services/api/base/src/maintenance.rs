@@ -1,5 +1,5 @@
-//! Calls the database's periodic work, and notices when it stands still. Safe in every replica: the
-//! database lets one at a time work, and tells the others when that was last done.
+//! Runs the database's maintenance, and detects when it stalls. Safe in every replica: the database
+//! lets one run at a time, and reports to the others when the last run succeeded.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -9,10 +9,10 @@ use devart_kit::health;
 use tokio::time::MissedTickBehavior;
 use tokio_util::sync::CancellationToken;
 
-/// Due tasks, expired leases and holds are late by so much before anybody is told.
+/// Maintenance is reported as stalled after this long without a complete run.
 const LATE_AFTER: Duration = Duration::from_secs(60);
 
-/// Does the next steps: each call is a transaction of its own.
+/// Runs the next steps. Each call is its own transaction.
 const MAINTAIN: &str = "
     select (m ->> 'seconds_since_success')::double precision, m ? 'left'
     from devart_private.maintain() m";
@@ -20,11 +20,11 @@ const MAINTAIN: &str = "
 /// A longer gap between two calls, beyond the interval, may have been an outage.
 const LONGEST_GAP: Duration = Duration::from_secs(2);
 
-/// What this process knows of the periodic work.
+/// The state of maintenance, as seen by this process.
 pub struct Maintenance {
-    /// Between two calls; zero: this process leaves it to others, and does not judge it.
+    /// The time between runs. If zero, this process neither runs nor monitors maintenance.
     interval: Duration,
-    /// When all of it was last done, by anybody. At the beginning: now.
+    /// When any replica last completed a run. Initially the start time of this process.
     succeeded_at: Mutex<Instant>,
 }
 
@@ -36,7 +36,7 @@ impl Maintenance {
         }
     }
 
-    /// How long ago all of it was last done; none for a process that leaves it to others.
+    /// The time since the last complete run, or `None` if maintenance is disabled in this process.
     pub fn known_age(&self) -> Option<Duration> {
         (!self.interval.is_zero()).then(|| self.age())
     }
@@ -48,7 +48,7 @@ impl Maintenance {
             .elapsed()
     }
 
-    /// For how long it has not been done, when that is so long that people must know.
+    /// The time since the last complete run, if maintenance has stalled.
     pub fn stands_still(&self) -> Option<Duration> {
         let age = self.known_age()?;
         (age > LATE_AFTER.max(self.interval * 3)).then_some(age)
@@ -63,8 +63,8 @@ impl Maintenance {
             .unwrap_or_else(PoisonError::into_inner) = now.checked_sub(ago).unwrap_or(now);
     }
 
-    /// Does the periodic work at every interval until shutdown. Restarts of the database are waited
-    /// out; each outage is logged once.
+    /// Runs maintenance at every interval until shutdown. Keeps retrying during a database outage,
+    /// and logs each outage once.
     pub async fn run(&self, pool: Pool, shutdown: CancellationToken) {
         let mut ticks = tokio::time::interval(self.interval);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -85,8 +85,8 @@ impl Maintenance {
     }
 }
 
-/// Does all of it, unless shutdown comes; gives how long ago that was last done, in seconds.
-/// `called_at`: when the last call that succeeded began.
+/// Runs all steps, unless shutdown interrupts. Returns the seconds since the last complete run.
+/// `called_at` is the start time of the last successful call.
 async fn maintain(
     pool: &Pool,
     interval: Duration,
@@ -109,7 +109,7 @@ async fn maintain(
     }
 }
 
-/// Keeps the next call from expiring the leases and holds that nobody could renew.
+/// Prevents the next call from expiring leases and holds that could not be renewed in an outage.
 async fn extend_after_outage(pool: &Pool, interval: Duration) -> Result<(), sqlx::Error> {
     let extend = sqlx::query_scalar::<_, i32>("select devart_private.extend_after_outage($1)");
     let extend = extend.bind(interval.as_secs_f64());

@@ -28,7 +28,7 @@ pub struct Problem {
     pub field: Option<String>,
 }
 
-/// The error answers that any endpoint may give.
+/// The error responses that any endpoint may return.
 pub struct Problems;
 
 impl IntoResponses for Problems {
@@ -59,7 +59,7 @@ impl IntoResponses for Problems {
     }
 }
 
-/// Those of them that come before an endpoint is asked: for one that has no others.
+/// The errors that occur before a handler runs, for endpoints that have no others.
 pub struct ProblemsOnTheWay;
 
 impl IntoResponses for ProblemsOnTheWay {
@@ -70,7 +70,7 @@ impl IntoResponses for ProblemsOnTheWay {
     }
 }
 
-/// The refusal of what people have stopped or paused.
+/// The error for work that is stopped or paused.
 pub struct Stopped;
 
 impl IntoResponses for Stopped {

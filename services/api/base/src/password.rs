@@ -1,7 +1,7 @@
-//! Passwords, checked and hashed where they hold up nobody: each takes a core for a while, and all
-//! together leave one to everything else. Of strangers few are at it at a time, so that whoever
-//! floods us with guesses keeps only strangers waiting; and an account has one at a time, so that
-//! nobody does the same with a password that is right.
+//! Checks and hashes passwords on blocking threads. Each hash occupies a core, so one core is
+//! always left for other work. Unknown clients share a lower limit, so a flood of guesses delays
+//! only them. Each account is limited to one hash at a time, so a valid password cannot be used for
+//! a flood either.
 
 use std::sync::LazyLock;
 use std::thread;
@@ -15,33 +15,33 @@ use uuid::Uuid;
 use crate::error::{ApiError, ApiResult};
 use crate::keyed_semaphore::{KeyedPermit, KeyedSemaphore};
 
-/// How long somebody waits for a core.
+/// The timeout for acquiring a permit.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// For everybody: one for each core but one.
+/// The overall limit: the number of cores minus one, but at least one.
 static TURNS: LazyLock<Semaphore> = LazyLock::new(|| Semaphore::new(cores_for_passwords()));
 
-/// Who is no owner of the account takes one of these first: half as many. So an owner finds no more
-/// strangers before them than that, each for some hundredths of a second.
+/// Unknown clients first take one of these permits, of which there are half as many. An owner thus
+/// waits behind at most that many of them, each for some tens of milliseconds.
 static TURNS_OF_STRANGERS: LazyLock<Semaphore> =
     LazyLock::new(|| Semaphore::new(cores_for_passwords().div_ceil(2)));
 
-/// An owner takes one of these first.
+/// An owner first takes the account's only permit.
 static TURNS_OF_ACCOUNTS: LazyLock<KeyedSemaphore<Uuid>> =
     LazyLock::new(|| KeyedSemaphore::new(1, PATIENCE));
 
-/// Whose turn a password takes.
+/// Determines which limit a password check counts against.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Applicant {
-    /// Who is signed in to this account, or was from the same address before.
+    /// A client that is signed in to this account, or has signed in from the same address before.
     Owner(Uuid),
     Stranger,
 }
 
-/// Whether the password belongs to the stored hash (PHC string). No hash belongs to no password.
+/// Whether the password matches the stored hash (a PHC string). False if there is no hash.
 ///
 /// # Errors
-/// 503 when too many are to be checked, 429 when too many are the account's.
+/// 503 when too many checks are waiting, 429 when too many are waiting for this account.
 pub async fn matches(
     password: SecretString,
     stored: Option<String>,
@@ -51,10 +51,10 @@ pub async fn matches(
     in_turn(applicant, work).await
 }
 
-/// What is stored of a new password.
+/// Hashes a new password for storage.
 ///
 /// # Errors
-/// 422 when it is too short or too long, else as [`matches`].
+/// 422 when it is too short or too long, otherwise as [`matches`].
 pub async fn hash(password: SecretString, applicant: Applicant) -> ApiResult<String> {
     if !password::has_right_length(password.expose_secret()) {
         return Err(ApiError::weak_password());
@@ -66,7 +66,7 @@ pub async fn hash(password: SecretString, applicant: Applicant) -> ApiResult<Str
     })
 }
 
-/// Forgets accounts whose passwords nobody has checked now.
+/// Removes accounts that have no password check in progress.
 pub fn forget_quiet_accounts() {
     TURNS_OF_ACCOUNTS.forget_quiet_keys();
 }
@@ -83,7 +83,7 @@ async fn in_turn<T: Send + 'static>(
     done.await.map_err(|_| ApiError::internal())
 }
 
-/// What somebody holds while their password is looked at.
+/// The permits that are held during a password check.
 struct Held {
     _of_account: Option<KeyedPermit>,
     _of_strangers: Option<SemaphorePermit<'static>>,

@@ -1,5 +1,4 @@
-//! Connections to the database, shared out by what they are for: whoever uses up their own leaves
-//! the others theirs.
+//! Database connection pools, one per purpose, so that exhausting one does not affect the others.
 
 use std::time::Duration;
 
@@ -15,14 +14,14 @@ use crate::config::Config;
 pub struct Pools {
     /// For agents and deliveries.
     pub agents: Pool,
-    /// For people.
+    /// For users and service accounts.
     pub people: Pool,
     /// For searches, which take longest.
     pub searches: Pool,
     pub search_timeout: Duration,
-    /// For periodic work.
+    /// For maintenance.
     pub upkeep: Pool,
-    /// For the question whether the database can serve.
+    /// For readiness checks.
     pub readiness: Pool,
 }
 
@@ -52,7 +51,7 @@ impl Pools {
         })
     }
 
-    /// Connections that are open, and those of them that nobody uses.
+    /// Returns the numbers of open and of idle connections.
     pub fn size(&self) -> (usize, usize) {
         let all = self.all();
         let open = all.iter().map(|pool| pool.size()).sum();
@@ -86,7 +85,7 @@ pub fn options(config: &Config, args: &PoolArgs) -> anyhow::Result<PgConnectOpti
         .context("API_DATABASE_URL is not a valid database URL")
 }
 
-/// Connection options for being woken.
+/// Connection options for LISTEN.
 ///
 /// # Errors
 /// When API_DATABASE_URL or DATABASE_DIRECT_URL is not a Postgres URL.

@@ -1,5 +1,5 @@
-//! The way to `devart-realtime`, which tells browsers of changed rows. They reach it at this API's own
-//! address, so that a page needs no other.
+//! A proxy to `devart-realtime`, which sends row changes to browsers. It lets a page use the API's
+//! origin for everything.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ use url::Url;
 
 use crate::error::{ApiError, ApiResult};
 
-/// What of a request is for whoever speaks WebSocket.
+/// The headers that are forwarded for the WebSocket handshake.
 const PASSED_ON: [HeaderName; 8] = [
     header::HOST,
     header::ORIGIN,
@@ -36,15 +36,15 @@ const PASSED_ON: [HeaderName; 8] = [
 pub struct RealtimeProxy {
     client: Client,
     url: Url,
-    /// One for each WebSocket.
+    /// One permit for each open WebSocket.
     slots: Arc<Semaphore>,
 }
 
 impl RealtimeProxy {
-    /// None without an address. At most so many WebSockets go through at the same time.
+    /// Returns `None` if `url` is empty. `most` is the maximum number of open WebSockets.
     ///
     /// # Errors
-    /// When the address cannot be used.
+    /// When `url` is not a valid `http://` URL.
     pub fn new(url: &str, most: usize) -> anyhow::Result<Option<Self>> {
         if url.trim().is_empty() {
             return Ok(None);
@@ -63,11 +63,11 @@ impl RealtimeProxy {
         }))
     }
 
-    /// Passes a request for a WebSocket on, and then all that is said on it, until one side hangs up
-    /// or this process stops.
+    /// Forwards a WebSocket handshake, and then relays the traffic until one side disconnects or
+    /// this process shuts down.
     ///
     /// # Errors
-    /// 503 when nobody answers there, or too many are served.
+    /// 503 when the server does not respond, or too many WebSockets are open.
     pub async fn pass(
         &self,
         mut request: Request,
@@ -97,7 +97,7 @@ impl RealtimeProxy {
                 join(browser, server, &shutdown).await;
                 drop(slot);
             });
-            // All that follows is no HTTP.
+            // After the upgrade, the connection no longer carries HTTP.
             *answer.body_mut() = Body::empty();
         }
         Ok(answer)
@@ -117,8 +117,8 @@ fn passed_on(asked: &HeaderMap, caller: IpAddr) -> HeaderMap {
     headers
 }
 
-/// Carries what each side says to the other. A side that never came, or left, needs no word: the
-/// browser connects again.
+/// Copies data in both directions. A failed upgrade or a disconnect is not logged, because the
+/// browser reconnects.
 async fn join(browser: OnUpgrade, server: OnUpgrade, shutdown: &CancellationToken) {
     let (Ok(browser), Ok(server)) = tokio::join!(browser, server) else {
         return;

@@ -1,5 +1,5 @@
-//! The way to the runner of sandboxes, where their commands run and their logs and files are. It
-//! knows no rights: the database is asked before.
+//! A proxy to the sandbox runner, for commands, logs and files. It does no authorization, so
+//! callers must check with the database first.
 
 use std::pin::Pin;
 use std::sync::{Mutex, PoisonError};
@@ -27,7 +27,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 const JSON: &str = "application/json";
 const LOG: &str = "text/plain; charset=utf-8";
 
-/// Files, as `tar` has them.
+/// The media type of file transfers.
 pub const ARCHIVE: &str = "application/x-tar";
 
 /// The runner behind this API.
@@ -38,10 +38,10 @@ pub struct SandboxProxy {
 }
 
 impl SandboxProxy {
-    /// None without an address.
+    /// Returns `None` if `url` is empty.
     ///
     /// # Errors
-    /// When the address cannot be used, or has no secret.
+    /// When `url` is not a valid `http://` URL, or the secret is empty.
     pub fn new(url: &str, secret: &SecretString) -> anyhow::Result<Option<Self>> {
         if url.trim().is_empty() {
             return Ok(None);
@@ -63,19 +63,19 @@ impl SandboxProxy {
         }))
     }
 
-    /// Runs a command. The answer begins with it, and ends when it has ended.
+    /// Runs a command. The response starts when the command starts, and ends when it exits.
     ///
     /// # Errors
-    /// What the runner says, or 503 when nobody answers there.
+    /// The runner's error, or 503 when it does not respond.
     pub async fn run(&self, id: Uuid, command: &SandboxCommand) -> ApiResult<Response> {
         let request = self.client.post(self.at(id, "exec")).json(command);
         self.pass(request, JSON).await
     }
 
-    /// The log of a sandbox.
+    /// Streams the log of a sandbox.
     ///
     /// # Errors
-    /// What the runner says, or 503 when nobody answers there.
+    /// The runner's error, or 503 when it does not respond.
     pub async fn logs(&self, id: Uuid, query: &SandboxLogQuery) -> ApiResult<Response> {
         let mut url = self.at(id, "logs");
         url.query_pairs_mut()
@@ -84,10 +84,10 @@ impl SandboxProxy {
         self.pass(self.client.get(url), LOG).await
     }
 
-    /// A file or folder of a sandbox.
+    /// Streams a file or folder of a sandbox as an archive.
     ///
     /// # Errors
-    /// What the runner says, or 503 when nobody answers there.
+    /// The runner's error, or 503 when it does not respond.
     pub async fn read_files(&self, id: Uuid, path: &SandboxPath) -> ApiResult<Response> {
         let request = self.client.get(self.files(id, path));
         self.pass(request, ARCHIVE).await
@@ -96,7 +96,7 @@ impl SandboxProxy {
     /// Unpacks an archive in a folder of a sandbox.
     ///
     /// # Errors
-    /// What the runner says, or 503 when nobody answers there.
+    /// The runner's error, or 503 when it does not respond.
     pub async fn write_files(&self, id: Uuid, path: &SandboxPath, archive: Body) -> ApiResult<()> {
         let request = self.client.put(self.files(id, path));
         let request = request.header(header::CONTENT_TYPE, ARCHIVE);
@@ -116,7 +116,7 @@ impl SandboxProxy {
         url
     }
 
-    /// What a sandbox says is never of a type that it chose.
+    /// Streams the runner's response with a fixed Content-Type, so that a sandbox cannot choose it.
     async fn pass(
         &self,
         request: RequestBuilder,
@@ -145,7 +145,7 @@ impl SandboxProxy {
     }
 }
 
-/// The same answer, which breaks off when `end` comes.
+/// Cuts off the response's body when `end` completes.
 pub fn until(answer: Response, end: impl Future<Output = ()> + Send + 'static) -> Response {
     answer.map(|body| Body::from_stream(body.into_data_stream().take_until(end)))
 }
@@ -154,7 +154,7 @@ fn away() -> ApiError {
     ApiError::unavailable_because("the sandbox runner is not responding; try again")
 }
 
-/// What the runner refuses with.
+/// The body of the runner's error responses.
 #[derive(Deserialize)]
 struct Refusal {
     code: String,
@@ -196,7 +196,7 @@ impl From<Refusal> for ApiError {
     }
 }
 
-/// A body on its way. The client wants to be able to look at it from several threads; it never does.
+/// A forwarded body. The mutex only makes it `Sync`, as reqwest requires, and is never locked.
 struct Passed(Mutex<Body>);
 
 impl HttpBody for Passed {

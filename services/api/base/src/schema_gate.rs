@@ -1,9 +1,9 @@
-//! Nothing is served from a schema that is not this program's.
+//! Blocks requests while the database's schema is older than this program.
 //!
-//! The process starts without a database, and ends if the first thing that it hears of one is that
-//! its schema is another (`devart_kit::startup_check`). Once it has served it stays: with a newer
-//! schema it goes on, and with an older one only health is answered, with the reason, until the
-//! schema is there again.
+//! The process starts without a database, and exits if the first check finds a different schema
+//! version (`devart_kit::startup_check`). After that it never exits for this reason. With a newer
+//! schema it keeps serving. With an older one it serves only health checks, which report the
+//! reason, until the schema is migrated.
 
 use std::time::Duration;
 
@@ -14,14 +14,14 @@ use tokio_util::sync::CancellationToken;
 
 use crate::error::{ApiError, ApiResult};
 
-/// How soon a migration is noticed, and how soon an older database in the place of ours.
+/// How often the schema is checked while the gate is closed, and while it is open.
 const INTERVAL_CLOSED: Duration = Duration::from_secs(1);
 const INTERVAL_OPEN: Duration = Duration::from_secs(10);
 
 /// How long a request waits for the database's first answer.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// What is known of the schema.
+/// The last known state of the schema.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Schema {
     /// The database has not answered yet.
@@ -30,7 +30,7 @@ enum Schema {
     Older,
 }
 
-/// Open while the database has the schema of this program, as far as it was last heard of.
+/// Open while the last check found this program's schema.
 pub struct SchemaGate(watch::Sender<Schema>);
 
 impl Default for SchemaGate {
@@ -40,7 +40,7 @@ impl Default for SchemaGate {
 }
 
 impl SchemaGate {
-    /// Asks what keeps the database from serving this program, and opens or closes accordingly.
+    /// Checks the database, opens or closes the gate, and returns the problem, if any.
     pub async fn ask(&self, pool: &Pool) -> Option<DatabaseProblem> {
         let problem = database_problem(pool).await;
         self.learn(problem.as_ref());
@@ -49,7 +49,7 @@ impl SchemaGate {
 
     fn learn(&self, problem: Option<&DatabaseProblem>) {
         let schema = match problem {
-            // What it serves has not changed by that.
+            // Neither an outage nor a newer schema changes the gate.
             Some(DatabaseProblem::Away | DatabaseProblem::NewerSchema(_)) => return,
             Some(DatabaseProblem::OlderSchema) => Schema::Older,
             Some(DatabaseProblem::ReadOnly(_)) | None => Schema::Ours,
@@ -63,7 +63,7 @@ impl SchemaGate {
         }
     }
 
-    /// Asks again and again until shutdown.
+    /// Repeats the check until shutdown.
     pub async fn keep_asking(&self, pool: &Pool, shutdown: &CancellationToken) {
         let mut interval = Duration::ZERO;
         while shutdown
@@ -85,7 +85,7 @@ impl SchemaGate {
         let _ = schema.wait_for(|schema| *schema == Schema::Ours).await;
     }
 
-    /// Lets a request through, or says why not.
+    /// Admits a request, or returns 503 with the reason.
     pub async fn pass(&self) -> ApiResult<()> {
         match self.known().await {
             Schema::Ours => Ok(()),
@@ -97,7 +97,7 @@ impl SchemaGate {
         }
     }
 
-    /// Waits a moment while nothing is known.
+    /// Returns the state, waiting briefly if the first check has not finished.
     async fn known(&self) -> Schema {
         let schema = *self.0.borrow();
         if schema != Schema::Unknown {

@@ -1,4 +1,4 @@
-//! What handlers share.
+//! The state that handlers share.
 
 use std::ops::Deref;
 use std::sync::Arc;
@@ -46,9 +46,9 @@ pub struct Shared {
     pub tokens: Tokens,
     pub limits: Arc<Limits>,
     pub places: Arc<Places>,
-    /// Whether the proxy in front says where requests come from.
+    /// Whether client addresses are taken from X-Forwarded-For.
     pub trust_forwarded_for: bool,
-    /// Whether clients come over TLS that ends here.
+    /// Whether this process terminates TLS.
     pub speaks_tls: bool,
     pub github_secrets: Vec<SecretString>,
     /// None where Supabase Auth issues sessions.
@@ -57,13 +57,13 @@ pub struct Shared {
     pub console: Arc<Console>,
     /// Whether the console is built into this program.
     pub has_console: bool,
-    /// None where there is no realtime of ours: Supabase has its own.
+    /// `None` without `REALTIME_URL`, and with Supabase, which has its own realtime server.
     pub realtime: Option<RealtimeProxy>,
     /// None without `API_POSTGREST_URL`.
     pub postgrest: Option<Postgrest>,
     /// Where agents reach the model gateway, without `/v1`.
     pub gateway_url: Option<String>,
-    /// None where no runner of sandboxes is set up.
+    /// `None` if no sandbox runner is configured.
     sandboxes: Option<SandboxProxy>,
     pub request_timeout: Duration,
     pub long_poll: LongPoll,
@@ -73,14 +73,14 @@ pub struct Shared {
     pub key_owners: Hints<[u8; 32], Uuid>,
     /// Agents whose last long poll found nothing.
     pub idle_agents: Hints<Uuid, ()>,
-    /// Notified when what somebody searches for was embedded.
+    /// Notified when a search query has been embedded.
     pub embedded: Notify,
-    /// Notified when sandboxes began to run, or ended.
+    /// Notified when a sandbox starts or ends.
     pub sandbox_changed: Notify,
     /// Bounds how many claims are tried in the database at once.
     pub claim_slots: Semaphore,
-    /// Keeps a crowd of agents out of the pool's queue. At the end of a long one, no request has
-    /// time left to open a connection, and so the pool would never recover.
+    /// Limits concurrent key checks, to keep the pool's queue short. In a long queue, no request
+    /// has enough time left to open a connection, so the pool would never recover.
     pub key_slots: Semaphore,
     /// Bounds the connections that uploads and downloads use.
     pub file_slots: Semaphore,
@@ -111,7 +111,8 @@ impl AppState {
         let limits = Limits::new(&config.limits, &config.pool, connections);
         let behind_proxy = config.limits.trust_forwarded_for;
         let descriptors = descriptors::raise_limit();
-        // Each takes two descriptors; and other requests keep half of the connections.
+        // Each WebSocket takes two file descriptors. Half of the connections are left for other
+        // requests.
         let websockets = (connections / 2).min(descriptors / 4);
         let realtime = match config.embedded_issuer() {
             true => RealtimeProxy::new(&config.realtime_url, websockets)?,
@@ -165,18 +166,18 @@ impl AppState {
 }
 
 impl Shared {
-    /// What people sign in with; its endpoints are served only where there is one.
+    /// The embedded issuer. Its endpoints are served only if it exists.
     ///
     /// # Errors
-    /// 404 where that is Supabase Auth.
+    /// 404 when Supabase Auth is used instead.
     pub fn issuer(&self) -> ApiResult<&Issuer> {
         self.issuer.as_ref().ok_or_else(ApiError::issued_elsewhere)
     }
 
-    /// Where commands of sandboxes run, and their logs and files are.
+    /// The proxy to the sandbox runner.
     ///
     /// # Errors
-    /// 409 where no such place is set up: trying again does not help.
+    /// 409 when no runner is configured, because a retry would not help.
     pub fn sandboxes(&self) -> ApiResult<&SandboxProxy> {
         self.sandboxes.as_ref().ok_or_else(|| {
             let detail = "no sandbox runner is configured: API_SANDBOX_URL is not set";

@@ -1,5 +1,5 @@
-//! Follows tasks for all waiting requests of this process, with one query per round. A reader asks
-//! again only after it has sent its last news, so a stalled one costs nothing.
+//! Polls tasks for all waiting requests of this process, with one query per round. A reader is
+//! polled again only after it has sent its last update, so a stalled client costs nothing.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -11,7 +11,7 @@ use uuid::Uuid;
 use crate::data::news::{self, News, Position};
 
 const ROUND: Duration = Duration::from_millis(20);
-/// A reader is polled less often the longer it has had no news, but at least this often.
+/// The longest polling interval. A reader's interval grows while its task does not change.
 const SLOWEST: Duration = Duration::from_millis(250);
 /// Bounds the size of one response.
 const READERS_PER_QUERY: usize = 250;
@@ -30,7 +30,8 @@ struct Reader {
 }
 
 impl TaskWatch {
-    /// Waits for news, also across an outage of the database. The caller has checked access.
+    /// Waits for the next update, even across a database outage. The caller must have checked
+    /// access.
     pub async fn next(&self, position: Position) -> Option<News> {
         let (reply, news) = oneshot::channel();
         let since = Instant::now();

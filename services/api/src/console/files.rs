@@ -1,4 +1,4 @@
-//! The console's built files, as they go to browsers.
+//! Serves the console's embedded files.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -11,17 +11,17 @@ use sha2::{Digest, Sha256};
 
 static DIST: Dir<'static> = include_dir!("$CARGO_MANIFEST_DIR/../../dashboards/console/dist");
 
-/// By path, compressed ones beside their originals.
+/// All files by path, including the compressed variants.
 static FILES: LazyLock<HashMap<&'static str, File>> = LazyLock::new(|| {
     let files = files_in(&DIST).into_iter();
     let named = files.filter_map(|it| Some((it.path().to_str()?, File::new(it.contents()))));
     named.collect()
 });
 
-/// What a compressed file's name has more, best first (`dashboards/console/compress.mjs`).
+/// Content encodings and their file suffixes, best first (`dashboards/console/compress.mjs`).
 const COMPRESSED: [(&str, &str); 2] = [("br", ".br"), ("gzip", ".gz")];
 
-/// Files in this folder are named after what is in them, so they never change.
+/// Files in this folder have a content hash in their names, so they never change.
 const HASHED: &str = "assets/";
 
 struct File {
@@ -58,7 +58,7 @@ pub fn page_below(base_path: &str) -> Option<Response> {
     Some(([(header::CACHE_CONTROL, "no-cache")], Html(page)).into_response())
 }
 
-/// The file at a path, compressed if the browser takes that, or the word that it has it already.
+/// Returns the file at `path`, compressed if the browser accepts that, or 304 if it is cached.
 pub fn answer(path: &str, asked: &HeaderMap) -> Option<Response> {
     let media_type = media_type(path)?;
     let whole = FILES.get(path)?;
@@ -93,7 +93,7 @@ fn whole_answer(file: &File, media_type: &'static str, encoding: Option<&'static
     response
 }
 
-/// What a file is, by its name. None for names that no file of a page has.
+/// The media type for a file name, or `None` for an extension that the console does not use.
 pub fn media_type(path: &str) -> Option<&'static str> {
     let (_, extension) = path.rsplit_once('.')?;
     Some(match extension {
@@ -113,7 +113,7 @@ pub fn media_type(path: &str) -> Option<&'static str> {
     })
 }
 
-/// What a header lists.
+/// The items of a comma-separated header.
 pub fn listed(headers: &HeaderMap, name: HeaderName) -> impl Iterator<Item = &str> {
     let values = headers.get_all(name).into_iter();
     let values = values.filter_map(|value| value.to_str().ok());
@@ -129,7 +129,7 @@ fn takes(asked: &HeaderMap, encoding: &str) -> bool {
     })
 }
 
-/// Whether the browser has what is tagged so. A proxy between us may have made the tag a weak one.
+/// Whether If-None-Match contains this ETag. A proxy may have turned it into a weak one.
 fn knows(asked: &HeaderMap, tag: &HeaderValue) -> bool {
     let mut known = listed(asked, header::IF_NONE_MATCH);
     known.any(|it| it.trim_start_matches("W/").as_bytes() == tag.as_bytes())

@@ -1,4 +1,4 @@
-//! No address may send more than its share of requests.
+//! The rate limit per client address.
 
 use axum::extract::{Request, State};
 use axum::middleware::Next;
@@ -8,7 +8,8 @@ use devart_api_base::intake::client_address::ClientAddress;
 use devart_api_base::state::AppState;
 use devart_kit::endpoint::is_probe;
 
-/// Middleware: counts each request but probes against its address and remembers the address.
+/// Middleware: counts each request, except probes, against its address, and stores the address in
+/// the request's extensions.
 ///
 /// # Errors
 /// 429 when there were too many.

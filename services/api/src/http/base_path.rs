@@ -6,8 +6,8 @@ use axum::extract::Request;
 use axum::http::Uri;
 use axum::middleware::map_request;
 
-/// First segments of our own paths. Under one of these, a request that still has the prefix cannot
-/// be told from one that has lost it, so the proxy must strip it.
+/// The first segments of the API's own paths. If the base path starts with one, requests with and
+/// without the prefix are ambiguous, so the proxy must strip it.
 const OWN_SEGMENTS: [&str; 4] = ["api", "assets", "auth", "realtime"];
 
 /// Wraps `router` so that `base_path` is removed from requests before they are routed.

@@ -1,4 +1,4 @@
-//! Which pages of other origins may call from a browser: those on a list.
+//! CORS for the origins in `API_CORS_ORIGINS`.
 
 use std::time::Duration;
 
@@ -7,14 +7,14 @@ use axum::http::{HeaderName, HeaderValue, Method, header};
 use tower_http::cors::{AllowOrigin, CorsLayer};
 use url::Url;
 
-/// How long a browser need not ask again whether it may ask.
+/// How long a browser may cache a preflight response.
 const REMEMBERED_FOR: Duration = Duration::from_secs(600);
 
-/// What browsers are told; nothing when no origin is allowed. Never that they may send what they
-/// keep for us (cookies): who calls shows a token, so `*` lets nobody act for somebody else.
+/// Builds the CORS layer, or returns `None` if no origin is allowed. Cookies are never allowed.
+/// Callers must send a token, so `*` does not let a page act for another user.
 ///
 /// # Errors
-/// When something on the list is no origin as browsers send it, and so would never match.
+/// When an entry is not an origin in the form that browsers send, and so would never match.
 pub fn layer(origins: &[String]) -> anyhow::Result<Option<CorsLayer>> {
     let origins = match origins {
         [] => return Ok(None),
@@ -56,7 +56,7 @@ pub fn layer(origins: &[String]) -> anyhow::Result<Option<CorsLayer>> {
             header::CONTENT_RANGE,
             HeaderName::from_static(devart_api_base::http::csv::ONLY_PROJECT),
             HeaderName::from_static("x-request-id"),
-            // By which supabase-js reads what an error says.
+            // supabase-js reads this header to choose how to parse errors.
             HeaderName::from_static("x-supabase-api-version"),
         ])
         .max_age(REMEMBERED_FOR);

@@ -12,7 +12,7 @@ use uuid::Uuid;
 const REQUEST_ID: &str = "x-request-id";
 const REQUEST_ID_MAX_LEN: usize = 100;
 
-/// Middleware: gives the request an id, and tells log and metrics how it went.
+/// Middleware: assigns a request id, and records the outcome in the log and the metrics.
 pub async fn observe(request: Request, next: Next) -> Response {
     let started = Instant::now();
     let method = known_method(request.method());
@@ -46,12 +46,13 @@ fn record(method: &'static str, route: &str, status: StatusCode, took: Duration)
     }
 }
 
-/// Successful reads (probes and scrapes among them) and empty claims would drown what matters.
+/// Whether to log at debug level. Successful reads (including probes and scrapes) and empty claims
+/// would flood the log.
 fn is_routine(method: &str, status: u16) -> bool {
     status == 204 || (status < 400 && matches!(method, "GET" | "HEAD" | "OPTIONS"))
 }
 
-/// A caller may send any token as a method; a label must not take any value.
+/// Maps the method to a fixed set of labels, because a client can send any string as a method.
 fn known_method(method: &Method) -> &'static str {
     match *method {
         Method::GET => "GET",

@@ -7,7 +7,7 @@ use devart_api_base::error::ApiResult;
 use devart_api_base::state::AppState;
 use devart_kit::endpoint::is_probe;
 
-/// Middleware: probes pass always, everything else while the gate is open.
+/// Middleware: always admits probes, and admits other requests while the schema gate is open.
 ///
 /// # Errors
 /// 503 with the reason.

@@ -1,4 +1,4 @@
-//! What every answer tells browsers and caches, unless it says otherwise.
+//! Default security and caching headers for every response.
 
 use axum::extract::{Request, State};
 use axum::http::{HeaderName, HeaderValue, header};
@@ -6,8 +6,7 @@ use axum::middleware::Next;
 use axum::response::Response;
 use devart_api_base::state::AppState;
 
-/// Nobody frames it, nobody keeps it, nobody guesses its type, no address leaks from it, and it
-/// needs nothing of the machine that shows it.
+/// These forbid framing, caching, MIME sniffing, referrers and access to devices.
 const HEADERS: [(HeaderName, &str); 6] = [
     (header::X_FRAME_OPTIONS, "DENY"),
     (header::CONTENT_SECURITY_POLICY, "frame-ancestors 'none'"),
@@ -20,11 +19,11 @@ const HEADERS: [(HeaderName, &str); 6] = [
     ),
 ];
 
-/// For a year nobody comes without TLS. Said over TLS only: elsewhere browsers ignore it, and a
-/// proxy that speaks TLS for us knows best what it can promise.
+/// HSTS for one year. It is sent only when this process terminates TLS: browsers ignore it over
+/// plain HTTP, and a TLS proxy should set its own policy.
 const TLS_ONLY: (HeaderName, &str) = (header::STRICT_TRANSPORT_SECURITY, "max-age=31536000");
 
-/// Middleware: adds them.
+/// Middleware: adds the headers.
 pub async fn add(State(state): State<AppState>, request: Request, next: Next) -> Response {
     let mut response = next.run(request).await;
     add_to(&mut response);
@@ -36,7 +35,7 @@ pub async fn add(State(state): State<AppState>, request: Request, next: Next) ->
     response
 }
 
-/// Adds them to one answer.
+/// Adds the headers that the response does not already have.
 pub fn add_to(response: &mut Response) {
     let headers = response.headers_mut();
     for (name, value) in HEADERS {

@@ -1,4 +1,4 @@
-//! No request may take for ever.
+//! The request timeout.
 
 use axum::extract::{Request, State};
 use axum::middleware::Next;
@@ -6,10 +6,10 @@ use axum::response::Response;
 use devart_api_base::error::{ApiError, ApiResult};
 use devart_api_base::state::AppState;
 
-/// Middleware: gives up on a request, reading its body included, after the configured time.
+/// Middleware: aborts a request after the configured time, which includes reading its body.
 ///
 /// # Errors
-/// 408 when the time is up.
+/// 408 on a timeout.
 pub async fn limit_time(
     State(state): State<AppState>,
     request: Request,

@@ -1,4 +1,4 @@
-//! Who is asking, as HTTP says it.
+//! Authentication of HTTP requests.
 
 pub mod session;
 pub mod task_access;

@@ -1,4 +1,4 @@
-//! An authenticated request: who asks, taken from its headers, and their way to the database.
+//! An authenticated request: the caller, identified from the headers, and its database access.
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
@@ -22,15 +22,15 @@ pub const SERVICE_KEY: &str = "x-service-key";
 pub const PROJECT: &str = "x-devart-project";
 pub const ACCESS_TOKEN_PREFIX: &str = "dvb_";
 
-/// An authenticated request's way to the database.
+/// The caller of an authenticated request, and the pool that serves it.
 pub struct Session {
     pub identity: Identity,
     pub caller: Caller,
     pub pool: Pool,
     /// Present when the caller authenticated with a key rather than a token.
     key: Option<PresentedKey>,
-    /// Of the requests that a person or an agent may have under way; with a token for one task also of
-    /// those for it.
+    /// Permits that count this request against the caller's concurrency limit and, with a task
+    /// token, against the task's limit.
     turns: Vec<KeyedPermit>,
 }
 
@@ -43,11 +43,11 @@ impl Session {
         Ok(db::begin_as(&self.pool, &self.caller).await?)
     }
 
-    /// The same for a search, which has a pool and a time limit of its own. The caller's next search
-    /// waits until the turn is dropped.
+    /// Opens a transaction for a search, which has its own pool and timeout. The caller's next
+    /// search waits until the returned permit is dropped.
     ///
     /// # Errors
-    /// 429 when no turn comes, 503 when the database cannot be reached.
+    /// 429 when no permit becomes free in time, 503 when the database cannot be reached.
     pub async fn begin_search(&self, state: &AppState) -> ApiResult<(KeyedPermit, Transaction)> {
         let searcher = self.identity.counted_as();
         let turn = state.limits.searches.take(searcher).await?;
@@ -66,8 +66,8 @@ impl Session {
         Ok(())
     }
 
-    /// Moves to the project that the request names. A foreign project is refused here, because not
-    /// every query asks for the current project.
+    /// Switches to the project in the request's header. An inaccessible project is rejected here,
+    /// because not every query checks the current project.
     async fn enter_project(&mut self, headers: &HeaderMap) -> ApiResult<()> {
         let Some(name) = headers.get(PROJECT).filter(|name| !name.is_empty()) else {
             return Ok(());
@@ -78,8 +78,8 @@ impl Session {
         Ok(data::caller::require_current(&mut db).await?)
     }
 
-    /// Refuses a token for one task once its lease is gone. Policies show it nothing then, which would
-    /// look like an answer.
+    /// Rejects a task token whose lease has ended. Otherwise the policies would hide all rows, and
+    /// the caller would see a valid but empty result.
     async fn require_lease(&self) -> ApiResult<()> {
         let Identity::AgentOnTask { .. } = self.identity else {
             return Ok(());
@@ -92,10 +92,11 @@ impl Session {
         Err(ApiError::forbidden(detail))
     }
 
-    /// The token for one task that a refused request came with, whatever its lease is by now.
+    /// Returns the session of a rejected request that used a task token, without calling
+    /// `require_lease`. Returns `None` for other credentials.
     ///
     /// # Errors
-    /// 401 for one that is no token of ours.
+    /// 401 for an invalid token.
     pub async fn on_task(headers: &HeaderMap, state: &AppState) -> ApiResult<Option<Self>> {
         let Credential::Token(token) = Credential::of(headers)? else {
             return Ok(None);
@@ -105,10 +106,10 @@ impl Session {
         Ok(is_on_task.then_some(session))
     }
 
-    /// Counts the request among those that the caller has under way.
+    /// Counts the request against the caller's limit of concurrent requests.
     ///
     /// # Errors
-    /// 429 when no turn comes.
+    /// 429 when no permit becomes free in time.
     pub async fn take_turn(&mut self, state: &AppState) -> ApiResult<()> {
         let limits = &state.limits;
         if let Identity::AgentOnTask { task_id, .. } = self.identity {
@@ -138,21 +139,21 @@ impl Session {
         }
     }
 
-    /// From now on the request waits, and no longer counts among those under way.
+    /// Stops counting the request against the concurrency limit, because it is about to wait.
     pub fn leave_turn(&mut self) {
         self.turns.clear();
     }
 
-    /// Counts the request among the caller's long ones from now on.
+    /// Moves the request to the caller's limit of long-running requests.
     ///
     /// # Errors
-    /// 429 when it has too many.
+    /// 429 when the caller has too many of them.
     pub async fn last(&mut self, state: &AppState) -> ApiResult<KeyedPermit> {
         self.leave_turn();
         state.limits.lasting.take(self.identity.id()).await
     }
 
-    /// The key that the caller showed itself; none for a token, also for one made from a key.
+    /// The key that the caller presented. `None` for a token, even one that was issued for a key.
     pub fn key(&self) -> Option<&PresentedKey> {
         self.key.as_ref()
     }
@@ -200,7 +201,7 @@ impl FromRequestParts<AppState> for KeyCheckedLater {
     }
 }
 
-/// With what a request shows who sends it.
+/// The credential that a request presents.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Credential<'a> {
     AgentKey(&'a str),
@@ -209,10 +210,11 @@ pub enum Credential<'a> {
 }
 
 impl<'a> Credential<'a> {
-    /// A service account may also send its key as programs send tokens.
+    /// Reads the credential from the headers. A service account may also send its key as a bearer
+    /// token.
     ///
     /// # Errors
-    /// 401 when there is none.
+    /// 401 when the request has no credential.
     pub fn of(headers: &'a HeaderMap) -> ApiResult<Self> {
         let text = |value: &'a HeaderValue| value.to_str().unwrap_or_default();
         if let Some(key) = headers.get(AGENT_KEY) {
@@ -255,7 +257,7 @@ async fn by_service_key(key: &str, state: &AppState) -> ApiResult<Session> {
     let key = PresentedKey::parse_for(Holder::ServiceAccount, key)?;
     let id = key.authenticate(&state.pools.people).await?;
     let role = Role::Authenticated;
-    // The database takes the caller for this account by its key, and looks whether that counts.
+    // The database identifies the account by `service_key_id`, and checks that the key is valid.
     let claims = json!({
         "sub": id, "service_key_id": key.id(), "role": role.as_str(), "aud": AUDIENCE,
     });
@@ -290,7 +292,8 @@ async fn by_token(token: &str, state: &AppState) -> ApiResult<Session> {
     })
 }
 
-/// The database sees the claims of a signed task token, and checks the key and the agent by them.
+/// Builds the same claims as a signed task token has. The database uses them to check the key and
+/// the agent.
 async fn by_task_token(token: &str, state: &AppState) -> ApiResult<Session> {
     let LeaseBoundToken {
         task_id,

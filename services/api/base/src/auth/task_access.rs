@@ -62,7 +62,7 @@ impl TaskAccess {
         }
     }
 
-    /// Counts the request among the caller's long ones from now on.
+    /// Moves the request to the caller's limit of long-running requests.
     pub async fn last(&mut self, state: &AppState) -> ApiResult<KeyedPermit> {
         match self {
             Self::Session(session) => session.last(state).await,
@@ -86,7 +86,8 @@ impl FromRequestParts<AppState> for TaskAccess {
         let Id(task_id) = Id::from_request_parts(parts, state).await?;
         let pool = state.pools.people.clone();
         let valid_for = data::tokens::check_token(&pool, task_id, &text).await?;
-        // Not the task's own id, by which its agent's task token is counted.
+        // The id is inverted to get a separate counter: the agent's task token is counted under the
+        // task's own id.
         state
             .limits
             .count_principal(Uuid::from_u128(!task_id.as_u128()))?;

@@ -9,17 +9,17 @@ use crate::error::{ApiError, ApiResult};
 /// The first part of such a token.
 pub const PREFIX: &str = "dvt";
 
-/// Its parts. The database derives and checks the secret.
+/// The parts of a task token. The database derives and checks the secret.
 pub struct LeaseBoundToken {
     pub task_id: Uuid,
-    /// Of the agent key that requested it; revoking the key revokes the token.
+    /// The id of the API key that requested the token. Revoking the key revokes the token.
     pub key_id: String,
     pub secret: Vec<u8>,
 }
 
 impl LeaseBoundToken {
     /// # Errors
-    /// 401 for a text of another form.
+    /// 401 for a malformed token.
     pub fn parse(text: &str) -> ApiResult<Self> {
         let parts: Vec<&str> = text.split('_').collect();
         let parsed = || match parts[..] {

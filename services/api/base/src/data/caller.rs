@@ -11,7 +11,7 @@ pub async fn project(db: &mut PgConnection) -> sqlx::Result<Option<String>> {
     .await
 }
 
-/// What the calling person or service account may do.
+/// The role of the calling user or service account.
 pub async fn role(db: &mut PgConnection) -> sqlx::Result<Option<String>> {
     sqlx::query_scalar("select devart.get_my_role()::text")
         .fetch_one(db)
@@ -25,7 +25,7 @@ pub async fn may_create_tasks(db: &mut PgConnection) -> sqlx::Result<bool> {
         .await
 }
 
-/// Whether the caller is an agent with a token for one task that still counts.
+/// Whether the caller has a task token that is still valid.
 pub async fn has_task(db: &mut PgConnection) -> sqlx::Result<bool> {
     sqlx::query_scalar("select devart.my_task_id() is not null")
         .fetch_one(db)

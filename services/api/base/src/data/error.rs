@@ -1,5 +1,5 @@
-//! From Postgres's SQLSTATEs to answers. Database text stays here, except for the messages that
-//! devart's own functions wrote for the caller.
+//! Maps SQLSTATEs to API errors. Database messages are not passed on, except those that devart's
+//! own functions write for the caller.
 
 use axum::http::StatusCode;
 use devart_kit::{db, health};
@@ -50,7 +50,7 @@ fn from_database(error: &dyn DatabaseError) -> ApiError {
     report(&code, error.message(), &subject)
 }
 
-/// The same for an error that a function caught and returned.
+/// Converts an error that a database function caught and returned as a value.
 pub fn from_caught(code: &str, message: &str, detail: &str) -> ApiError {
     if code == "42501" && !message.starts_with("permission denied") {
         return ApiError::forbidden(message);
@@ -73,10 +73,10 @@ fn report(code: &str, error: &str, subject: &Subject) -> ApiError {
     answer
 }
 
-/// The answer for a SQLSTATE.
+/// Returns the API error for a SQLSTATE.
 fn translate(code: &str, message: &str, subject: &Subject) -> ApiError {
     let column = subject.column.as_deref();
-    // Postgres raises some of these itself, in its own words, which are not for callers.
+    // Postgres also raises some of these codes. Only devart's own messages are shown to callers.
     let own = subject.argument.is_some().then_some(message);
     match code {
         "P0002" => ApiError::not_found(own.unwrap_or("not found, or not visible to you")),
@@ -86,7 +86,7 @@ fn translate(code: &str, message: &str, subject: &Subject) -> ApiError {
             }
             _ => ApiError::forbidden(own.unwrap_or(forbidden::WRONG_CREDENTIAL)),
         },
-        // Without our own words it is a lock that could not be had at once.
+        // If Postgres raised it, a lock was not available in time.
         "55P03" => own.map_or_else(ApiError::unavailable, |message| {
             ApiError::new(StatusCode::CONFLICT, "lease_lost", message)
         }),
@@ -104,9 +104,9 @@ fn translate(code: &str, message: &str, subject: &Subject) -> ApiError {
         "28000" if subject.argument.as_deref() == Some("token_expiry") => {
             ApiError::new(StatusCode::UNAUTHORIZED, "token_expired", message)
         }
-        // Without our own words it is a login of ours that was refused.
+        // If Postgres raised it, the API's own database login was rejected (503, below).
         "28000" if own.is_some() => ApiError::unauthenticated(message),
-        // With our own words there are too many of something.
+        // With a field in its detail, this code means that a limit on a count was reached.
         "53400" if own.is_some() => ApiError::new(StatusCode::CONFLICT, "too_many", message),
         "53400" => subject.refusal.as_ref().map_or_else(
             || {
@@ -130,13 +130,13 @@ fn translate(code: &str, message: &str, subject: &Subject) -> ApiError {
             (Some(message), Some(argument)) => ApiError::invalid(argument, message),
             _ => invalid(column, "has an invalid value"),
         },
-        // Only a text can contain such a character; which one, Postgres does not tell.
+        // Only text can contain such a character, but Postgres does not report which argument did.
         "22021" | "22P05" => invalid(
             column,
             "contains a character that cannot be stored: U+0000, or half of a surrogate pair",
         ),
         _ if code.starts_with("22") => invalid(column, "has an invalid value"),
-        // Too large for an index, too deep, too many.
+        // A program limit was exceeded, such as index row size or nesting depth.
         _ if code.starts_with("54") => invalid(column, "is too large"),
         "25006" => ApiError::unavailable_because(
             "the database is read-only (a standby, or configured so); use the primary",
@@ -177,18 +177,18 @@ fn invalid(column: Option<&str>, what: &str) -> ApiError {
     }
 }
 
-/// What the error speaks of.
+/// The details of a database error that identify its cause.
 #[derive(Default)]
 struct Subject {
     /// The column of a violated constraint.
     column: Option<String>,
-    /// The argument that a function of devart's refused.
+    /// The argument that a devart function rejected.
     argument: Option<String>,
     /// The code of a stop or pause.
     stop: Option<&'static str>,
-    /// What people must approve before.
+    /// The action that needs approval first.
     action: Option<String>,
-    /// What the gate said to money that a function asked for.
+    /// The budget gate's refusal of a reservation that the function requested.
     refusal: Option<DispatchOutcome>,
 }
 
@@ -251,7 +251,7 @@ fn named_argument(detail: &str) -> Option<String> {
     Some(detail.field)
 }
 
-/// The column a violated constraint speaks of: ours are called `<table>_<column>_check`, `_fkey` or
+/// The column of a violated constraint. Constraints are named `<table>_<column>_check`, `_fkey` or
 /// `_key`.
 fn named_column(error: &PgDatabaseError) -> Option<String> {
     let column = match error.column() {
@@ -261,7 +261,8 @@ fn named_column(error: &PgDatabaseError) -> Option<String> {
     Some(column.to_owned())
 }
 
-/// A domain's constraint comes without a table: the first word of its name stands for that.
+/// A domain constraint is reported without a table, so the first word of its name is skipped
+/// instead.
 fn column_of<'a>(constraint: &'a str, table: Option<&str>) -> Option<&'a str> {
     let rest = match table {
         Some(table) => constraint.strip_prefix(table)?.strip_prefix('_')?,

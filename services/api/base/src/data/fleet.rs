@@ -31,9 +31,9 @@ pub struct Claimant {
     pub capabilities: Vec<String>,
     /// A claim would be refused, or would return what was already claimed under its key.
     pub must_claim: bool,
-    /// It is paused, or has as many tasks as it may.
+    /// The agent is paused, or has reached its limit of tasks.
     pub is_blocked: bool,
-    /// Others may find a task where it finds none.
+    /// Other agents may find a task in a lane where this one finds none.
     pub is_passed_over: bool,
 }
 
@@ -43,7 +43,7 @@ pub struct ReadyLane {
     pub id: i32,
     pub project_id: Uuid,
     pub required_capabilities: Vec<String>,
-    /// Counted up to a few.
+    /// The number of waiting tasks, capped at a small value.
     pub tasks: i32,
     /// Changes when a task arrives, or work is paused or resumed.
     pub fingerprint: i64,

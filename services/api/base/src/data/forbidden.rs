@@ -1,4 +1,4 @@
-//! What a 403 says about a refusal of the database.
+//! The messages of 403 responses for the database's permission errors.
 
 use sqlx::postgres::PgDatabaseError;
 

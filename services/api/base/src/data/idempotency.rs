@@ -1,4 +1,5 @@
-//! Answers kept for repeated requests. Called as the login role, in the change's own transaction.
+//! Stored responses for idempotent requests. The queries run as the login role, in the change's own
+//! transaction.
 
 use axum::http::StatusCode;
 use devart_kit::db::{self, Caller};
@@ -21,9 +22,9 @@ const MAY_ASK: &str = "
 
 const UNIQUE_VIOLATION: &str = "23505";
 
-/// What is asked under a key.
+/// The request that was sent with an idempotency key.
 pub struct Request {
-    /// Tells a repeated request from another one.
+    /// Distinguishes a retry from a different request with the same key.
     pub hash: [u8; 32],
     pub names_lease: bool,
 }
@@ -34,12 +35,12 @@ struct Kept {
     body: Value,
 }
 
-/// Reserves the key, or finds the answer that was given under it. A request with the same key that
-/// is still under way is waited for.
+/// Reserves the key, or returns the response stored under it. Waits for a concurrent request with
+/// the same key.
 ///
 /// # Errors
-/// 409 when the key was used for another request or the answer's lease is lost, 402 when the answer
-/// let something begin that people have stopped since.
+/// 409 when the key was used for another request or the response's lease is lost, 402 when the
+/// response allowed work to start that has since been stopped.
 pub async fn begin(
     db: &mut PgConnection,
     caller: &Caller,
@@ -63,8 +64,8 @@ pub async fn begin(
     .transpose()
 }
 
-/// Refuses a caller that may not act at all any more, as an agent whose key was revoked: a kept
-/// answer is for those who may still ask.
+/// Rejects a caller that has lost all access, such as an agent whose key was revoked, so that it
+/// cannot read a stored response.
 ///
 /// # Errors
 /// 403.
@@ -75,10 +76,10 @@ pub async fn require_may_ask(db: &mut PgConnection, caller: &Caller) -> ApiResul
     may_ask.then_some(()).ok_or_else(refused)
 }
 
-/// Keeps the answer.
+/// Stores the response.
 ///
 /// # Errors
-/// 503 when the database is gone.
+/// 503 when the database is unavailable.
 pub async fn finish(
     db: &mut PgConnection,
     user: Option<&Caller>,

@@ -6,7 +6,7 @@ use uuid::Uuid;
 
 use crate::model::output::TaskOutput;
 
-/// What a reader already has of a task.
+/// A reader's position in a task's output.
 #[derive(Clone, Default)]
 pub struct Position {
     pub task_id: Uuid,
@@ -16,7 +16,7 @@ pub struct Position {
     pub state: String,
 }
 
-/// What a reader lacks.
+/// The changes since a reader's position.
 #[derive(FromRow)]
 pub struct News {
     /// The reader's number in the poll, from 1.

@@ -1,7 +1,7 @@
 //! Keyset paging: one page of a list, and where the next one starts.
 //!
-//! A page is bounded in rows and in bytes, and each row is written out as it comes: what a list
-//! keeps in memory does not depend on what is in the rows.
+//! A page is limited in rows and in bytes, and each row is serialized as it arrives, so memory use
+//! does not depend on the size of the rows.
 
 use std::collections::BTreeMap;
 use std::marker::PhantomData;
@@ -64,7 +64,7 @@ pub struct SearchReport {
     pub excerpts: BTreeMap<Uuid, String>,
 }
 
-/// How much a page may have.
+/// The size limit of a page.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Limit {
     rows: usize,
@@ -92,7 +92,7 @@ impl Limit {
         bytes: 4 * MAX_BYTES,
     };
 
-    /// The asked-for limit, or the default.
+    /// The requested limit, or the default.
     ///
     /// # Errors
     /// 400 naming `limit` when it is not 1 to 200.
@@ -106,23 +106,24 @@ impl Limit {
         }
     }
 
-    /// Rows to fetch: one more than shown, which tells whether there is a next page.
+    /// The number of rows to fetch. One extra row shows whether there is a next page.
     pub fn rows(self) -> i64 {
         self.rows as i64 + 1
     }
 }
 
-/// How a list is ordered: by what is different in all of its rows.
+/// The sort order of a list. The sort key must be unique.
 pub enum Order {
     NewestFirst,
     OldestFirst,
     By(&'static str),
-    /// By `created_at` and then by id, of this table: for a list that days narrow.
+    /// By this table's `created_at` and then by id, for a list that can be filtered by date.
     LatestFirst(&'static str),
 }
 
 impl Order {
-    /// What holds for the rows behind the cursor: the texts before and after it.
+    /// The condition for the rows after the cursor, as the SQL before and after the cursor's
+    /// parameter.
     fn behind(&self) -> (String, &'static str) {
         match self {
             Self::NewestFirst => ("id < ".to_owned(), ""),
@@ -145,7 +146,7 @@ impl Order {
     }
 }
 
-/// A row of a list, and its place there.
+/// A row of a paged list.
 pub trait Listed {
     /// The type of the column that the list is ordered by.
     type Place: ToString + Type<Postgres> + for<'q> Encode<'q, Postgres> + Send + 'static;
@@ -153,7 +154,7 @@ pub trait Listed {
     /// How the list is ordered.
     const ORDER: Order = Order::NewestFirst;
 
-    /// Where the row is; the cursor of a page that ends with it.
+    /// The row's sort key, which is the cursor of a page that ends with it.
     fn place(&self) -> Self::Place;
 }
 
@@ -209,12 +210,12 @@ fn after<T: Listed>(
     query
 }
 
-/// A page that rows are still put on.
+/// A page that is being filled.
 struct Filling<T: Listed> {
     limit: Limit,
     items: Vec<Box<RawValue>>,
     bytes: usize,
-    /// Where the last row on it is.
+    /// The sort key of the last row added.
     last: Option<T::Place>,
     has_more: bool,
 }
@@ -230,7 +231,7 @@ impl<T: Listed + Serialize> Filling<T> {
         }
     }
 
-    /// Puts the row on the page; false when it belongs on the next one.
+    /// Adds the row to the page. Returns false if the page is already full.
     fn takes(&mut self, row: &T) -> sqlx::Result<bool> {
         self.has_more = self.items.len() == self.limit.rows || self.bytes > self.limit.bytes;
         if self.has_more {

@@ -1,4 +1,4 @@
-//! From refused credentials to answers.
+//! Converts authentication errors to API errors.
 
 use devart_kit::auth::AuthError;
 

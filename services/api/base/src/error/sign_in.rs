@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::ApiError;
 
-/// Code, status, and what people are told.
+/// The code, status and message of each error.
 const REFUSALS: &[(&str, u16, &str)] = &[
     ("invalid_credentials", 400, "Invalid login credentials"),
     (
@@ -187,7 +187,7 @@ impl ApiError {
         Self::new(self.status, self.code, text)
     }
 
-    /// 422: nobody should have such a password.
+    /// 422: the password is too short or too long.
     pub fn weak_password() -> Self {
         let status = StatusCode::UNPROCESSABLE_ENTITY;
         let text = "A password must have 8 to 1,000 characters";

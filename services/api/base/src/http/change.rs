@@ -19,7 +19,7 @@ use crate::model::Validate;
 use crate::model::service::ServiceRef;
 use crate::state::AppState;
 
-/// Who wants the change, its body, and the key under which it happens at most once.
+/// A mutating request: its session, its body and its optional idempotency key.
 pub struct Change<T> {
     head: Box<Head>,
     body: T,
@@ -61,7 +61,7 @@ impl<T> Change<T> {
         service.id(&self.head.session).await
     }
 
-    /// The key under which the change happens at most once.
+    /// The request's idempotency key, if any.
     pub fn idempotency_key(&self) -> Option<&str> {
         self.head.key.as_ref().map(IdempotencyKey::as_str)
     }
@@ -71,17 +71,17 @@ impl<T> Change<T> {
         (&mut self.head.session, &self.body)
     }
 
-    /// Who wants it.
+    /// The id of the caller.
     pub fn caller_id(&self) -> Uuid {
         self.head.session.identity.id()
     }
 
-    /// Runs the change as the caller in a transaction of any number of statements, and commits it
-    /// before anything is answered. An error rolls everything back, the key's reservation
-    /// included, so that the request can be repeated.
+    /// Runs the change as the caller, in a transaction of any number of statements, and commits
+    /// before responding. An error rolls everything back, including the key's reservation, so that
+    /// the request can be retried.
     ///
     /// # Errors
-    /// What the change answers, or 409 when the key was used for another request.
+    /// The error of `work`, or 409 when the key was used for another request.
     pub async fn run<F>(self, work: F) -> ApiResult<Response>
     where
         F: AsyncFnOnce(&mut PgConnection, T) -> ApiResult<Reply>,
@@ -94,12 +94,12 @@ impl<T> Change<T> {
         open.finish(reply).await
     }
 
-    /// Makes the change by one call of a function that takes the caller on itself. Without a key
-    /// that is the whole transaction, in one round trip: it has committed when the call returns.
-    /// A client that goes away meanwhile does not stop it.
+    /// Runs the change as one call of a database function that switches to the caller's role
+    /// itself. Without a key, that call is the whole transaction, in one round trip, and has
+    /// committed when it returns. A client that disconnects does not cancel it.
     ///
     /// # Errors
-    /// What the change answers, or 409 when the key was used for another request.
+    /// The error of `work`, or 409 when the key was used for another request.
     pub async fn call<F>(self, work: F) -> ApiResult<Response>
     where
         F: AsyncFnOnce(AsCaller<'_>, T) -> ApiResult<Reply>,

@@ -22,11 +22,12 @@ use crate::error::{ApiError, ApiResult};
 /// The response header of an export that covers only one project.
 pub const ONLY_PROJECT: &str = "x-devart-only-project";
 
-/// The time for the last line of a failed export to leave: an aborted response is not flushed.
+/// The time allowed for sending the last line of a failed export, because an aborted response is
+/// not flushed.
 const FLUSH_TIME: Duration = Duration::from_secs(1);
 
-/// With these a cell would be a formula to those who open it: also in the width of East Asian
-/// letters, and behind what is not to be seen, which some programs leave out.
+/// Spreadsheets treat a cell that starts with one of these characters as a formula. That includes
+/// the full-width forms, and cells with leading invisible characters, which some programs skip.
 const FORMULA: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
 
 /// The parameters that every export has.
@@ -55,13 +56,13 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for CsvQuery<T> {
 
 /// A list whose cursor stays valid while rows are added.
 pub trait Export: Send + 'static {
-    /// What it lists.
+    /// The type of the list's rows.
     type Row: Send;
 
     /// The fields to export; all if empty.
     const COLUMNS: &'static [&'static str] = &[];
 
-    /// The page after the one that was given last.
+    /// Fetches the next page.
     fn next_page(&mut self) -> impl Future<Output = ApiResult<Page<Self::Row>>> + Send;
 }
 
@@ -80,11 +81,11 @@ pub fn report<T>(
 }
 
 /// A list of any length, fetched page by page so that a slow reader holds little memory and no
-/// database connection. A later failure aborts the response, after a line that says so for
-/// clients that keep partial files.
+/// database connection. A later failure aborts the response, after a line that says so for clients
+/// that keep partial files.
 ///
 /// # Errors
-/// Those of the first page.
+/// When the first page cannot be read.
 pub async fn list<E: Export>(
     mut list: E,
     only_project: Option<String>,
@@ -209,7 +210,7 @@ fn lines(rows: &[Box<RawValue>], columns: &[&str]) -> ApiResult<String> {
     lines.collect()
 }
 
-/// As RFC 4180 has it.
+/// Formats a line according to RFC 4180.
 fn line(cells: impl Iterator<Item = String>) -> String {
     let quoted = cells.map(|cell| match cell.contains(['"', ',', '\r', '\n']) {
         true => format!("\"{}\"", cell.replace('"', "\"\"")),

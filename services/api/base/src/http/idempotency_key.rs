@@ -1,4 +1,4 @@
-//! Idempotency-Key: a change happens at most once per key, and its answer is kept with it.
+//! Idempotency-Key: a change happens at most once per key, and its response is stored with the key.
 
 use axum::http::HeaderMap;
 use axum::response::{IntoResponse, Response};
@@ -16,7 +16,7 @@ use crate::error::{ApiError, ApiResult};
 const IDEMPOTENCY_KEY: &str = "idempotency-key";
 const KEY_MAX_CHARS: usize = 200;
 
-/// A key, and what is asked under it.
+/// An idempotency key, and the request that it was sent with.
 pub struct IdempotencyKey {
     key: String,
     request: Request,
@@ -24,15 +24,15 @@ pub struct IdempotencyKey {
 
 /// Whether the change is still to be done.
 pub enum Reservation {
-    /// It is, in this transaction.
+    /// The key is new. The change must run in this transaction.
     New(Reserved),
-    /// It was done; this was its answer.
+    /// The change was already made, and this is its stored response.
     Done(Response),
 }
 
 /// A transaction as the login role that holds the key.
 pub struct Reserved {
-    /// For the change.
+    /// The transaction in which the change runs.
     pub transaction: Transaction,
     principal: String,
     /// A user's keys are per project, which the database reads from the claims.
@@ -64,12 +64,12 @@ impl IdempotencyKey {
         &self.key
     }
 
-    /// Reserves the key, or finds the answer that was given under it.
+    /// Reserves the key, or returns the response stored under it.
     ///
     /// # Errors
-    /// 409 when the key was used for another request or the answer's lease is lost, 403 when the
-    /// answer is for somebody who may do more than the caller may now, 402 when it let something
-    /// begin that people have stopped since.
+    /// 409 when the key was used for another request or the response's lease is lost, 403 when the
+    /// caller has since lost the access that it had, 402 when the response allowed work to start
+    /// that has since been stopped.
     pub async fn reserve(self, session: &Session) -> ApiResult<Reservation> {
         let mut transaction = db::begin(&session.pool).await?;
         let principal = session.identity.principal();
@@ -82,7 +82,7 @@ impl IdempotencyKey {
         );
         if let Some((status, body)) = kept.await? {
             idempotency::require_may_ask(&mut transaction, &session.caller).await?;
-            // What may begin is asked again at the commit: a stop may have come meanwhile.
+            // The commit checks for stops again, because one may have been added in the meantime.
             transaction.commit().await?;
             return Ok(Reservation::Done(Reply::replayed(status, &body)));
         }
@@ -97,10 +97,11 @@ impl IdempotencyKey {
 }
 
 impl Reserved {
-    /// Commits the change together with its answer.
+    /// Commits the change together with its response.
     ///
     /// # Errors
-    /// 503 when the database is gone: then neither is kept, and the request can be repeated.
+    /// 503 when the database is unavailable. Neither is stored then, and the request can be
+    /// retried.
     pub async fn commit(mut self, reply: Reply) -> ApiResult<Response> {
         db::resign(&mut self.transaction).await?;
         idempotency::finish(

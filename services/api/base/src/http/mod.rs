@@ -1,4 +1,4 @@
-//! What every endpoint shares: reading requests, idempotency and responses.
+//! Code that all endpoints share: reading requests, idempotency and responses.
 
 pub mod change;
 pub mod csv;

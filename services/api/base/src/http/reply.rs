@@ -1,4 +1,4 @@
-//! The answer of a change, in a form that can be kept for a repeated request.
+//! The response to a change, in a form that can be stored for an idempotent retry.
 
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -9,11 +9,11 @@ use crate::error::{ApiError, ApiResult, problem};
 
 const JSON: &str = "application/json";
 
-/// What a change answers.
+/// The response to a change.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Reply {
     status: StatusCode,
-    /// JSON, written out at once: few answers have to be kept.
+    /// The body as JSON text. It is serialized right away, because few responses are stored.
     body: String,
     secrets: Vec<&'static str>,
 }
@@ -35,7 +35,7 @@ impl Reply {
         Self::with_body(StatusCode::CREATED, body)
     }
 
-    /// 202 with what was taken in.
+    /// 202 with the accepted item.
     ///
     /// # Errors
     /// 500 when the body is not serializable.
@@ -52,7 +52,7 @@ impl Reply {
         }
     }
 
-    /// A refusal that is a result: what happened in the transaction stays.
+    /// An error response that still commits the transaction.
     pub fn refused(error: &ApiError) -> Self {
         Self {
             status: error.status(),
@@ -68,12 +68,12 @@ impl Reply {
         self
     }
 
-    /// The status to keep for a repeated request.
+    /// The status to store for a retry.
     pub fn status(&self) -> StatusCode {
         self.status
     }
 
-    /// The body to keep for a repeated request: without the secrets.
+    /// The body to store for a retry, without its secrets.
     ///
     /// # Errors
     /// 500 when it is not JSON.
@@ -85,7 +85,7 @@ impl Reply {
         Ok(body)
     }
 
-    /// A kept answer, given again.
+    /// Replays a stored response.
     pub fn replayed(status: StatusCode, body: &Value) -> Response {
         let mut response = Self {
             status,

@@ -46,7 +46,7 @@ impl ServiceRef {
     async fn look_up(&self, session: &Session) -> ApiResult<Option<Uuid>> {
         match Uuid::parse_str(&self.0) {
             Ok(id) => Ok(Some(id)),
-            // Postgres takes no text with this character.
+            // Postgres rejects text that contains NUL.
             Err(_) if self.0.contains('\0') => Ok(None),
             Err(_) => Ok(data::services::id_of(&mut *session.begin().await?, &self.0).await?),
         }

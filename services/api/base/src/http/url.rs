@@ -181,7 +181,7 @@ fn not_a_uuid(name: &'static str) -> ApiError {
 /// Reads a query string.
 ///
 /// # Errors
-/// 400 naming the parameter that is unknown or has a value that it cannot have.
+/// 400 naming the parameter that is unknown or invalid.
 pub fn parse_query<T: DeserializeOwned>(query: &str) -> ApiResult<T> {
     let pairs = serde_urlencoded::Deserializer::new(url::form_urlencoded::parse(query.as_bytes()));
     serde_path_to_error::deserialize(pairs).map_err(|error| {

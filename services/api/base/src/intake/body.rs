@@ -13,23 +13,23 @@ use crate::error::{ApiError, ApiResult};
 use crate::model::Validate;
 
 const MEBIBYTE: usize = 1024 * 1024;
-/// How much more than what is kept is read, and thrown away, before the connection is closed: a
-/// client that is still writing when the connection is closed on it never sees the answer.
+/// How many bytes beyond the limit are read and discarded before the connection is closed. A client
+/// that is still writing when the connection closes never sees the response.
 const DISCARDED_BYTES: usize = 4 * MEBIBYTE;
 
 /// How large a body may be.
 #[derive(Debug, Clone, Copy)]
 pub struct Bounds {
-    /// Of what is larger, nothing is kept.
+    /// The size limit. A larger body is discarded.
     pub kept: usize,
-    /// What is larger still is not read to its end.
+    /// Reading stops at this size.
     pub read: usize,
 }
 
 impl Bounds {
-    /// Only tasks, streams and tool calls take more.
+    /// The default. Only tasks, streams and tool calls allow more.
     pub const USUAL: Self = Self::mebibytes(1);
-    /// Names and passwords.
+    /// For sign-in requests, which contain only names and passwords.
     pub const SIGN_IN: Self = Self {
         kept: 16 * 1024,
         read: 16 * 1024 + DISCARDED_BYTES,
@@ -70,17 +70,18 @@ where
 /// Reads the whole body.
 ///
 /// # Errors
-/// 413 when it is larger than it may be, 400 when it breaks off.
+/// 413 when it is too large, 400 when it is incomplete.
 pub async fn read(body: Body, bounds: Bounds) -> ApiResult<Vec<u8>> {
     let read = read_parts(body, bounds, None, |_| ()).await?;
     read.ok_or_else(|| too_large(bounds))
 }
 
-/// Reads the whole body into its `place`, if it needs one, showing each part. None when it is larger
-/// than what is kept.
+/// Reads the whole body, passing each chunk to `show` and reserving memory in `place`, if given.
+/// Returns `None` if the body exceeds `bounds.kept`.
 ///
 /// # Errors
-/// 413 when it is larger than what is read, 400 when it breaks off, and what its place says.
+/// 413 when it exceeds `bounds.read`, 400 when it is incomplete, or the error of
+/// [`Place::grow_to`].
 pub async fn read_parts(
     body: Body,
     bounds: Bounds,
@@ -141,7 +142,7 @@ pub fn require_json(headers: &HeaderMap) -> ApiResult<()> {
     ))
 }
 
-/// Whether the body is said to be of this media type.
+/// Whether the Content-Type header has this media type.
 pub fn is_declared(headers: &HeaderMap, media_type: &str) -> bool {
     headers
         .get(header::CONTENT_TYPE)
@@ -157,7 +158,7 @@ pub fn deserialize<T: DeserializeOwned>(bytes: &[u8]) -> ApiResult<T> {
         shape_error(&path, error.inner())
     })?;
     deserializer.end().map_err(|error| not_json(&error))?;
-    // serde takes an array for the members in their order.
+    // serde also accepts an array for a struct, with the fields in order.
     match bytes.trim_ascii_start().first() {
         Some(b'[') => Err(ApiError::new(
             StatusCode::UNPROCESSABLE_ENTITY,
@@ -188,7 +189,7 @@ fn not_json(error: &serde_json::Error) -> ApiError {
     ApiError::malformed(format!("the body is not JSON: {error}"))
 }
 
-/// A missing field is reported for its object; its own name stands in the message.
+/// serde reports a missing field at the path of its parent, and names it only in the message.
 fn field_of(path: &str, detail: &str) -> Option<String> {
     let missing = detail
         .strip_prefix("missing field `")
@@ -208,7 +209,7 @@ fn without_position(message: &str) -> &str {
         .map_or(message, |(text, _)| text)
 }
 
-/// 413.
+/// The 413 error for a body that exceeds `bounds`.
 pub fn too_large(bounds: Bounds) -> ApiError {
     let detail = match bounds.kept {
         MEBIBYTE => "the body must be at most 1 MiB".to_owned(),

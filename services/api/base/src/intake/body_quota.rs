@@ -1,5 +1,5 @@
-//! Room for the bodies of those of whom nobody knows yet who they are: they are bounded together,
-//! for each address, and in time, since no limit of a person or an agent counts for them.
+//! A memory quota for the bodies of unauthenticated requests. No per-user or per-agent limit
+//! applies to them, so they are limited in total, per address and in time.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -14,16 +14,16 @@ use super::client_address::ClientAddress;
 use crate::error::{ApiError, ApiResult};
 use crate::keyed_semaphore::{KeyedPermit, KeyedSemaphore};
 
-/// Of the room, one address has this part; what else comes from there waits for a turn.
+/// One address may use 1/`SHARE` of the quota. Its further requests wait.
 const SHARE: usize = 8;
 
-/// How long somebody waits for room.
+/// How long a request waits for free quota.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// How long a body may be under way: as long as GitHub waits for its answer.
+/// The timeout for receiving a body. GitHub waits equally long for a response.
 const SENDING_TIME: Duration = Duration::from_secs(10);
 
-/// The room for bodies of one kind: who fills it keeps out nobody who sends another one.
+/// The quota for one kind of body. Exhausting it does not block requests of other kinds.
 pub struct BodyQuota {
     kibibytes: Arc<Semaphore>,
     senders: KeyedSemaphore<IpAddr>,
@@ -32,7 +32,7 @@ pub struct BodyQuota {
 }
 
 impl BodyQuota {
-    /// For so many bodies that are as large as they may be.
+    /// Creates a quota that fits `bodies` bodies of the maximum size.
     pub fn new(bodies: usize, bounds: Bounds) -> Self {
         Self::with_times(bodies, bounds, PATIENCE, SENDING_TIME)
     }
@@ -54,8 +54,8 @@ impl BodyQuota {
     /// Reads a body as [`body::read_parts`] does.
     ///
     /// # Errors
-    /// Those, 408 when it does not come in time, 429 when too many come from its address, and 503
-    /// when there is no room for it.
+    /// The errors of that function, 408 on a timeout, 429 when the address has too many requests in
+    /// flight, and 503 when the quota is exhausted.
     pub async fn read(
         &self,
         ClientAddress(address): ClientAddress,
@@ -70,7 +70,7 @@ impl BodyQuota {
             .map_err(|_| ApiError::took_too_long())?
     }
 
-    /// Forgets addresses from which nothing comes.
+    /// Removes addresses that have no request in flight.
     pub fn forget_quiet_keys(&self) {
         self.senders.forget_quiet_keys();
     }
@@ -89,7 +89,7 @@ impl BodyQuota {
     }
 }
 
-/// One body's part of the room, until it is dropped.
+/// One body's share of the quota, which is released on drop.
 pub struct Place {
     held: OwnedSemaphorePermit,
     patience: Duration,
@@ -97,10 +97,10 @@ pub struct Place {
 }
 
 impl Place {
-    /// Makes it as large as so many bytes.
+    /// Grows the share to `bytes`.
     ///
     /// # Errors
-    /// 503 when there is no such room for a while.
+    /// 503 when not enough quota becomes free in time.
     pub async fn grow_to(&mut self, bytes: usize) -> ApiResult<()> {
         let missing = bytes.div_ceil(1024).saturating_sub(self.held.num_permits());
         if missing == 0 {

@@ -5,13 +5,13 @@ use std::net::{IpAddr, SocketAddr};
 use axum::extract::{ConnectInfo, Request};
 use devart_kit::connections::{forwarded_for, network_of};
 
-/// Left in each request's extensions: what a client counts as (`network_of`), for all limits and
-/// for what is known of its person.
+/// The client's address as normalized by `network_of`, stored in each request's extensions. It is
+/// the key for address limits and for an account's known addresses.
 #[derive(Debug, Clone, Copy)]
 pub struct ClientAddress(pub IpAddr);
 
 impl ClientAddress {
-    /// `trust_forwarded_for`: the proxy in front says where requests come from.
+    /// With `trust_forwarded_for`, the address is taken from the proxy's X-Forwarded-For header.
     pub fn of(request: &Request, trust_forwarded_for: bool) -> Self {
         let forwarded = trust_forwarded_for.then(|| forwarded_for(request.headers()));
         let peer = request.extensions().get::<ConnectInfo<SocketAddr>>();

@@ -21,7 +21,7 @@ const SIGNATURE: &str = "x-hub-signature-256";
 
 const FORM: &str = "application/x-www-form-urlencoded";
 
-/// What checks the signature while the body comes in.
+/// Returns a verifier that checks the signature while the body is received.
 pub fn verifier(secrets: &[SecretString], headers: &HeaderMap) -> ApiResult<Verifier> {
     if secrets.is_empty() {
         let detail = "GITHUB_WEBHOOK_SECRET is not configured, so no delivery can be trusted";
@@ -40,7 +40,7 @@ pub fn wrong_signature() -> ApiError {
     )
 }
 
-/// How a delivery is written down; whoever makes the webhook chooses.
+/// The encoding of a delivery, which is chosen in the webhook's settings on GitHub.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Encoding {
     Json,
@@ -50,7 +50,7 @@ pub enum Encoding {
 
 impl Encoding {
     /// # Errors
-    /// 415 when it is said to be anything else.
+    /// 415 for any other Content-Type.
     pub fn of(headers: &HeaderMap) -> ApiResult<Self> {
         match body::is_declared(headers, FORM) {
             true => Ok(Self::Form),
@@ -59,7 +59,7 @@ impl Encoding {
     }
 
     /// # Errors
-    /// 400 when there is no JSON where it should be.
+    /// 400 when the payload is missing or is not valid JSON.
     pub fn payload(self, raw: &[u8]) -> ApiResult<Value> {
         match self {
             Self::Json => parse(raw),

@@ -1,6 +1,6 @@
-//! Room for deliveries. Anybody may begin to send one, and whoever fills the room with unsigned ones
-//! keeps out neither small ones nor those from where a signed one came lately: these have rooms of
-//! their own.
+//! Memory quotas for incoming webhook deliveries. Any client can start sending one, so small
+//! deliveries, and those from addresses that recently sent a valid signature, have their own
+//! quotas. A flood of large unsigned deliveries cannot block them.
 
 use std::collections::HashMap;
 use std::net::IpAddr;
@@ -13,21 +13,21 @@ use super::body::Bounds;
 use super::body_quota::BodyQuota;
 use super::client_address::ClientAddress;
 
-/// How long an address is known by a signed delivery.
+/// How long an address stays known after a signed delivery.
 const KNOWN_FOR: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
-/// Most of what GitHub sends.
+/// Most of GitHub's deliveries are within this size.
 const SMALL: Bounds = Bounds {
     kept: 128 * 1024,
     read: 128 * 1024,
 };
 
-/// The rooms, for 64 MiB together.
+/// The three quotas, which total 64 MiB.
 pub struct WebhookQuotas {
     known: BodyQuota,
     small: BodyQuota,
     large: BodyQuota,
-    /// When the last signed one came, by address.
+    /// The time of the last signed delivery from each address.
     signed_at: Mutex<HashMap<IpAddr, Instant>>,
 }
 
@@ -43,7 +43,7 @@ impl Default for WebhookQuotas {
 }
 
 impl WebhookQuotas {
-    /// Where a body from this address is received. How large it is at most, its head says.
+    /// Chooses the quota for a body, by its address and the size declared in its headers.
     pub fn room_for(&self, ClientAddress(from): ClientAddress, body: &Body) -> &BodyQuota {
         let announced = body.size_hint().upper().map(usize::try_from);
         let is_small = matches!(announced, Some(Ok(bytes)) if bytes <= SMALL.kept);
@@ -54,12 +54,12 @@ impl WebhookQuotas {
         }
     }
 
-    /// Notes that a signed one came from this address.
+    /// Records that a signed delivery came from this address.
     pub fn remember(&self, ClientAddress(from): ClientAddress) {
         self.signed_at().insert(from, Instant::now());
     }
 
-    /// Forgets addresses from which nothing comes, or nothing signed.
+    /// Removes idle addresses, and those without a recent signed delivery.
     pub fn forget_quiet_keys(&self) {
         for room in [&self.known, &self.small, &self.large] {
             room.forget_quiet_keys();
@@ -72,7 +72,7 @@ impl WebhookQuotas {
         signed_at.is_some_and(|at| at.elapsed() < KNOWN_FOR)
     }
 
-    /// The map is consistent between any two statements, so a panic elsewhere does not spoil it.
+    /// Ignores poisoning, because a panic cannot leave the map inconsistent.
     fn signed_at(&self) -> MutexGuard<'_, HashMap<IpAddr, Instant>> {
         self.signed_at
             .lock()

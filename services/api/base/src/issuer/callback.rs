@@ -4,7 +4,7 @@ use url::Url;
 
 use crate::error::{ApiError, ApiResult};
 
-/// A challenge of PKCE, whose method is always s256.
+/// Validates a PKCE challenge. The method is always s256.
 pub fn checked_challenge(challenge: Option<String>) -> ApiResult<Option<String>> {
     let is_proper = |text: &String| {
         let mut letters = text.bytes();
@@ -17,13 +17,14 @@ pub fn checked_challenge(challenge: Option<String>) -> ApiResult<Option<String>>
     }
 }
 
-/// A place with more in its query, which stays as it is.
+/// Appends parameters to a URL, keeping its existing query.
 pub fn with_query(mut place: Url, pairs: &[(&str, &str)]) -> Url {
     place.query_pairs_mut().extend_pairs(pairs);
     place
 }
 
-/// The place to which a browser brings a refusal: in its query and behind #, where clients look.
+/// Adds an error to a redirect URL, in both the query and the fragment, because clients read
+/// either.
 pub fn refused(place: Url, error: &ApiError) -> Url {
     let document = error.document();
     let text = |member: &str| document[member].as_str().unwrap_or_default();

@@ -3,26 +3,27 @@
 use axum::http::{HeaderMap, HeaderValue, header};
 use devart_kit::secret::Secret;
 
-/// As long as the database waits for somebody to come back, in seconds.
+/// The cookie's lifetime in seconds. The database waits equally long for the user to return.
 const LONGEST_TRIP: u32 = 600;
 
 pub const GITHUB: &str = "github";
 pub const OIDC: &str = "oidc";
 
-/// One for each trip, so that two tabs do not take each other's. With the provider's name, so
-/// that a trip to one provider cannot end at the other's callback.
+/// Each sign-in has its own cookie, so that two tabs do not interfere. The name includes the
+/// provider, so that a sign-in with one provider cannot finish at the other's callback.
 fn cookie_name(provider: &str, state: &Secret) -> String {
     format!("devart-{provider}-{}", &state.text()[..8])
 }
 
-/// Comes with the browser from the provider's page, and from nobody's script.
+/// Builds the cookie. It is sent on the redirect from the provider, but not on cross-site requests
+/// from scripts.
 pub fn cookie(provider: &str, state: &Secret, value: &str, is_secure: bool) -> String {
     let secure = if is_secure { "; Secure" } else { "" };
     let name = cookie_name(provider, state);
     format!("{name}={value}; Path=/; Max-Age={LONGEST_TRIP}; HttpOnly; SameSite=Lax{secure}")
 }
 
-/// What the browser that left keeps; none for another one.
+/// Returns the secret in this sign-in's cookie, or `None` if another browser started the sign-in.
 pub fn browser_of(headers: &HeaderMap, provider: &str, state: &Secret) -> Option<Secret> {
     let name = cookie_name(provider, state);
     let cookies = headers.get_all(header::COOKIE).iter();
@@ -35,7 +36,7 @@ pub fn browser_of(headers: &HeaderMap, provider: &str, state: &Secret) -> Option
     })
 }
 
-/// Takes the cookie away.
+/// Returns a Set-Cookie value that deletes the cookie.
 pub fn forget(provider: &str, state: &Secret) -> Option<HeaderValue> {
     let gone = format!(
         "{}=; Path=/; Max-Age=0; HttpOnly; SameSite=Lax",

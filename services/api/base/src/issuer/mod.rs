@@ -1,5 +1,5 @@
-//! The embedded issuer: what people sign in with where there is no Supabase Auth. What is allowed is
-//! decided in the database (`sql/idempotent/access/accounts.sql` and after); endpoints are in
+//! The embedded issuer, which signs users in when there is no Supabase Auth. The rules are in the
+//! database (`sql/idempotent/access/accounts.sql` and related files), and the endpoints are in
 //! `services/api/access/src/sign_in/`.
 
 pub mod callback;
@@ -17,19 +17,19 @@ use crate::config::Config;
 use crate::console::LANDING;
 use redirects::Redirects;
 
-/// What the endpoints share.
+/// State that the sign-in endpoints share.
 pub struct Issuer {
     /// Where browsers reach this API.
     pub public_url: Url,
-    /// Where they may be sent.
+    /// The allowed redirect URLs.
     pub redirects: Redirects,
-    /// None: nobody gets a mail.
+    /// `None` if email is not configured.
     pub mailer: Option<Mailer>,
 }
 
 impl Issuer {
     /// # Errors
-    /// When a setting cannot be used.
+    /// When a setting is invalid.
     pub fn new(config: &Config, has_console: bool) -> anyhow::Result<Self> {
         let args = &config.issuer;
         let public_url = match args.public_url.trim() {
@@ -46,7 +46,7 @@ impl Issuer {
         };
         let site = site.context("API_SITE_URL is not a valid URL")?;
         let mut allowed = comma_separated(&args.redirect_urls);
-        // Where the console lets people in.
+        // The console's login pages are always allowed.
         allowed.push(format!("{public_url}login"));
         Ok(Self {
             redirects: Redirects::new(site, &allowed)?,
@@ -55,13 +55,13 @@ impl Issuer {
         })
     }
 
-    /// Where a letter's link leads in the end, as somebody wishes. None without a mail server: then
-    /// it is not mailed.
+    /// The redirect URL for an email's link: `wish` if it is allowed, otherwise the default.
+    /// Returns `None` without a mail server, in which case no email is sent.
     pub fn place_of_letter(&self, wish: Option<&str>) -> Option<Url> {
         self.mailer.as_ref().map(|_| self.redirects.choose(wish))
     }
 
-    /// The letter with the link that `token` is for; after it, the person is to come to `place`.
+    /// Builds an email whose link redeems `token` and then redirects to `place`.
     pub fn mail(&self, letter: Letter, to: &str, token: &Secret, place: &Url) -> Mail {
         if !letter.opens_something() {
             return letter.write(to, place.as_str());

@@ -1,22 +1,22 @@
-//! Where browsers may be sent with a code: anywhere else it would be somebody else's.
+//! The allowlist of redirect URLs. A redirect to any other URL would leak the sign-in code.
 
 use anyhow::Context;
 use url::Url;
 
-/// Longer wishes are not heard: the address goes into a mailed link.
+/// Longer redirect URLs are ignored, because the URL becomes part of an email link.
 const LONGEST: usize = 500;
 
-/// The places of an installation.
+/// The redirect URLs of an installation.
 pub struct Redirects {
     site: Url,
     allowed: Vec<Url>,
 }
 
 impl Redirects {
-    /// `site` is where people go who wish for nothing, or for what is not allowed.
+    /// `site` is the default, used when no URL is requested or the requested one is not allowed.
     ///
     /// # Errors
-    /// When an address is none.
+    /// When an entry of `allowed` is not a valid URL.
     pub fn new(site: Url, allowed: &[String]) -> anyhow::Result<Self> {
         let parse = |text: &String| {
             let url = Url::parse(text);
@@ -28,7 +28,7 @@ impl Redirects {
         })
     }
 
-    /// The place that was wished for, if it is allowed.
+    /// Returns the requested URL if it is allowed, otherwise the default.
     pub fn choose(&self, wish: Option<&str>) -> Url {
         let wish = wish.filter(|text| text.len() <= LONGEST);
         let wish = wish.and_then(|text| Url::parse(text).ok());
@@ -38,7 +38,7 @@ impl Redirects {
     }
 }
 
-/// Whether an address is the place or below it.
+/// Whether `url` is `place` or a path below it.
 fn is_within(url: &Url, place: &Url) -> bool {
     let origin = |url: &Url| {
         let host = url.host_str().map(str::to_owned);

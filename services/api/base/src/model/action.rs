@@ -1,4 +1,4 @@
-//! The exact bytes of an action that people decide about.
+//! The exact bytes of an action that needs approval.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;

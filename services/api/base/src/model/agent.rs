@@ -10,7 +10,7 @@ use crate::error::{ApiError, ApiResult};
 
 const NAME_MAX_CHARS: usize = 200;
 
-/// What an agent is doing.
+/// The status of an agent.
 pub type AgentStatus = Label<status::AgentStatus>;
 
 /// What an agent learns from its heartbeat.

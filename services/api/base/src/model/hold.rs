@@ -72,7 +72,7 @@ pub struct Settlement {
     pub remaining_usd: Option<Usd>,
 }
 
-/// What the gate refuses, with all that it says of it.
+/// Converts a refused reservation to a 402 error that includes its details.
 impl From<&DispatchOutcome> for ApiError {
     fn from(outcome: &DispatchOutcome) -> Self {
         let reason = outcome

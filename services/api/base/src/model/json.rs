@@ -1,5 +1,5 @@
-//! JSON that a client gives and others read. It is passed on as the text that came: nothing is built
-//! of it, so it cannot take more memory here, and no number or name is changed on the way.
+//! JSON supplied by clients. It is passed on as raw text and never parsed into a tree, so it uses
+//! no extra memory and its numbers and keys stay unchanged.
 
 use devart_core::json;
 use serde::de::Error;
@@ -8,18 +8,18 @@ use serde::{Serialize, Serializer};
 use serde_json::value::RawValue;
 use sqlx::types::Json;
 
-/// What a task's agent needs to know, or what came of it.
+/// The input or result of a task.
 pub type TaskJson = GivenJson<{ json::MAX_TASK_BYTES }>;
 
-/// What is small by nature.
+/// JSON with the lower size limit for details.
 pub type SmallJson = GivenJson<{ json::MAX_DETAIL_BYTES }>;
 
-/// JSON of at most `MOST` bytes that everybody can read again (docs/design/api.md).
+/// JSON of at most `MOST` bytes, checked so that every client can parse it (docs/design/api.md).
 #[derive(Debug, Clone)]
 pub struct GivenJson<const MOST: usize>(Box<RawValue>);
 
 impl<const MOST: usize> GivenJson<MOST> {
-    /// As an argument of a statement.
+    /// Returns the JSON as a query parameter.
     pub fn argument(&self) -> Json<&RawValue> {
         Json(&self.0)
     }
@@ -50,8 +50,8 @@ impl<const MOST: usize> Serialize for GivenJson<MOST> {
     }
 }
 
-/// A text that must not be lost for a character that cannot be stored, as the error of a task: such
-/// a character is made visible instead. U+0000 becomes ␀, half of a surrogate pair �.
+/// Text that must be stored even if it has characters that Postgres rejects, such as a task's
+/// error. U+0000 is replaced with ␀, and an unpaired surrogate with �.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct StorableText(pub String);
 

@@ -1,5 +1,5 @@
-//! Values of the database's enumerated types, which are those of `devart_core::status`, in rows and in
-//! the API's document.
+//! Wraps the database's enum types (`devart_core::status`) for use in rows and in the OpenAPI
+//! document.
 
 use std::borrow::Cow;
 
@@ -12,7 +12,7 @@ use utoipa::openapi::RefOr;
 use utoipa::openapi::schema::{ObjectBuilder, Schema, SchemaType, Type};
 use utoipa::{PartialSchema, ToSchema};
 
-/// One of these values, as its label.
+/// An enum value, represented by its label.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Label<T>(pub T);

@@ -1,5 +1,4 @@
-//! What travels over HTTP: rows as they are answered, and requests as they are accepted.
-//! Descriptions here become the descriptions of the OpenAPI document.
+//! Request and response types. Their doc comments become the descriptions in the OpenAPI document.
 
 pub mod action;
 pub mod agent;

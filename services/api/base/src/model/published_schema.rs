@@ -1,11 +1,11 @@
-//! The published JSON Schema of workflows, as the OpenAPI document has it: without defaults and
+//! Converts the published JSON Schema of workflows to an OpenAPI schema, without defaults and
 //! patterns.
 
 use serde_json::Value;
 use utoipa::openapi::schema::{ArrayItems, SchemaType};
 use utoipa::openapi::{ArrayBuilder, ObjectBuilder, RefOr, Schema, Type};
 
-/// What a part of the schema says of types, names, ranges and descriptions.
+/// Converts a schema, keeping its types, property names, ranges and descriptions.
 pub fn of(schema: &Value) -> RefOr<Schema> {
     let description = schema["description"].as_str();
     if let Some(items) = schema.get("items") {

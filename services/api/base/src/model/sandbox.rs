@@ -7,10 +7,10 @@ use utoipa::{IntoParams, ToSchema};
 use super::Validate;
 use crate::error::{ApiError, ApiResult};
 
-/// No command runs longer.
+/// The maximum timeout of a command.
 const MOST_SECONDS: i32 = 3600;
 
-/// How long one that says nothing of it may run.
+/// The default timeout of a command.
 const USUAL_SECONDS: i32 = 60;
 
 /// A command to run in a sandbox.
@@ -60,7 +60,7 @@ fn usual_lines() -> u32 {
 }
 
 impl SandboxCommand {
-    /// What is noted of it: not what it reads.
+    /// The details that are recorded for the command. They exclude its standard input.
     pub fn noted(&self) -> Value {
         json!({"command": self.command})
     }

@@ -30,7 +30,7 @@ impl<'de> Deserialize<'de> for Usd {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let value = serde_json::Value::deserialize(deserializer)?;
         let read = rust_decimal::serde::arbitrary_precision::deserialize(&value);
-        // What costs something is not free, however little it is.
+        // A tiny nonzero amount must not be rounded to zero.
         match (read, value.as_number()) {
             (Ok(usd), Some(number)) => Ok(unless_vanished(usd, &number.to_string())),
             (Err(_), Some(number)) if has_too_many_decimals(number) => {
@@ -80,8 +80,8 @@ impl Encode<'_, Postgres> for Timestamp {
     }
 }
 
-/// What the database holds and no text in RFC 3339 can say (infinities, years of five digits) is
-/// shown as the nearest that can be said: one such row must not hide a whole list.
+/// Values that RFC 3339 cannot represent (infinities, five-digit years) are clamped to the nearest
+/// one that it can, so that one such row does not fail a whole list.
 impl<'r> Decode<'r, Postgres> for Timestamp {
     fn decode(value: PgValueRef<'r>) -> Result<Self, BoxDynError> {
         let since_2000 = <i64 as Decode<'r, Postgres>>::decode(value)?;
@@ -105,7 +105,7 @@ fn nearest(microseconds_since_2000: i64) -> OffsetDateTime {
     at.expect("years of four digits are a date")
 }
 
-/// For `Option<Option<T>>`: tells a member that is null from one that is absent.
+/// Deserializes an `Option<Option<T>>`, to distinguish a null member from an absent one.
 ///
 /// # Errors
 /// When the member is present and not a `T`.

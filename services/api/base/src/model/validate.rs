@@ -1,8 +1,8 @@
-//! What a request must satisfy beyond its shape.
+//! Validation of request bodies.
 
 use crate::error::ApiResult;
 
-/// What a body must satisfy beyond its shape. Deeper rules are the database's.
+/// Checks a body after it is deserialized. Business rules are checked in the database.
 pub trait Validate {
     /// The size limit of a request that changes something with this body.
     const BODY_MEBIBYTES: usize = 1;
