@@ -1,10 +1,10 @@
--- Approvals of an exact action that an agent asks for in the middle of its task: a sandbox,
--- something published, a command (see approvals.sql; subject_id is the task). The task waits in
--- AWAITING_APPROVAL without an agent; whoever takes it up again asks the same and is answered.
+-- Approvals of an exact action that an agent requests during a task: a sandbox, a publication or a
+-- command (see approvals.sql; subject_id is the task). The task waits in AWAITING_APPROVAL without
+-- an agent. The agent that claims it next repeats the request and gets the decision.
 
--- The answer that the task has to this question; null when people must be asked. Another action is
--- another question, and so is the same one when it costs more, has other conditions or asks others,
--- when the task has ended since, or a yes is over.
+-- Returns the task's existing decision on this request, or null if approvers must be asked. They
+-- are asked again if the action, the preconditions or the eligible approvers differ, if the cost or
+-- the quorum is higher, if the task has finished since, or if the approval is no longer valid.
 create or replace function devart_private.answer_to(p_question devart.approvals)
 returns devart.approvals language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -19,8 +19,8 @@ begin
     if v_last.digest is distinct from p_question.digest or v_last.decision is null then
         return null;
     elsif v_last.consumed_at is not null and v_last.subject <> 'sandbox' then
-        -- Whatever else is asked with it: it has happened. (Each attempt has its sandbox, and when
-        -- the yes to that is over people are asked again.)
+        -- The action has already run, so the other terms of the request do not matter. Sandboxes
+        -- are excluded: each attempt has its own, and needs an approval that is still valid.
         return case when devart_private.is_same_life(v_last.subject_id, v_last.created_at)
             then v_last end;
     elsif v_last.quorum >= p_question.quorum
@@ -35,7 +35,7 @@ begin
 end
 $$;
 
--- Refuses what cannot be asked. Errors: 22023.
+-- Validates the arguments of an approval request. Errors: 22023.
 create or replace function devart_private.check_question(
     p_subject devart.approval_subject, p_action bytea, p_key text, p_summary text,
     p_cost_usd numeric, p_preconditions text[], p_quorum int, p_expires_in interval,
@@ -65,7 +65,8 @@ begin
         perform devart_private.refuse_argument(
             'quorum', format('must be from %s (the setting approval_quorum) to 20', v_quorum));
     end if;
-    -- Its parts, too: compared, a year has 360 days, and many of them less their days have none.
+    -- The months and days are checked separately too. Interval comparison counts a year as 360
+    -- days, so a large number of years minus as many days would compare as zero.
     if p_expires_in not between interval '1 minute' and interval '365 days'
        or date_trunc('month', p_expires_in) not between '0' and '1 year'
        or date_trunc('day', p_expires_in) not between '0' and '365 days' then
@@ -83,7 +84,7 @@ begin
 end
 $$;
 
--- Refuses people of whom too few could decide it. Errors: 22023.
+-- Raises an error if eligible_people has too few valid approvers for the quorum. Errors: 22023.
 create or replace function devart_private.check_people_asked(p_approval devart.approvals)
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -101,27 +102,30 @@ begin
 end
 $$;
 
--- Asks people whether the agent may do exactly this, for the task that it works on. The answer is a
--- row whose status says how it stands:
---   PENDING    the task waits, the lease is over, and the agent leaves it. Whoever takes it up
---              again calls this with the same key and action, and is answered.
---   APPROVED   the action may be carried out, once, with devart.consume_approval; that was done if
---              consumed_at says so. Also without asking, by a standing grant.
---   REJECTED   decision says whether it was refused (reject) or may be asked otherwise (revise),
---              note why.
---   EXPIRED    nobody decided in time.
--- action: the bytes that people see, and that are sent or run afterwards.
--- key: tells several questions of a task apart.
--- summary, cost_usd: for people, what it is and what it costs.
--- preconditions: expressions that must hold when the action is carried out, over the facts that
---   devart_private.facts_for lists: "services.gpt.status == 'ACTIVE'".
--- quorum: how many must approve; not fewer than the setting approval_quorum.
--- eligible_role, eligible_people: who is asked; else everybody who supervises.
--- expires_in: null for the setting approval_expiry_seconds. on_expiry: what follows when nobody
---   decides: reject answers the agent, cancel ends the task. Silence is never a yes.
--- Errors: P0002 no such task, 42501 another agent's, 55P03 not the current lease, 22023 naming an
--- argument, 55000 people must be asked while a step of the task runs, 53400 the agent left as many
--- tasks as it may (max_tasks_waiting_per_agent).
+-- Requests approval of one exact action for the task that the calling agent works on. Returns the
+-- approval, whose status is one of:
+-- - PENDING: the task is suspended and the lease has ended. The agent that claims the task next
+--   calls this with the same key and action to get the decision.
+-- - APPROVED: the action may run once, with devart.consume_approval. If consumed_at is set, it has
+--   already run. A standing grant can approve without a vote.
+-- - REJECTED: decision is reject, or revise if a changed request is welcome. note has the reason.
+-- - EXPIRED: no decision was made in time.
+--
+-- Arguments:
+-- - action: the bytes that approvers see, and that are later sent or run.
+-- - key: distinguishes several requests of one task.
+-- - summary, cost_usd: a description and the cost, shown to approvers.
+-- - preconditions: expressions that must be true when the action runs, over the facts listed at
+--   devart_private.facts_for, such as "services.gpt.status == 'ACTIVE'".
+-- - quorum: the number of votes needed, at least the setting approval_quorum.
+-- - eligible_role, eligible_people: the eligible approvers. The default is all supervisors.
+-- - expires_in: defaults to the setting approval_expiry_seconds.
+-- - on_expiry: reject resumes the agent with that result, and cancel ends the task. An expired
+--   request is never approved.
+--
+-- Errors: P0002 no such task, 42501 another agent's task, 55P03 not the current lease, 22023
+-- invalid argument, 55000 the task would have to wait while one of its steps is running, 53400 the
+-- agent has reached max_tasks_waiting_per_agent.
 create or replace function devart.request_approval(
     task_id uuid, lease_token uuid, action bytea,
     subject devart.approval_subject default 'command', key text default 'approval',
@@ -204,7 +208,8 @@ begin
 end
 $$;
 
--- Suspends the task. The wait ends after the approval does, so that no task waits forever.
+-- Suspends the task. The wait times out an hour after the approval expires, so that no task waits
+-- forever.
 create or replace function devart_private.await_approval(
     p_approval devart.approvals, p_lease_token uuid
 )
@@ -221,7 +226,8 @@ set search_path = pg_catalog, pg_temp as $$
     select '{approve,reject,revise}'::text[]
 $$;
 
--- The bytes cannot change (approvals_action_check); the task may have gone on without the answer.
+-- The action cannot change (approvals_action_check), so this only checks that the task has not
+-- moved on without the decision.
 create or replace function devart_private.approval_is_current_action(p_approval devart.approvals)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -232,13 +238,13 @@ set search_path = pg_catalog, pg_temp as $$
             and devart_private.is_same_life(t.id, p_approval.created_at)))
 $$;
 
--- What the agent is answered.
+-- Wakes the task and passes the decision to its agent.
 create or replace function devart_private.wake_with_decision(p_approval devart.approvals)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.wake_task(
         p_approval.subject_id, devart_private.decision_in_short(p_approval))
-    -- After it waited in place, the task may be waiting for something else.
+    -- If the agent waited in place, the task may since have begun a different wait.
     where p_approval.detail -> 'waits_until' is null or exists (
         select from devart.task_waits w
         where w.task_id = p_approval.subject_id and w.approval_id = p_approval.id)

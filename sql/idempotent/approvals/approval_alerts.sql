@@ -1,6 +1,6 @@
 -- Alerts about new approvals, and reminders of those that are still pending.
 
--- Tells people that they are asked, over each topic that takes alerts.
+-- Sends the approval_requested alert, which goes to every topic that accepts alerts.
 create or replace function devart_private.tell_of_question(p_approval devart.approvals)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -23,8 +23,8 @@ create or replace trigger approvals_after_insert after insert on devart.approval
     for each row when (new.status = 'PENDING' and new.detail -> 'approver' is null)
     execute function devart_private.approvals_after_insert();
 
--- Asks people again when half of an approval's time is over, and when nine tenths are. Returns how
--- many times.
+-- Repeats the alert about a pending approval at half and at nine tenths of its lifetime. Returns
+-- the number of reminders.
 create or replace function devart_private.remind_before_expiry()
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -52,8 +52,8 @@ begin
 end
 $$;
 
--- While approvals wait for longer than approval_reminder_seconds, people are reminded once in that
--- time, of all of them in one alert per project. Returns whether they are now.
+-- Sends one summary alert per project whose approvals have been pending for longer than
+-- approval_reminder_seconds, at most once in that interval. Returns 1 if it sent them, else 0.
 create or replace function devart_private.remind_of_approvals()
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -62,7 +62,7 @@ declare
     v_pause interval;
     v_oldest devart.approvals;
 begin
-    -- By its id, which is as old as the row: there is an index.
+    -- Ordered by id, which is indexed and sorts by creation time.
     select a.* into v_oldest from devart.approvals a
     where a.status = 'PENDING' and a.detail -> 'approver' is null order by uuid_send(a.id) limit 1;
     if not found then

@@ -1,7 +1,7 @@
--- Approvals of money for a task that waits for it (subject budget; see approvals.sql). Asked by
--- park_task in money/money_waits.sql.
+-- Approvals of a budget increase for a waiting task (subject budget; see approvals.sql). They are
+-- requested by park_task in money/money_waits.sql.
 
--- What exactly is asked: the task, who pays and how much.
+-- The digest of the request: the task, the service to charge and the amount.
 create or replace function devart_private.budget_digest(p_wait devart_private.budget_waits)
 returns bytea language sql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -24,8 +24,9 @@ set search_path = pg_catalog, pg_temp as $$
           and devart_private.budget_digest(w) = p_approval.digest)
 $$;
 
--- Until when people are asked: as long as for anything else, counted from when the limit that
--- refused (a service or a budgets row) has its next window, as the money may come back by itself.
+-- The expiry time of a budget request. The usual approval lifetime starts at the next reset of the
+-- limit that refused (a service or a budgets row), since the reset may make the request
+-- unnecessary.
 create or replace function devart_private.budget_question_ends(p_scope_id uuid)
 returns timestamptz language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -40,7 +41,8 @@ $$;
 
 drop function if exists devart_private.approval_interested_budget(devart.approvals);
 
--- Whose task it is; and whose own budget would be raised, now.
+-- The parties with a conflict of interest: those involved in the task, and the users whose own
+-- budget would be raised.
 create or replace function devart_private.approval_involved_budget(p_approval devart.approvals)
 returns table (id uuid, acted_at timestamptz) language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -52,9 +54,9 @@ $$;
 
 drop function if exists devart_private.raise_budgets_for(devart_private.budget_waits);
 
--- Raises each hard limit that stands in the way of p_wait by what is missing, as people approved:
--- in this window, as the next one has its own money. They are locked. (Who may approve is decided
--- in approval_deciders.sql.) Errors: 42501 a limit of the installation needs an admin's vote.
+-- Raises each hard limit that blocks p_wait by the missing amount, for the current window only. The
+-- caller has locked the limits. Eligibility to approve is checked in approval_deciders.sql.
+-- Errors: 42501 a limit of the installation needs an admin's vote.
 create or replace function devart_private.raise_budgets_for(
     p_wait devart_private.budget_waits, p_approval_id uuid
 )
@@ -71,7 +73,7 @@ begin
         where b.id = any (devart_private.budgets_of(p_wait.agent_id, p_wait.task_id))
           and b.hard_limit
         union all
-        -- A suspension ends only with room for more than nothing.
+        -- A suspension ends only if the remaining budget is above zero.
         select s.id,
                s.spent_usd + s.held_usd + greatest(p_wait.needed_usd, 0.000001) - s.budget_usd,
                s.shared and v_is_one_of_several
@@ -94,8 +96,9 @@ $$;
 
 drop function if exists devart_private.grant_budget(uuid, uuid);
 
--- Sets money aside that people granted a task, so that nobody else takes it. It waits a day for the
--- claim, or for the call that was refused (p_for_call). Errors: 55000 it cannot be set aside.
+-- Reserves an approved amount for the task, so that other tasks cannot spend it. The hold waits one
+-- day for the claim, or for the refused call if p_for_call.
+-- Errors: 55000 the amount cannot be reserved.
 create or replace function devart_private.grant_money(
     p_wait devart_private.budget_waits, p_amount_usd numeric, p_for_call boolean
 )
@@ -117,9 +120,9 @@ begin
 end
 $$;
 
--- Raises the limits, or bills p_substitute instead; and sets the money aside: for the call that was
--- refused, and for the claim before it.
--- Errors: 55000 the money cannot be set aside even so.
+-- Raises the limits, or switches the task to the fallback service p_substitute. Then reserves the
+-- money for the refused call and for the claim that precedes it, and resumes the task.
+-- Errors: 55000 the money still cannot be reserved.
 create or replace function devart_private.approval_granted_budget(
     p_approval devart.approvals, p_substitute uuid
 )
@@ -144,11 +147,11 @@ begin
         perform devart_private.resume_task(v_task_id);
         return;
     elsif p_substitute is not null then
-        -- Before the money is set aside: an edit voids what was granted before it.
+        -- This must precede the reservation, because editing a task revokes its approved holds.
         update devart.tasks t set service_id = p_substitute where t.id = v_task_id;
         v_wait.service_id := p_substitute;
     end if;
-    -- All that may pay, each by id, as money is set aside twice.
+    -- Two reservations follow, so lock every limit that they may charge first, in id order.
     perform devart_private.lock_budgets(
         devart_private.budgets_of(v_wait.agent_id, v_task_id), true);
     perform devart_private.lock_services(
@@ -172,8 +175,9 @@ begin
 end
 $$;
 
--- What people said when they sent back the question that this call of a task would ask again: for
--- as much of the same service, or more, since the task ended last. Null: they can be asked.
+-- Returns the approver's comment if this call would repeat a request that was sent back: one for
+-- the same service and at most this amount, since the task last finished. Null means that a new
+-- request may be made.
 create or replace function devart_private.note_on_call(
     p_task_id uuid, p_service_id uuid, p_needed_usd numeric
 )
@@ -188,7 +192,7 @@ set search_path = pg_catalog, pg_temp as $$
     order by a.created_at desc limit 1
 $$;
 
--- Whether the money is there that a claim of the waiting task would set aside.
+-- Whether the budgets have room for the hold that a claim of the waiting task would make.
 create or replace function devart_private.can_begin_again(p_wait devart_private.budget_waits)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -200,8 +204,9 @@ set search_path = pg_catalog, pg_temp as $$
     where t.id = p_wait.task_id
 $$;
 
--- Sent back, a task whose agent asked for a call is in the queue again, where its agent may make a
--- cheaper one; if the money is not even there for its claim, somebody has to edit it.
+-- If a request for a call is sent back, the task is requeued so that its agent can make a cheaper
+-- call. If the budget does not even cover the claim, the task fails and must be edited. A rejected
+-- or expired request cancels the task.
 create or replace function devart_private.approval_rejected_budget(
     p_approval devart.approvals, p_why text
 )

@@ -29,7 +29,7 @@ begin
         $sql$, jsonb_build_object(
             'approval_id', p_approval.id, 'decision', p_decision, 'comment', p_comment,
             'delegate_to', p_delegate_to));
-    -- In a statement of its own, which sees the vote.
+    -- A separate statement, so that its snapshot includes the vote.
     return v_decided || jsonb_build_object('votes', (
         select count(*) from devart_private.votes_for(p_approval.id)));
 end

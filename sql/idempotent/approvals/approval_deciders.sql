@@ -1,8 +1,9 @@
--- Who decides an approval: people who supervise, or those of them that it names; never in their own
--- matter, unless the setting self_approval lets somebody who is alone. And whose votes count.
+-- Which users may decide an approval, and which votes count. Supervisors and admins decide, unless
+-- the approval restricts them further. Users cannot approve a request that they are involved in,
+-- unless the setting self_approval is on.
 
--- Who may not approve it: whoever asked, and those whose own matter the subject is; of scripts
--- among them the people who were behind them then.
+-- The parties that may not approve: the requester and those involved in the subject. A service
+-- account among them also stands for the users who controlled it when it acted.
 create or replace function devart_private.approval_interested(p_approval devart.approvals)
 returns uuid[] language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -24,8 +25,8 @@ begin
 end
 $$;
 
--- The people and scripts who registered this agent or gave out a key of it: they can ask in its
--- name. Of anybody else: nobody.
+-- The users and service accounts that registered this agent or issued one of its keys, and so can
+-- make requests in its name. Returns no rows if p_id is not an agent.
 create or replace function devart_private.owners_of_agent(p_id uuid)
 returns setof uuid language sql stable rows 2
 set search_path = pg_catalog, pg_temp as $$
@@ -37,9 +38,12 @@ $$;
 
 drop function if exists devart_private.approval_involved_task(devart.approvals);
 
--- Whose own matter a task is, and since when: who made, changed or asked for it or one above it,
--- also one that was deleted (devart_private.task_lines), who started its run or let it begin again,
--- or changed the schedule that started it; and the owners of agents among them.
+-- The parties involved in a task, and when they acted:
+-- - the task's requesters;
+-- - the creators and editors of the task and its ancestors, including deleted ancestors
+--   (devart_private.task_lines);
+-- - those who started or restarted its run, or edited the schedule that started it;
+-- - the owners of any agents among these.
 create or replace function devart_private.involved_in_task(p_approval devart.approvals)
 returns table (id uuid, acted_at timestamptz) language sql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -52,7 +56,7 @@ set max_parallel_workers_per_gather = 0 as $$
         from line n join devart_private.task_lines l on l.task_id = n.continues_at
     ),
     task as (select t.* from devart.tasks t where t.id = p_approval.subject_id),
-    -- With those that they are forks of: their variables came from there.
+    -- Includes the runs that these were forked from, which supplied their variables.
     run (id, forked_from, schedule_id, started_by, started_at) as (
         select r.id, r.forked_from, r.schedule_id, r.started_by, r.started_at
         from devart.workflow_runs r
@@ -68,11 +72,12 @@ set max_parallel_workers_per_gather = 0 as $$
         union
         select t.created_by, t.created_at from task t where t.created_by is not null
         union
-        -- All by the time that this one was made.
+        -- The creators of the ancestors had all acted by the time this task was created.
         select u, t.created_at from task t, line l, unnest(l.creator_ids) u
         union
         select e.editor, e.edited_at from devart_private.task_editors e
-        -- Of a run: who gave it another life, as for a single task only where that is the question.
+        -- The editors of a run are those who restarted it. They count only if the approval's
+        -- subject is task.
         where e.task_id = any (
             array(select u from line l, unnest(l.task_ids) u)
             || array(select r.id from run r where coalesce(p_approval.subject, 'task') = 'task')
@@ -88,13 +93,13 @@ set max_parallel_workers_per_gather = 0 as $$
     select o, m.acted_at from maker m cross join lateral devart_private.owners_of_agent(m.id) o
 $$;
 
--- Whether this person is among those whom the approval asks, or has the vote of one of them by
--- people who all may still decide.
+-- Whether this user is an eligible approver, or was delegated the vote of one through a chain of
+-- users who all still have the required role.
 create or replace function devart_private.is_asked(p_approval devart.approvals, p_person uuid)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     with recursive holders (id) as (
-        -- The enum begins with who may do the most.
+        -- The enum is ordered from the most privileged role to the least.
         select p_person
         where devart_private.role_in(p_approval.project_id, p_person)
             <= coalesce(p_approval.eligible_role, 'supervisor')
@@ -110,7 +115,8 @@ set search_path = pg_catalog, pg_temp as $$
         where p_approval.eligible_people is null or h.id = any (p_approval.eligible_people))
 $$;
 
--- Why this person may not give such a vote; null when they may. Whoever asked may always withdraw.
+-- Returns why this user may not cast this vote, or null if they may. An involved user may always
+-- withdraw the request by rejecting it or sending it back.
 create or replace function devart_private.objection_to_vote(
     p_approval devart.approvals, p_person uuid, p_decision text
 )
@@ -128,8 +134,8 @@ set search_path = pg_catalog, pg_temp as $$
     ) as i (is_own)
 $$;
 
--- Refuses a vote of the caller that they may not give; whether it is one on their own request.
--- Errors: 42501, 23505 the vote was given away.
+-- Raises an error if the caller may not cast this vote. Returns whether it is on their own request.
+-- Errors: 42501, 23505 the caller delegated their vote.
 create or replace function devart_private.check_voter(
     p_approval devart.approvals, p_decision text
 )
@@ -139,7 +145,7 @@ declare
     v_person uuid := devart.my_user_id();
     v_objection text;
 begin
-    -- Operators vote as nobody in particular.
+    -- An operator has no user id, so these checks do not apply.
     if v_person is null then
         return false;
     end if;
@@ -158,8 +164,8 @@ begin
 end
 $$;
 
--- Whoever writes it: a vote for one's own request is there only under self_approval, and marked.
--- Errors: 23514.
+-- Enforces for every writer that a vote for one's own request requires self_approval and is marked
+-- is_own_request. Errors: 23514.
 create or replace function devart_private.approval_votes_not_own()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -179,7 +185,7 @@ create constraint trigger approval_votes_not_own
     after insert or update of approval_id, voter, approve, is_own_request on devart.approval_votes
     for each row when (new.approve) execute function devart_private.approval_votes_not_own();
 
--- Refuses another vote of the same voter. Errors: 23505.
+-- Raises an error if this voter has already voted. Errors: 23505.
 create or replace function devart_private.refuse_second_vote(p_approval_id uuid, p_voter uuid)
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -194,9 +200,9 @@ begin
 end
 $$;
 
--- Lets somebody else vote in the caller's place, who is told.
--- Errors: 22023 somebody who may not vote on it, has voted, gave their own vote away, or whose vote
--- it takes beside the caller's; 23505 the caller has; 42501.
+-- Delegates the caller's vote to another user, and notifies that user on Telegram.
+-- Errors: 22023 the delegate is not eligible, already has or had a vote, or is needed for the
+-- quorum in addition to the caller; 23505 the caller has already voted or delegated; 42501.
 create or replace function devart_private.delegate_vote(
     p_approval devart.approvals, p_delegate uuid, p_comment text
 )
@@ -239,8 +245,8 @@ begin
 end
 $$;
 
--- The votes for it that count: those of people who may still decide it, and of operators. Whoever
--- leaves takes theirs along.
+-- The approving votes that count: those of operators and of users who are still eligible. A user's
+-- vote stops counting when they lose their role.
 create or replace function devart_private.votes_for(p_approval_id uuid)
 returns setof devart.approval_votes language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -262,8 +268,8 @@ begin
 end
 $$;
 
--- Whether people can still approve it: those who have, and those who may, are as many as it takes.
--- Whoever has somebody else's vote has one all the same.
+-- Whether the quorum is still reachable with the approving votes and the remaining eligible users.
+-- A delegate still has only one vote.
 create or replace function devart_private.can_be_approved(p_approval devart.approvals)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$

@@ -1,11 +1,11 @@
--- Standing grants (subject grant; see approvals.sql): "this kind of action up to N times, up to
--- so many US dollars, until then". They are approved as everything else is, and answer agents that
--- ask for such an action in people's place (approval_action.sql).
+-- Standing grants (subject grant; see approvals.sql). A grant allows one kind of action up to a
+-- number of uses, an amount in US dollars and an expiry time. Once approved, it approves matching
+-- requests of agents without a vote (approval_action.sql).
 
--- A pattern as a regular expression for the whole text of an action. * is one word of letters,
--- digits and _.- that begins with a letter, a digit or _: no blank, slash, option, second command,
--- nor what has a meaning within a word, as the colon of "git push origin mine:main". ** is
--- anything.
+-- Converts a pattern to a regular expression that matches the whole action. ** matches anything. *
+-- matches one word of letters, digits and _.- that begins with a letter, a digit or _. So it cannot
+-- match a space, a slash, an option, a second command, or a character with a meaning inside a word,
+-- such as the colon in "git push origin mine:main".
 create or replace function devart_private.pattern_as_regexp(p_pattern text)
 returns text language sql immutable parallel safe
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
@@ -18,7 +18,7 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     from regexp_matches(p_pattern, '[*]{2}|[*]|[^*]+', 'g') with ordinality as t (m, place)
 $$;
 
--- Bytes as text; null when they are none.
+-- Decodes bytes as UTF-8. Returns null if they are not valid text.
 create or replace function devart_private.as_text(p_bytes bytea)
 returns text language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -29,7 +29,7 @@ exception when character_not_in_repertoire or untranslatable_character then
 end
 $$;
 
--- What exactly is asked with a grant.
+-- The text of a grant that approvers see and that the digest covers.
 create or replace function devart_private.terms_of_grant(p_grant devart.approval_grants)
 returns bytea language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -43,11 +43,14 @@ set search_path = pg_catalog, pg_temp as $$
         'by ' || coalesce('agent ' || p_grant.agent_id, 'any agent')), 'UTF8')
 $$;
 
--- Asks people for a standing grant, as somebody who supervises; it counts once they approve it.
--- subject: sandbox, publish or command. pattern: how such an action reads, of which * is one
--- word and ** is anything. max_usd: counts what the requests say that they cost, and covers none
--- that does not say it. agent_id: for this agent only.
--- Errors: 22023 naming an argument, P0002 no such agent, 42501.
+-- Requests a standing grant, as a supervisor. It takes effect when it is approved.
+-- - subject: sandbox, publish or command.
+-- - pattern: the text of the action, where * is one word and ** is anything.
+-- - max_usd: limits the sum of the requests' cost_usd. With it, a request without a cost is not
+--   covered.
+-- - agent_id: restricts the grant to this agent.
+--
+-- Errors: 22023 invalid argument, P0002 no such agent, 42501.
 create or replace function devart.request_grant(
     subject devart.approval_subject, pattern text, max_uses int, expires_at timestamptz,
     max_usd numeric default null, agent_id uuid default null, reason text default null
@@ -111,8 +114,8 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.terms_of_grant(p_grant) as t (terms)
 $$;
 
--- Ends a standing grant, or withdraws the request for one, as somebody who supervises. What was
--- granted by it and not used yet counts no more. Whether there was something to end.
+-- Ends a standing grant or withdraws the request for one, as a supervisor. Unused approvals that it
+-- gave become invalid. Returns false if it had already ended.
 -- Errors: P0002 no such grant, 42501.
 create or replace function devart.end_grant(grant_id uuid)
 returns boolean language plpgsql security definer
@@ -121,7 +124,7 @@ declare
     v_is_open boolean;
 begin
     perform devart_private.require_supervisor('people');
-    -- The approval first, as for whoever decides it.
+    -- Lock the approval first, in the same order as decide_approval.
     perform a.id from devart.approvals a
     where a.subject = 'grant' and a.subject_id = end_grant.grant_id
       and devart_private.in_project(a.project_id) for update;
@@ -140,7 +143,7 @@ begin
 end
 $$;
 
--- Whether people approved the grant with exactly these terms, and it is not over.
+-- Whether the grant was approved with exactly these terms, and has not ended or expired.
 create or replace function devart_private.grant_is_in_force(p_grant_id uuid)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -152,8 +155,8 @@ set search_path = pg_catalog, pg_temp as $$
           and a.digest = sha256(devart_private.terms_of_grant(g)) and devart_private.has_votes(a))
 $$;
 
--- Whether strangers may have written what is asked for this task: it is from outside, or its agent
--- may have read something else that is.
+-- Whether this task's requests may contain untrusted input: the task is external, or its agent may
+-- have read another task that is.
 create or replace function devart_private.may_speak_for_strangers(p_task devart.tasks)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -161,7 +164,8 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.reached_from_outside(array[p_task.id], p_task.agent_id) r
 $$;
 
--- Counts a use of the first standing grant that covers this question; null when none does.
+-- Counts one use of the matching standing grant that expires first, and returns its id. Returns
+-- null if no grant covers the request.
 create or replace function devart_private.use_grant(
     p_question devart.approvals, p_agent_id uuid
 )
@@ -195,9 +199,9 @@ begin
 end
 $$;
 
--- The answer of a standing grant to this question; null when people must be asked. So they are
--- always about what strangers may have written, and where the agent wants particular people or more
--- votes than usual.
+-- Approves the request by a standing grant, or returns null if it needs a vote. A vote is always
+-- needed if the request may contain untrusted input, if it names approvers or a higher quorum than
+-- the default, or if the task was restored from a backup.
 create or replace function devart_private.answer_by_grant(p_question devart.approvals)
 returns devart.approvals language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -246,7 +250,7 @@ set search_path = pg_catalog, pg_temp as $$
           and sha256(devart_private.terms_of_grant(g)) = p_approval.digest)
 $$;
 
--- Whoever owns the agent that it is for would approve for themselves.
+-- The owners of the grant's agent would be approving for themselves.
 create or replace function devart_private.approval_involved_grant(p_approval devart.approvals)
 returns table (id uuid, acted_at timestamptz) language sql stable
 set search_path = pg_catalog, pg_temp as $$

@@ -1,18 +1,18 @@
--- Approvals of what is to be published in the marketplace (subject item; see approvals.sql), as
--- the setting marketplace_approval asks for: approve lets it be installed, reject takes it out.
+-- Approvals of marketplace items (subject item; see approvals.sql), which the setting
+-- marketplace_approval requires. Approval makes the item installable, and rejection deletes it.
 
--- What exactly is asked: all that is published.
+-- The text that approvers see and that the digest covers: everything that will be published.
 create or replace function devart_private.terms_of_item(p_item devart.marketplace_items)
 returns bytea language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select convert_to(concat_ws(E'\n',
         format('Let everybody here install the %s %s, version %s.',
                lower(p_item.type::text), p_item.name, p_item.version),
-        -- Its further lines are no lines of ours.
+        -- Continuation lines are indented, so that they cannot pass for other fields.
         'Description: ' || replace(p_item.description, E'\n', E'\n    '),
         'Tags: ' || nullif(array_to_string(p_item.tags, ', '), ''),
         'Repository: ' || p_item.repository_url,
-        -- An approval shows 256 KiB.
+        -- An approval's action is limited to 256 KiB, so a large manifest stays compact.
         case when octet_length(m.readable) <= 220000 then m.readable
             else p_item.manifest::text end), 'UTF8')
     from (select jsonb_pretty(p_item.manifest)) as m (readable)
@@ -56,7 +56,8 @@ set search_path = pg_catalog, pg_temp as $$
     where i.id = p_approval.subject_id and i.status = 'proposed'
 $$;
 
--- Nobody could install it: its version is free again. The approval keeps what it was, and why not.
+-- Deletes the item, which was never installable, so its version can be used again. The approval
+-- keeps the item's text and the reason.
 create or replace function devart_private.approval_rejected_item(
     p_approval devart.approvals, p_why text
 )

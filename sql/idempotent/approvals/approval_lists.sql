@@ -1,7 +1,7 @@
--- Lists of approvals by status, through an index (tasks/task_lists.sql says why by a function).
+-- Lists approvals by status through an index (tasks/task_lists.sql explains why it is a function).
 
--- Ids of the approvals with this status that the caller may see, newest first: at most max_rows
--- (1 to 1000), of those before an id. Only those of the current project.
+-- Returns the ids of the current project's approvals with this status, newest first, if the caller
+-- may see them. It returns at most max_rows (1 to 1000), starting after the id `before`.
 -- Errors: 22023 max_rows out of range.
 create or replace function devart.find_approvals(
     status devart.approval_status, before uuid default null, max_rows int default 50
@@ -26,8 +26,8 @@ begin
 end
 $$;
 
--- Whether strangers may have written what people are asked about: the task says something from
--- outside, or its agent had read such a thing before it asked. For whoever sees the task.
+-- Whether the request may contain untrusted input: its task is external, or its agent had read
+-- external content before it asked. The task is read with the caller's privileges.
 create or replace function devart.approval_trust(approval devart.approvals)
 returns devart.task_trust language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$

@@ -1,8 +1,8 @@
--- Approvals of a step that must not happen twice (subject step; see approvals.sql): approve
--- lets it begin, reject cancels its task, revise gives that to an agent again, which is told why
--- when it begins the step. That it has happened already, confirm_step says.
+-- Approvals of a step that must not run twice (subject step; see approvals.sql). approve lets the
+-- step begin, and reject cancels its task. revise requeues the task, and its agent gets the comment
+-- when it begins the step. confirm_step records that the step has already run.
 
--- What exactly is asked: which step of what task, and after how many tries.
+-- The digest of the request: the task and its content, the step, and the number of tries so far.
 create or replace function devart_private.step_digest(p_step devart.task_steps)
 returns bytea language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -25,8 +25,8 @@ set search_path = pg_catalog, pg_temp as $$
     order by a.created_at desc limit 1
 $$;
 
--- Refuses to ask again about a step that people sent back, as long as its task is what it was and
--- has not ended since: whoever begins it is told what they said. Errors: 55000.
+-- Raises an error with the approver's comment if the step was sent back, and the task has neither
+-- changed nor finished since. Errors: 55000.
 create or replace function devart_private.refuse_step_sent_back(p_task_id uuid, p_key text)
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -40,9 +40,9 @@ begin
 end
 $$;
 
--- A step for once is to begin (pg_devart/src/steps/begin.rs) that may have happened already, or
--- whose task came from outside: the task leaves its agent, and people are asked. Returns the
--- approval's id. Errors: 55000 they sent it back.
+-- Suspends the task and requests approval before a run-once step begins
+-- (pg_devart/src/steps/begin.rs), because the step may have run already or the task has untrusted
+-- input. Returns the approval's id. Errors: 55000 an approver sent the step back.
 create or replace function devart_private.ask_about_step(
     p_task_id uuid, p_lease_token uuid, p_key text
 )
@@ -59,7 +59,7 @@ begin
     returning s.* into v_step;
     v_approval := devart_private.request_step_approval(
         v_step, (select t.agent_id from devart.tasks t where t.id = p_task_id));
-    -- The approval ends by its own time; the wait a little later, whatever becomes of that.
+    -- The approval expires by itself. The wait times out an hour later as a safeguard.
     perform devart_private.begin_wait(
         p_task_id, p_lease_token, 'approval', null, v_approval.expires_at + interval '1 hour',
         p_approval_id => v_approval.id);
@@ -67,7 +67,7 @@ begin
 end
 $$;
 
--- Asks people whether the step may begin; what was asked about the task's steps before is void.
+-- Requests approval to begin the step, and expires the task's pending step approvals.
 create or replace function devart_private.request_step_approval(
     p_step devart.task_steps, p_requested_by uuid
 )
@@ -97,8 +97,8 @@ begin
 end
 $$;
 
--- Somebody edits a task while people are asked about a step of it: they are asked about what it is
--- now.
+-- Replaces a pending step approval after its task was edited, so that approvers decide on the new
+-- content.
 create or replace function devart_private.ask_again_about_step(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -120,8 +120,8 @@ begin
 end
 $$;
 
--- Whether what people allowed still counts when the step begins: for the task as it is, in the life
--- that it had, and with the votes of people who may still vote.
+-- Whether the step's approval is still valid when the step begins: the task is unchanged, has not
+-- finished since, and the voters are still eligible.
 create or replace function devart_private.step_is_allowed(p_task_id uuid, p_key text)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -179,9 +179,10 @@ begin
 end
 $$;
 
--- Says that a step has happened of which nobody knew it, as a person who supervises: its task goes
--- on with this result, as if the agent had saved it.
--- Errors: P0002 no such task or step, 55000 people are not asked about it, 22023 result, 42501.
+-- Confirms, as a supervisor, that a step with an unknown outcome did run. The task resumes with
+-- this result as if the agent had saved it.
+-- Errors: P0002 no such task or step, 55000 the step is not awaiting approval, 22023 invalid
+-- result, 42501.
 create or replace function devart.confirm_step(task_id uuid, key text, result jsonb default null)
 returns devart.task_steps language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

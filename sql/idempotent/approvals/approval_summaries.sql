@@ -1,9 +1,9 @@
--- What an alert shows of an approval, and whether that is enough to decide it.
+-- The summary of an approval that alerts show, and whether it is complete enough to decide on.
 
--- Whether a message shows this text as it is: all of it fits (p_most characters, as the bridge cuts
--- it), nothing in it is invisible or turns the direction of reading, and no long blank keeps the
--- rest out of sight. Joiners and variants are fine where scripts and emoji need them. What is
--- invisible is also in services/kit/src/invisible.rs.
+-- Whether a chat message displays this text faithfully. It must fit in p_most characters, where the
+-- bridge truncates it, and have no invisible or bidirectional control characters and no long run of
+-- whitespace that could hide the rest. Joiners and variation selectors are allowed where scripts
+-- and emoji need them. services/kit/src/invisible.rs also lists the invisible characters.
 create or replace function devart_private.is_shown_as_it_is(p_text text, p_most int)
 returns boolean language sql immutable
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
@@ -24,9 +24,9 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     end
 $$;
 
--- What people are shown of an exact action that they are asked about. is_whole: this is all of it,
--- as it is. Otherwise no button may say yes to it: nor where a blank only looks like a space, or a
--- Cyrillic or Greek letter among Latin ones like one of them.
+-- The summary of an action approval. is_whole means that the action is shown in full and
+-- faithfully; otherwise a chat button may not approve it. It is also false for characters that look
+-- like a space, and for a Cyrillic or Greek letter next to a Latin one.
 create or replace function devart_private.action_in_words(p_approval devart.approvals)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
@@ -42,8 +42,8 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     ) as t (text)
 $$;
 
--- What people are shown of a task that they are asked about: all that they say yes to
--- (devart_private.task_digest), as far as it fits.
+-- The summary of a task: the fields that an approval covers (devart_private.task_digest), truncated
+-- to fit.
 create or replace function devart_private.task_in_words(p_task devart.tasks)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -64,9 +64,10 @@ set search_path = pg_catalog, pg_temp as $$
     ) w
 $$;
 
--- What people are shown of an approval: what exactly is asked, and how it stands. is_open: it still
--- takes votes. is_whole: this is all that is asked, as it is, so that a button may say yes to it.
--- state: changes whenever the message must.
+-- The summary of an approval: the request and its status.
+-- - is_open: it still accepts votes.
+-- - is_whole: the request is shown in full and faithfully, so a chat button may approve it.
+-- - state: changes whenever the message must be updated.
 create or replace function devart_private.approval_in_words(p_approval devart.approvals)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$

@@ -1,9 +1,9 @@
 -- Approvals of a task that needs a human before it runs (subject task; see approvals.sql).
 
--- The digest of what is approved: a later edit of the task does not slip through under it. An old
--- payload that nobody can read, which no claim hands out and no edit brings back, counts as the
--- reason why: as text it may be a gigabyte, and an error here would stop whoever promotes, rescues
--- or unblocks other tasks along with it.
+-- The digest of the approved content, so that an approval does not cover a later edit. An old
+-- unreadable payload, which is never claimed and which no edit can restore, is represented by the
+-- reason why it is unreadable. Its text could be a gigabyte, and an error here would abort a batch
+-- that also promotes, rescues or unblocks other tasks.
 create or replace function devart_private.content_digest(
     p_title text, p_description text, p_payload jsonb, p_service_id uuid,
     p_estimated_cost_usd numeric, p_required_capabilities text[]
@@ -23,9 +23,9 @@ set search_path = pg_catalog, pg_temp as $$
         p_task.estimated_cost_usd, p_task.required_capabilities)
 $$;
 
--- Whether people voted for the task with exactly this content, and it was not reopened since. Asked
--- by the one place that decides what may run, pg_devart/src/tasks/runnable.rs. The votes are
--- counted again: a status alone is not enough.
+-- Whether the task was approved with exactly this content and has not been reopened since. Called
+-- by pg_devart/src/tasks/runnable.rs, the only place that decides whether a task may run. It
+-- recounts the votes rather than trusting the status.
 create or replace function devart_private.is_approved(p_task_id uuid, p_digest bytea)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -39,8 +39,8 @@ set search_path = pg_catalog, pg_temp as $$
     )
 $$;
 
--- Opens the approval that a task waits for; there is at most one at a time. What was asked or
--- granted before counts no more.
+-- Opens the approval that a task waits for. A task has at most one at a time: earlier approvals are
+-- voided, and a pending request for other content expires.
 create or replace function devart_private.open_task_approval(
     p_task devart.tasks, p_requested_by uuid
 )
@@ -70,9 +70,9 @@ begin
 end
 $$;
 
--- The same in the name of whoever calls; of a task that its run makes as it goes on, or lets run
--- again, in that of who started the run. It is no wish of those who ended the task before it: they,
--- or the owners of their agents, may vote.
+-- Opens the approval with the caller as the requester. If a run creates or restarts the task as it
+-- advances, the requester is the user who started the run. The caller then only finished the
+-- preceding task, so that caller, or the owners of that agent, may still vote.
 create or replace function devart_private.request_task_approval(p_task_id uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -85,8 +85,8 @@ set max_parallel_workers_per_gather = 0 as $$
     from devart.tasks t where t.id = p_task_id
 $$;
 
--- The same in the name of whoever asked last: who only brings the money that the task waited for
--- wishes nothing, and may vote.
+-- Opens the approval again with its previous requester. A user who only supplied the budget that
+-- the task waited for is not a requester, and may vote.
 create or replace function devart_private.ask_again_about_task(p_task_id uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -98,10 +98,10 @@ set max_parallel_workers_per_gather = 0 as $$
     from devart.tasks t where t.id = p_task_id
 $$;
 
--- Called by the history (pg_devart/src/tasks/history.rs) for a task that needs approval and begins
--- to wait for people. p_anew: it had ended, so that what was granted counts no more. Otherwise it
--- may wait for money only, or for what its agent asked, with its approval intact; without anything
--- to wait for, it would wait for ever.
+-- Called by the history (pg_devart/src/tasks/history.rs) when a task that needs approval enters
+-- AWAITING_APPROVAL. p_anew means that the task had finished, which voids its earlier approval.
+-- Otherwise an approved task keeps its approval while it waits for budget or for its agent's
+-- request. If it has nothing to wait for, it gets a new approval, or it would wait forever.
 create or replace function devart_private.ask_about_task(p_task_id uuid, p_anew boolean)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -119,8 +119,8 @@ begin
 end
 $$;
 
--- An edit reopens the question. Whoever makes it is remembered in every state: a failed task may be
--- given another life by somebody else, and what runs then is the editor's all the same.
+-- Reopens the approval when a task is edited. The editor is recorded in every status: another user
+-- may retry a failed task, and it then runs the editor's content.
 create or replace function devart_private.tasks_after_content_edit()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -138,7 +138,7 @@ begin
 end
 $$;
 
--- As text, which content_digest is of: 1.0 is not 1.
+-- Compares as text, as content_digest does, so 1.0 differs from 1.
 create or replace trigger tasks_after_content_edit
     after update of title, description, payload, service_id, estimated_cost_usd,
         required_capabilities
@@ -152,8 +152,8 @@ create or replace trigger tasks_after_content_edit
     )
     execute function devart_private.tasks_after_content_edit();
 
--- Called by the history for each task that leaves AWAITING_APPROVAL, however: nothing is asked any
--- more.
+-- Expires the pending task approval. The history calls it for every task that leaves
+-- AWAITING_APPROVAL.
 create or replace function devart_private.end_asking(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -170,7 +170,7 @@ returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.end_asking(old.id);
-    -- Who edited it stays known: its children are their matter, too.
+    -- The rows of task_editors stay, because the editors are also involved in the task's children.
     return null;
 end
 $$;

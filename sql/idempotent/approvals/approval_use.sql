@@ -1,7 +1,7 @@
--- What people approved is carried out once, and only as they saw it: consume_approval, in the
--- transaction that does it.
+-- Using an approval. An approved action runs once, and only as the approvers saw it. Call
+-- consume_approval in the transaction that performs the action.
 
--- Whether the task has been what it is since then: no end of it lies between.
+-- Whether the task has not reached a final status since p_since.
 create or replace function devart_private.is_same_life(p_task_id uuid, p_since timestamptz)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -11,10 +11,10 @@ set search_path = pg_catalog, pg_temp as $$
           and e.to_status in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED'))
 $$;
 
--- Whether a decision still counts for the task that it was asked for. A yes has an end, and counts
--- with the votes of people who may still vote; one by a standing grant, as long as that is in
--- force. One from before a restore may have been used since; doubt_restored_call asks about a
--- tool's.
+-- Whether a decision is still valid for its task. An approval expires, and needs enough voters who
+-- are still eligible, or a standing grant that is still in force. An approval from before a restore
+-- is invalid, since it may have been used after the backup. For tool calls, doubt_restored_call
+-- handles that case.
 create or replace function devart_private.still_counts(p_approval devart.approvals)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -34,12 +34,11 @@ begin
 end
 $$;
 
--- What the preconditions of a task's actions are about: what they can name. Of the services, those
--- whose names are in them.
---   task       id, title, priority, payload, attempt, trust, repository
---   services   by name: status, deferred, remaining_usd (null without a limit, and where it would
---              reveal the spending of other projects)
---   now        in UTC, as 2026-12-24T18:00:00Z
+-- The facts that the preconditions of a task's actions can refer to:
+-- - task: id, title, priority, payload, attempt, trust, repository.
+-- - services: by name, only those that the preconditions mention. Each has status, deferred and
+--   remaining_usd (null without a hard limit, or if it would reveal other projects' spending).
+-- - now: the time in UTC, such as 2026-12-24T18:00:00Z.
 create or replace function devart_private.facts_for(p_task_id uuid, p_preconditions text[])
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -87,7 +86,7 @@ begin
 end
 $$;
 
--- Why this action may not be carried out by this approval; null when it may.
+-- Returns why this approval does not permit the action, or null if it does.
 create or replace function devart_private.objection_to_use(
     p_approval devart.approvals, p_digest bytea
 )
@@ -115,11 +114,11 @@ begin
 end
 $$;
 
--- Uses an approval, in the transaction that carries the action out: with it, or not at all. digest:
--- SHA-256 of the bytes that are about to be sent or run, not of those that were asked for. For the
--- agent that works on the task, and for operators.
--- Errors: P0002 no such approval, 42501, 55000 not approved, of another action, used already, over,
--- without the votes that it had, one of its preconditions does not hold, or the work is stopped.
+-- Marks an approval as used. Call it in the transaction that performs the action, so that both
+-- commit or neither does. digest is the SHA-256 of the bytes that are about to be sent or run, not
+-- of those that were requested. Only the task's agent and operators may call it.
+-- Errors: P0002 no such approval, 42501, 55000 it is not approved, is for another action, was
+-- already used, has expired or lost its votes, a precondition is false, or the work is stopped.
 create or replace function devart.consume_approval(approval_id uuid, digest bytea)
 returns devart.approvals language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

@@ -1,28 +1,29 @@
--- Approvals: what waits for people, and their votes. Nobody approves their own request, nobody
--- votes twice. (Who may decide: approval_deciders.sql.)
+-- Approvals and their votes. Users cannot vote twice, or approve their own request unless
+-- self_approval is on (see approval_deciders.sql).
 --
--- A subject, which is a value of devart.approval_subject, is one file approval_<subject>.sql.
--- It calls request_approval and has these functions of devart_private; nothing else changes for it:
---   approval_decisions_<subject>() returns text[]
---     what people can decide, of approve, substitute, reject and revise
---   approval_is_current_<subject>(devart.approvals) returns boolean
---     whether what was to be approved is still the same: by its digest
---   approval_granted_<subject>(devart.approvals, uuid) returns void
---     does what was approved; with the service that people want billed instead, if they do
---   approval_rejected_<subject>(devart.approvals, text) returns void
---     what becomes of the subject without approval, and why; the approval's decision says whether
---     it is rejected (reject), sent back (revise), or nobody decided in time (expire)
--- and, if it is not (only) the matter of those whose task it is (devart_private.involved_in_task):
---   approval_involved_<subject>(devart.approvals) returns table (id uuid, acted_at timestamptz)
---     people, scripts and agents whose own matter it is, and when they made it that last
--- A subject without a file of its own is an exact action that an agent asks for
--- (approval_action.sql).
+-- Each subject (a value of devart.approval_subject) is implemented in approval_<subject>.sql, which
+-- calls request_approval and defines these handlers in devart_private. Nothing else needs to
+-- change.
+-- - approval_decisions_<subject>() returns text[]
+--   The allowed decisions, out of approve, substitute, reject and revise.
+-- - approval_is_current_<subject>(devart.approvals) returns boolean
+--   Whether the subject still matches the approval's digest.
+-- - approval_granted_<subject>(devart.approvals, uuid) returns void
+--   Applies the approval. The uuid is the fallback service that the approvers chose, if any.
+-- - approval_rejected_<subject>(devart.approvals, text) returns void
+--   Handles the decisions reject, revise (sent back) and expire. The text is the reason.
+-- - approval_involved_<subject>(devart.approvals) returns table (id uuid, acted_at timestamptz)
+--   The users, service accounts and agents with a conflict of interest, and when they last acted.
+--   This handler is optional, and defaults to devart_private.involved_in_task.
 --
--- Lock order: the task that an approval is about, if any, then the approval.
--- They are called by their name, which is made of an enum's value in a schema where only the owner
--- creates functions, so no caller can put a function of their own there.
+-- A subject without handlers is an exact action that an agent requests (approval_action.sql).
+--
+-- Handlers are looked up by a name built from the enum value. Only the owner can create functions
+-- in their schema, so a caller cannot substitute a function of their own.
+--
+-- Lock order: the approval's task, if any, then the approval.
 
--- Whether the subject has a file of its own.
+-- Whether the subject defines its own handlers.
 create or replace function devart_private.has_own_handlers(p_subject devart.approval_subject)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -40,10 +41,10 @@ set search_path = pg_catalog, pg_temp as $$
              else 'action' end))
 $$;
 
--- An approval that nothing handles could not be decided, and would hold up the expiry of all
--- others. People are reminded when half of its time is over (approval_alerts.sql).
--- An approval belongs to its subject's project. If the subject is none of the rows below, it keeps
--- the project that it is inserted with.
+-- Rejects an approval without a handler, which could not be decided and would block the expiry of
+-- all others. Schedules the first reminder at half of its lifetime (approval_alerts.sql). Assigns
+-- the approval to its subject's project. If the subject is not a grant, an item or a task, the
+-- inserted project_id stays.
 create or replace function devart_private.approvals_before_insert()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -70,8 +71,8 @@ $$;
 create or replace trigger approvals_before_insert before insert on devart.approvals
     for each row execute function devart_private.approvals_before_insert();
 
--- Asks people; gives the approval's id, or null when this is being asked already. p_expires_at
--- null: for as long as it takes.
+-- Creates an approval and returns its id, or null if the same request is already pending. With a
+-- null p_expires_at it never expires.
 create or replace function devart_private.request_approval(
     p_subject devart.approval_subject, p_subject_id uuid, p_digest bytea, p_requested_by uuid,
     p_expires_at timestamptz default null, p_detail jsonb default null
@@ -89,26 +90,27 @@ set search_path = pg_catalog, pg_temp as $$
     returning id
 $$;
 
--- Its forms without service_id or delegate_to, beside which calls would be ambiguous.
+-- Drops the older signatures without service_id or delegate_to, which would make calls ambiguous.
 drop function if exists
     devart.decide_approval(uuid, text, text), devart.decide_approval(uuid, text, text, uuid);
 
--- Votes on an approval, as a person; with enough votes for the same, or one rejection, the decision
--- is made.
--- decision: approve, reject or delegate; by subject also revise or substitute.
---   approve: the task goes, or its agent may do what it asked for. Of a budget: the limits in its
---     way are raised by what is missing, and its money is set aside.
---   substitute (subject budget only): the task goes, and service_id pays for it.
---   reject: the task is cancelled; of what an agent asked for, the agent goes on with that answer.
---   revise: it goes back with the comment. An agent that asked gets its task again, and may ask for
---     something else; a task that nobody has begun fails, which the one above it is told, and asks
---     again when somebody has edited and retried it; of a grant another can be asked for.
---   delegate: somebody else, delegate_to, votes in the caller's place.
--- comment: nothing is rejected or sent back without one.
--- Errors: P0002 no such approval, 55000 already decided, the task changed since it was requested,
--- or the money cannot be set aside, 22023 unknown decision, or an argument that does not go with
--- it, 23503 no such service, 23505 voted before, or gave the vote away, 42501 not a person who
--- supervises, or who is asked, or one's own request.
+-- Votes on an approval. It is decided by one rejection, or by a quorum of votes for the same
+-- outcome. decision is approve, reject or delegate, and for some subjects revise or substitute:
+-- - approve: the task runs, or its agent may perform the action. For a budget request, the blocking
+--   limits are raised by the missing amount and the money is reserved.
+-- - substitute (subject budget only): the task runs, and is charged to service_id.
+-- - reject: the task is cancelled. If its agent requested an action, the agent resumes with the
+--   rejection instead.
+-- - revise: the request is sent back with the comment. A task whose agent asked is requeued, and
+--   the agent may request something else. A task that has not started fails, which its parent sees,
+--   and requests approval again when it is edited and retried. A grant can be requested again.
+-- - delegate: the user delegate_to votes in place of the caller.
+--
+-- comment is required for reject and revise.
+-- Errors: P0002 no such approval; 55000 already decided, the subject has changed, or the money
+-- cannot be reserved; 22023 unknown decision, or an argument that does not apply to it; 23503 no
+-- such service; 23505 already voted or delegated; 42501 not a supervisor, not an eligible approver,
+-- or the caller's own request.
 create or replace function devart.decide_approval(
     approval_id uuid, decision text, comment text default null, service_id uuid default null,
     delegate_to uuid default null
@@ -148,8 +150,7 @@ begin
 end
 $$;
 
--- Refuses a decision that there is for no subject, and arguments that do not go with it.
--- Errors: 22023.
+-- Rejects an unknown decision, and arguments that do not apply to the decision. Errors: 22023.
 create or replace function devart_private.check_decision(
     p_decision text, p_service_id uuid, p_delegate_to uuid
 )
@@ -172,7 +173,7 @@ begin
 end
 $$;
 
--- Refuses a decision that the subject does not know, and a no without a word to whoever asked.
+-- Rejects a decision that the subject does not support, and reject or revise without a comment.
 -- Errors: 22023.
 create or replace function devart_private.check_decision_of(
     p_approval devart.approvals, p_decision text, p_comment text
@@ -192,7 +193,7 @@ begin
 end
 $$;
 
--- What people can decide about this approval, beside giving their vote away.
+-- The decisions that this approval allows, apart from delegate.
 drop function if exists devart_private.decisions_of(devart.approval_subject);
 create or replace function devart_private.decisions_of(p_approval devart.approvals)
 returns text[] language plpgsql stable
@@ -202,12 +203,13 @@ declare
 begin
     execute format('select %s()', devart_private.approval_handler('decisions', p_approval.subject))
         into v_decisions;
-    -- No agent reads the comment on a question about a changed attempt.
+    -- revise is not offered for a changed attempt, because no agent would read the comment.
     return case when p_approval.detail ? 'changed' then '{approve,reject}' else v_decisions end;
 end
 $$;
 
--- The approval, locked, if it still takes votes and its subject is still what was to be approved.
+-- Locks and returns the approval. Raises an error unless it still accepts votes and its subject is
+-- unchanged.
 create or replace function devart_private.open_approval(p_approval_id uuid)
 returns devart.approvals language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -215,7 +217,7 @@ declare
     v_approval devart.approvals;
     v_is_current boolean;
 begin
-    -- A no cancels what depends on the task as well.
+    -- A rejection also cancels the task's dependents, so lock them too.
     perform devart_private.lock_with_dependents(
         array(select a.subject_id from devart.approvals a
               where a.id = p_approval_id and devart_private.in_project(a.project_id)),
@@ -247,8 +249,8 @@ $$;
 drop function if exists devart_private.conclude_approval(devart.approvals);
 drop function if exists devart_private.approval_is_current(devart.approvals);
 
--- Closes the approval if the votes decide it, and does what follows. p_substitute: what this vote
--- wants billed instead.
+-- Closes the approval if the votes decide it, and calls the subject's handler. p_substitute is the
+-- fallback service that the latest vote chose, if any.
 create or replace function devart_private.conclude_approval(
     p_approval devart.approvals, p_substitute uuid
 )
@@ -284,7 +286,7 @@ begin
             order by v.at desc limit 1),
         is_own_request = v_status = 'APPROVED' and exists (
             select from devart_private.votes_for(a.id) v where v.is_own_request),
-        -- Whoever asked late still has time to use the answer.
+        -- An action that is approved shortly before the expiry can still be used for an hour.
         usable_until = case when v_status = 'APPROVED' and a.action is not null
             then greatest(a.expires_at, now() + interval '1 hour') end
     where a.id = p_approval.id returning a.* into p_approval;
@@ -309,8 +311,8 @@ begin
 end
 $$;
 
--- Ends these approvals, which nobody decided in time; those that somebody decides just now are left
--- to them, and those of which somebody has a dependent to another time. Returns how many.
+-- Expires these undecided approvals, and returns how many. It skips an approval if its task is
+-- locked, as it is during a vote, or if a dependent is locked. A later call retries those.
 create or replace function devart_private.expire_these_approvals(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -318,7 +320,8 @@ declare
     v_approval devart.approvals;
     v_count int := 0;
 begin
-    -- All of them, in the order of all; tasks only come after them if they are free.
+    -- Takes the locks for all of the runs first, in the global order. After that, tasks are locked
+    -- only if they are free.
     perform devart_private.lock_runs_to_complete(array(
         select a.subject_id from devart.approvals a where a.id = any (p_ids)));
     for v_approval in
@@ -340,7 +343,7 @@ begin
 end
 $$;
 
--- Ends approvals that nobody decided in time. Returns how many.
+-- Expires the approvals that were not decided in time. Returns how many.
 create or replace function devart_private.expire_approvals()
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -356,7 +359,7 @@ $$;
 
 drop function if exists devart_private.cancel_waiting_task(uuid, text);
 
--- What a task is told that goes back to the queue with a decision (steps/waits.sql).
+-- The wake-up value for a task that is requeued with a decision (steps/waits.sql).
 create or replace function devart_private.decision_in_short(p_approval devart.approvals)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -365,8 +368,8 @@ set search_path = pg_catalog, pg_temp as $$
         'approval_id', p_approval.id, 'decision', p_approval.decision, 'note', p_approval.note))
 $$;
 
--- For subjects that are a task, if it still waits: cancels it, and says why. What is sent back has
--- failed, and so can be edited and retried, which asks again.
+-- Cancels the approval's task if it is still waiting, and records the reason. A task that is sent
+-- back fails instead, so that it can be edited and retried, which requests approval again.
 create or replace function devart_private.end_refused_task(
     p_approval devart.approvals, p_why text
 )

@@ -1,9 +1,9 @@
--- The amount of a budget request: what the gateway asks for, and how an approver changes it. The
--- amount is detail.needed_usd of the approval. The task still continues by itself as soon as there
--- is money for the refused call alone (budget_waits.needed_usd).
+-- The amount of a budget request (detail.needed_usd of the approval): how the gateway computes it,
+-- and how an approver changes it. The task still resumes by itself as soon as the budget covers the
+-- refused call alone (budget_waits.needed_usd).
 
--- Adds headroom_usd to a refusal, so that approvers are asked for three such calls and for what the
--- task has spent so far. Then it gets further with each approval, even if nothing is replayed.
+-- Adds headroom_usd to a refusal, so that the request covers three such calls plus the task's
+-- spending so far. The task then gets further with each approval, even if nothing is replayed.
 create or replace function devart_private.with_headroom(p_task_id uuid, p_refusal jsonb)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$

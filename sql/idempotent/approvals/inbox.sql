@@ -1,18 +1,22 @@
--- The inbox: approvals, and all else that waits for people.
+-- The inbox: approvals and everything else that needs a user's attention.
 
 drop function if exists devart_private.troubles(uuid, int);
 
--- What waits for people beside approvals, made after an id: tasks and runs that failed for good
--- within a week, schedules that paused themselves, stops and pauses, tasks that no living agent can
--- take, of which the oldest stands for its like, and tasks whose time came and that nothing moves
--- on. why: the reason that is known. Of each kind p_max_rows at most, of those whose ids are in
--- p_ids, or (p_are_in false) are not.
+-- The inbox items other than approvals and questions:
+-- - tasks and runs that failed permanently in the last week;
+-- - schedules that paused themselves;
+-- - stops and pauses;
+-- - for each lane that no online agent can serve, its first task;
+-- - overdue tasks that are not progressing.
+--
+-- why is the known reason. Failed and overdue work is limited to p_max_rows of each kind, with ids
+-- after p_after. If p_are_in, it returns only the ids in p_ids; otherwise it excludes them.
 create or replace function devart_private.troubles(
     p_after uuid, p_max_rows int, p_ids uuid[], p_are_in boolean
 )
 returns table (id uuid, kind text, title text, why text, since timestamptz) language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    -- Of the last 30 days, lest all that ever failed is read. (An id begins with its time.)
+    -- Only ids from the last 30 days, to avoid reading every past failure. Ids sort by time.
     with bounds as (
         select greatest(uuid_send(p_after), decode(lpad(to_hex((extract(
             epoch from now() - interval '30 days') * 1000)::bigint), 12, '0'), 'hex')) as after
@@ -23,7 +27,7 @@ set search_path = pg_catalog, pg_temp as $$
          select f.* from devart.tasks f
          where f.project_id = (select devart.current_project())
            and f.status = 'FAILED' and f.priority = p and f.trust = r and uuid_send(f.id) > b.after
-           -- Those of a run are its own matter.
+           -- A failed task of a run is listed through its run.
            and f.template_id is null and f.finished_at > now() - interval '7 days'
            and (f.id = any (p_ids)) = p_are_in
            and not exists (
@@ -65,8 +69,8 @@ set search_path = pg_catalog, pg_temp as $$
      order by o.task_id limit p_max_rows)
 $$;
 
--- All that waits for people and was made after an id, of each kind p_max_rows at most: what the
--- caller has not put off, or (p_snoozed) what they have.
+-- The inbox items with ids after p_after, at most p_max_rows of each kind. It returns the items
+-- that the caller has snoozed if p_snoozed, and otherwise the rest.
 create or replace function devart_private.what_waits(
     p_after uuid, p_max_rows int, p_snoozed boolean
 )
@@ -102,7 +106,7 @@ begin
 end
 $$;
 
--- What is asked for with an approval, or what a task or a run has cost.
+-- The amount that an approval requests, or the cost of a task or a run.
 create or replace function devart_private.cost_of_item(
     p_id uuid, p_kind text, p_approval devart.approvals
 )
@@ -120,19 +124,22 @@ set search_path = pg_catalog, pg_temp as $$
     end
 $$;
 
--- Its earlier forms.
+-- Drops the older signatures.
 drop function if exists devart.inbox(uuid, int);
 drop function if exists devart.inbox(uuid, int, boolean);
 drop function if exists devart.inbox(uuid, int, boolean, text);
 
--- All that waits for people, the oldest first: at most max_rows (1 to 1000) after an id. kind:
--- approval, question, or one of those of devart_private.troubles.
--- title: of the task that an approval is about. votes: for yes. decisions: what the caller can
--- decide about it; none when they may only look, with the reason as objection. trust: whether
--- strangers may have written what it is about; null when that is no work. cost_usd: what is asked
--- for, or what a task or a run has cost. What the caller has put off comes with snoozed only, and
--- with only_kind nothing of another kind. For everybody who may see approvals.
--- lacks_approvers: it is the caller's own request, and too few other users can approve it.
+-- Lists the inbox, oldest first: at most max_rows (1 to 1000) items after the id `after`. Snoozed
+-- items are listed only with snoozed, and only_kind filters by kind. Any caller who may see
+-- approvals may call it. Columns:
+-- - kind: approval, question, or a kind of devart_private.troubles.
+-- - title: for an approval, the title of its task.
+-- - votes: the number of approving votes.
+-- - decisions: those open to the caller. If they cannot approve, objection has the reason.
+-- - trust: whether the item may contain untrusted input. Null if it is not about a task or a run.
+-- - cost_usd: the requested amount, or the cost of the task or run.
+-- - lacks_approvers: it is the caller's own request, and too few other users can approve it.
+--
 -- Errors: 22023 max_rows out of range.
 create function devart.inbox(
     after uuid default null, max_rows int default 50, snoozed boolean default false,
@@ -192,9 +199,9 @@ begin
 end
 $$;
 
--- Puts something of the inbox off for the caller alone, who meets it again at this time; null, or
--- a time that is past: now. Returns until when.
--- Errors: 22023 more than a year ahead, 55000 there are too many, 42501.
+-- Hides an inbox item from the caller until this time, and returns the time. Null or a past time
+-- ends the snooze.
+-- Errors: 22023 more than a year ahead, 55000 too many snoozed items, 42501.
 create or replace function devart.snooze(item_id uuid, until timestamptz)
 returns timestamptz language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -220,8 +227,8 @@ begin
 end
 $$;
 
--- Takes note of a failed task, for everybody: it leaves the inbox and stays FAILED. When it fails
--- again it is back. Errors: P0002 no such task, 55000 it has not failed, 42501 not a supervisor.
+-- Removes a failed task from every user's inbox. It stays FAILED, and reappears if it fails again.
+-- Errors: P0002 no such task, 55000 it has not failed, 42501 not a supervisor.
 create or replace function devart.acknowledge_failure(task_id uuid)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -237,7 +244,7 @@ begin
     elsif v_task.status <> 'FAILED' then
         perform devart_private.refuse_argument('task_id', 'The task has not failed.', '55000');
     end if;
-    -- By then they have left the inbox by themselves.
+    -- Failures this old have left the inbox anyway.
     delete from devart_private.acknowledged_failures a
     where a.failed_at < now() - interval '8 days';
     insert into devart_private.acknowledged_failures as a (id, failed_at)
@@ -247,8 +254,8 @@ begin
 end
 $$;
 
--- Why the caller may not decide this approval; null when they may. is_own: they asked for it, and
--- can withdraw it. p_person: who calls, if it is a person.
+-- Returns why the caller may not decide this approval, or null if they may. is_own means that it is
+-- their own request, which they can withdraw. p_person is the calling user, if any.
 create or replace function devart_private.objection_to_decide(
     p_approval devart.approvals, p_person uuid, out objection text, out is_own boolean
 )
@@ -256,7 +263,7 @@ language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     is_own := false;
-    -- Of what else waits there is none.
+    -- The inbox item is not an approval.
     if p_approval.id is null then
         return;
     elsif devart_private.is_api_caller() and not devart.may_write('people') then

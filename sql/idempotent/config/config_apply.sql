@@ -1,7 +1,8 @@
--- Applying a configuration. It calls the functions behind the single commands, so their rules hold.
--- It runs as an operator, because it crosses projects and the scope config opens none of them.
+-- Applies a configuration by calling the same functions as the individual commands, so their rules
+-- hold. It runs as an operator, because it spans projects and the scope config gives access to none
+-- of them.
 
--- The entries of these kinds (null for all) that have to change. new is null for one that goes.
+-- The entries of these kinds (null for all) that must change. new is null for an entry to remove.
 create or replace function devart_private.config_plan(
     p_state jsonb, p_entries jsonb, p_prune boolean, p_kinds text[]
 )
@@ -34,7 +35,8 @@ begin
 end
 $$;
 
--- Changes one entry in the current project. p_scope and p_id: the subject that it is or belongs to.
+-- Changes one entry in the current project. p_scope and p_id identify the subject that the entry
+-- describes or belongs to.
 create or replace function devart_private.put_config_entry(
     p_path text[], p_scope text, p_id uuid, p_old jsonb, p_new jsonb
 )
@@ -147,7 +149,8 @@ $$;
 
 drop function if exists devart_private.write_config(jsonb, boolean);
 
--- Each round reads the state again, since the previous one creates and removes what it refers to.
+-- Applies the entries in rounds. Each round reads the state again, because earlier rounds create
+-- and remove the objects that it refers to.
 create or replace function devart_private.write_config(
     p_entries jsonb, p_prune boolean, p_models jsonb
 )
@@ -171,7 +174,7 @@ begin
         '{models,deployments,fallback,shared_with,budget,budget_defaults,limits}') c
     having count(*) > 0;
     perform devart_private.put_config_entries(p_entries, p_prune, '{models}');
-    -- So that reversing a fallback does not pass through a cycle.
+    -- Clears the changing fallbacks first, so that reversing one does not create a temporary cycle.
     perform devart.update_service(s.id, '{"substitute_service_id": null}')
     from devart_private.config_plan(v_before, p_entries, p_prune, '{fallback}') c
     join devart.service_registry s on s.name = c.path[2];
@@ -216,7 +219,8 @@ create or replace trigger audit_log_0_config_actor before insert on devart.audit
     for each row when (new.actor = 'role:devart_owner')
     execute function devart_private.audit_config_actor();
 
--- Returns changes and warnings. Errors: 22023 with the entry's path as its field, 42501.
+-- Applies a configuration, and returns the changes and warnings.
+-- Errors: 22023 with the entry's path as its field, 42501.
 create or replace function devart.apply_config(
     config jsonb, prune boolean default false, dry_run boolean default false
 )

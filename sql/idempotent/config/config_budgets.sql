@@ -1,7 +1,7 @@
 -- Applying budgets, without resetting what they have spent.
 
--- Takes the locks on money in the order of ARCHITECTURE.md, which the order of a file is not.
--- p_projects: the projects whose budget defaults change.
+-- Locks projects, budgets and services up front in the order of ARCHITECTURE.md, because a file's
+-- entries come in a different order. p_projects are the projects whose budget defaults change.
 create or replace function devart_private.lock_config_money(p_projects text[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -18,7 +18,8 @@ begin
 end
 $$;
 
--- Call it before changing a period or a time zone, which starts a new window. Errors: 22023.
+-- Raises an error if the budget has been used. Call it before changing a period or a time zone,
+-- which starts a new window. Errors: 22023.
 create or replace function devart_private.check_nothing_spent(p_field text, p_used_usd numeric)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -32,7 +33,8 @@ begin
 end
 $$;
 
--- p_scope and p_id are those of config_subjects. A null p_new removes the budget.
+-- Applies a budget entry, or removes the budget if p_new is null. p_scope and p_id come from
+-- config_subjects.
 create or replace function devart_private.put_config_budget(
     p_scope text, p_id uuid, p_old jsonb, p_new jsonb
 )
@@ -69,7 +71,7 @@ begin
 end
 $$;
 
--- For the current project.
+-- Applies the budget defaults of the current project.
 create or replace function devart_private.put_config_budget_defaults(p_old jsonb, p_new jsonb)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$

@@ -10,7 +10,8 @@ begin
 end
 $$;
 
--- The entries of a checked file, with those that it implies.
+-- Flattens a validated file into entries, including the implied ones: the project "default" and
+-- each model's primary deployment.
 create or replace function devart_private.config_entries(p_config jsonb)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -32,7 +33,7 @@ set search_path = pg_catalog, pg_temp as $$
     end)
 $$;
 
--- The default of an entry, or those of its fields.
+-- The default value of an entry, or the defaults of its fields.
 create or replace function devart_private.config_default(p_path text[], p_value jsonb)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$

@@ -145,6 +145,7 @@ set search_path = pg_catalog, pg_temp as $$
         where (e.key::text[])[3] = 'webhooks') w
 $$;
 
+-- Returns the installation's configuration, without defaults and with secrets masked.
 -- Errors: 42501.
 create or replace function devart.export_config()
 returns jsonb language plpgsql stable security definer

@@ -10,7 +10,7 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.listed_prices(null) l
 $$;
 
--- p_id and p_old are null for a new model. Errors: those of add_model.
+-- Creates or updates a model. p_id and p_old are null for a new one. Errors: those of add_model.
 create or replace function devart_private.put_config_model(
     p_id uuid, p_name text, p_old jsonb, p_new jsonb
 )

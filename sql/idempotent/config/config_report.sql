@@ -1,4 +1,4 @@
--- What apply_config reports, from the installation's entries before and after it.
+-- The changes and warnings that apply_config reports, computed from the entries before and after.
 
 -- Each added or removed entry, and each changed field of the others.
 create or replace function devart_private.config_changes(p_before jsonb, p_after jsonb)
@@ -28,8 +28,8 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
     where a.value is distinct from b.value and coalesce(c.old, c.new) is not null
 $$;
 
--- The entries at these paths, and those of a model or a project among them. Others can have changed
--- only in another transaction.
+-- The entries at these paths, and those that belong to a model or a project at these paths. Any
+-- other entry can only have been changed by another transaction.
 create or replace function devart_private.config_among(p_state jsonb, p_paths jsonb)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -37,7 +37,7 @@ set search_path = pg_catalog, pg_temp as $$
     where p_paths ? e.key or p_paths ? (e.key::text[])[:2]::text
 $$;
 
--- p_entries: those of the file.
+-- The warnings about an apply. p_entries are the file's entries.
 create or replace function devart_private.config_warnings(
     p_entries jsonb, p_before jsonb, p_after jsonb
 )

@@ -1,6 +1,6 @@
 -- The format of the configuration file (docs/guides/config.md), and the check of a file against it.
 
--- The schema without the single settings, which set_setting checks.
+-- The JSON Schema of the file, without the individual settings, which set_setting validates.
 create or replace function devart_private.config_format()
 returns jsonb language sql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -94,14 +94,14 @@ select jsonb '{
           "enabled": {"type": "boolean"}}}}}}}}'
 $$;
 
--- The settings of a file. Bridges maintain outbox_topics.
+-- The settings that a file can change. outbox_topics is excluded because bridges maintain it.
 create or replace function devart_private.config_settings()
 returns setof devart_private.setting_defaults language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select * from devart_private.setting_defaults d where d.key <> 'outbox_topics'
 $$;
 
--- Errors: 42501.
+-- Returns the file's JSON Schema, including the settings. Errors: 42501.
 create or replace function devart.config_schema()
 returns jsonb language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -142,7 +142,7 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
     select * from member
 $$;
 
--- Errors: 22023.
+-- Validates a file. Errors: 22023.
 create or replace function devart_private.check_config(p_config jsonb)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -163,7 +163,7 @@ begin
                 when v_problem like 'null is not %'
                     then 'the value is missing. Remove the key, or give it a value'
                         || case when v_problem like '%"object"' then ' such as {}' else '' end
-                -- Without the value, which can contain secrets.
+                -- These messages omit the value, which can contain secrets.
                 when v_misfit ->> 'path' like '%.webhooks.%.secret' then 'must be a string'
                 when v_problem like '[%' then 'must not be a list. Write entries as NAME: VALUE'
                 when v_problem like '{%' then 'must not be a mapping'

@@ -8,7 +8,7 @@ declare
     v_host text := left(split_part(devart_private.webhook_origin(new.url), '//', 2), 100);
     v_place int := 1;
 begin
-    -- The lock of sync_webhook_topic, so that concurrent inserts choose different names.
+    -- Takes the same lock as sync_webhook_topic, so that concurrent inserts choose different names.
     perform from devart.system_settings s where s.key = 'outbox_topics' for no key update;
     new.name := v_host;
     while exists (
@@ -24,8 +24,8 @@ $$;
 create or replace trigger webhook_endpoints_name before insert on devart_private.webhook_endpoints
     for each row when (new.name is null) execute function devart_private.name_webhook();
 
--- Gives each new name of a file to an unlisted endpoint with the same URL, so that the file does
--- not duplicate it. Returns the changes.
+-- If a file names a new webhook and an unlisted endpoint has the same URL, renames that endpoint
+-- instead of creating a duplicate. Returns the changes.
 create or replace function devart_private.rename_config_webhooks(p_entries jsonb)
 returns setof jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -62,7 +62,8 @@ set search_path = pg_catalog, pg_temp as $$
     where v.name is not null
 $$;
 
--- For the current project. A null p_new deletes the endpoint. Errors: 22023, 55000.
+-- Applies a webhook entry in the current project. A null p_new deletes the endpoint.
+-- Errors: 22023, 55000.
 create or replace function devart_private.put_config_webhook(p_name text, p_old jsonb, p_new jsonb)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -96,7 +97,7 @@ begin
         v_changed := devart_private.config_changed_fields(
             p_new - 'secret' || '{"enabled": true}', p_new);
     end if;
-    -- With url among its columns, a change of the format is audited too.
+    -- Assigning url fires the audit trigger, so that a change of the format is audited too.
     update devart_private.webhook_endpoints w
     set format = p_new ->> 'format', url = w.url where w.id = v_id and v_changed ? 'format';
     perform devart.update_webhook_endpoint(

@@ -1,8 +1,8 @@
--- What calls cost, by day and kind of task: what an estimate is reckoned from that nobody gives
--- (money/money_estimates.sql).
+-- The costs of calls by day and kind of task. They are the basis of the estimate for a call that
+-- has none (money/money_estimates.sql).
 
--- What these calls have cost by the rows of the ledger up to an id; null as long as that is only
--- presumed: that is the most that a call can have cost, and nobody has said more.
+-- The cost of each of these calls according to the ledger rows up to p_to. It is null while the
+-- cost is only presumed, because a presumed cost is just an upper bound.
 create or replace function devart_private.costs_of_calls(p_call_ids uuid[], p_to uuid)
 returns table (call_id uuid, service_id uuid, task_id uuid, day date, cost_usd numeric)
 language sql stable
@@ -18,8 +18,8 @@ set max_parallel_workers_per_gather = 0 as $$
     group by u.id
 $$;
 
--- Adds the calls of these rows of the ledger (after one id and up to another) to their days. One
--- that goes on, by a late settlement or a correction, counts as what it comes to by then.
+-- Adds the calls in the ledger rows after p_after and up to p_to to their days. A call with a late
+-- settlement or a correction is recounted at its new total.
 create or replace function devart_private.add_call_costs(p_after uuid, p_to uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set jit = off as $$
@@ -58,8 +58,8 @@ begin
 end
 $$;
 
--- What calls of a service cost in the last 30 days, by the template and the lane of their tasks.
--- Each for itself; more than 10,000 as their days have them.
+-- The costs of a service's calls in the last 30 days, by the template and lane of their tasks. It
+-- returns each call, or the daily buckets if there are more than 10,000 ledger rows.
 create or replace function devart_private.costs_of_service(p_service_id uuid)
 returns table (template_id uuid, lane_id int, cost_usd numeric, calls bigint)
 language plpgsql stable
@@ -96,7 +96,7 @@ begin
 end
 $$;
 
--- What was charged before these days were counted.
+-- Backfills call_cost_days with the charges from before the table existed.
 select devart_private.add_call_costs(
     devart_private.first_id_at(now() - interval '30 days'), p.indexed_to)
 from devart_private.ledger_progress p

@@ -13,9 +13,10 @@ set search_path = pg_catalog, pg_temp as $$
           or devart.my_user_id() is not null and devart.get_my_role() is null)) is not true
 $$;
 
--- groups: any of project, user, key, model, month and day, and either customer or one tag:NAME,
--- whose value is in the column tag. Columns that are not asked for are null. Grouping by project
--- covers all projects for those who read all costs, unless all_projects is false.
+-- Returns the spending by the given groups: any of project, user, key, model, month and day, and
+-- either customer or one tag:NAME, whose value is in the column tag. The other grouping columns are
+-- null. For callers who may read all costs, grouping by project covers all projects unless
+-- all_projects is false.
 -- Errors: 22023, 42501 all_projects without that right.
 create or replace function devart.cost_report(
     groups text[], since date default null, until date default null,
@@ -51,7 +52,7 @@ begin
     elsif v_role is null and not v_reads_all then
         return;
     end if;
-    -- The API says so in its response.
+    -- API callers get this in the response instead.
     if v_only is not null and all_projects is null and session_user <> 'authenticator' then
         raise notice 'This report covers only the project "%".', v_only;
     end if;

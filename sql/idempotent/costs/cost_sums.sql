@@ -1,5 +1,5 @@
--- Sums of the ledger: the same functions add up what is new for the tables of 0130_costs.sql, and
--- what those do not have yet for who asks now.
+-- Aggregates of the ledger. The same functions add new rows to the summary tables of
+-- 0130_costs.sql, and compute at query time the part that those tables do not have yet.
 
 drop function if exists
     devart_private.entries_between(uuid, uuid, date),
@@ -7,8 +7,8 @@ drop function if exists
     devart_private.units_between(uuid, uuid, date),
     devart_private.task_costs_between(uuid, uuid);
 
--- Rows of the ledger after one id and up to another, with what their tasks are; p_day: only those
--- of this day; p_project_id: only those of this project.
+-- The ledger rows after p_after and up to p_to, with the workflow and kind of their tasks. p_day
+-- and p_project_id are optional filters.
 create or replace function devart_private.entries_between(
     p_after uuid, p_to uuid, p_day date default null, p_project_id uuid default null
 )
@@ -23,7 +23,7 @@ set search_path = pg_catalog, pg_temp as $$
         coalesce(c.agent_id, '00000000-0000-0000-0000-000000000000'),
         coalesce(k.workflow_id, '00000000-0000-0000-0000-000000000000'),
         coalesce(k.kind, ''), c.kind, c.amount_usd,
-        -- What is older than its constraint may be anything.
+        -- Rows that predate the constraint on usage may hold any JSON value.
         case when jsonb_typeof(c.usage) = 'object' then c.usage::jsonb end, c.project_id
     from devart.charges c left join devart_private.task_kinds k on k.task_id = c.task_id
     where c.id > p_after and c.id <= p_to and c.kind <> 'hold'
@@ -31,7 +31,7 @@ set search_path = pg_catalog, pg_temp as $$
       and (p_project_id is null or c.project_id = p_project_id)
 $$;
 
--- What was spent by them, as devart.usage_days has it.
+-- The spending in these ledger rows, in the format of devart.usage_days.
 create or replace function devart_private.usage_between(
     p_after uuid, p_to uuid, p_day date default null, p_project_id uuid default null
 )
@@ -44,7 +44,7 @@ set search_path = pg_catalog, pg_temp as $$
     group by e.project_id, e.day, e.service_id, e.agent_id, e.workflow_id, e.task_kind
 $$;
 
--- What was used by them, as devart_private.unit_days has it.
+-- The units used in these ledger rows, in the format of devart_private.unit_days.
 create or replace function devart_private.units_between(
     p_after uuid, p_to uuid, p_day date default null, p_project_id uuid default null
 )
@@ -59,8 +59,9 @@ set search_path = pg_catalog, pg_temp as $$
         left(u.key, 64)
 $$;
 
--- The same rows as devart_private.report_days has them. The user is the owner of the personal key,
--- or the first user among the creators of the task's ancestors and the task. The customer is a tag.
+-- These ledger rows in the format of devart_private.report_days. The user is the owner of the
+-- personal key, or else the first user among the creators of the task's ancestors and the task. The
+-- customer is a tag.
 create or replace function devart_private.report_between(
     p_after uuid, p_to uuid, p_day date default null, p_project_id uuid default null
 )
@@ -88,7 +89,8 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
     group by 1, 2, 3, 4, 5, 7
 $$;
 
--- What tasks were charged by the same rows, and the day of the first. Not those that are deleted.
+-- Each task's spending in these ledger rows, and the day of its first charge among them. Deleted
+-- tasks are omitted.
 create or replace function devart_private.task_costs_between(
     p_after uuid, p_to uuid, p_project_id uuid default null
 )
@@ -108,7 +110,7 @@ set search_path = pg_catalog, pg_temp as $$
     join devart_private.task_kinds k on k.task_id = c.task_id
 $$;
 
--- Adds these rows of the ledger to the sums.
+-- Adds these ledger rows to the summary tables.
 create or replace function devart_private.add_charges(p_after uuid, p_to uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -143,9 +145,10 @@ begin
 end
 $$;
 
--- The same of at most p_limit rows that are new; gives how many. Those of the last minute wait
--- (p_margin, as in index_titles): a transaction that has an earlier id may not have committed yet,
--- and the clock may go back a little, as after a failover. (For more: recount_day.)
+-- Adds at most p_limit new ledger rows to the summary tables, and returns how many. Rows younger
+-- than p_margin wait, as in index_titles: a transaction with an earlier id may not have committed
+-- yet, and the clock may step back a little, for example after a failover. recount_day repairs
+-- larger steps.
 create or replace function devart_private.add_up_charges(
     p_limit int, p_margin interval default '1 minute'
 )
@@ -163,7 +166,7 @@ begin
     ) then
         return 0;
     end if;
-    -- Nobody else adds up the same rows.
+    -- The lock keeps two sessions from adding the same rows.
     select p.* into v_progress from devart_private.ledger_progress p for no key update;
     if v_progress.next_to > v_progress.indexed_to
        and devart_private.is_past(v_progress.next_xid) then
@@ -181,8 +184,8 @@ begin
         end if;
         v_progress.indexed_to := v_last;
     end if;
-    -- Never up to a time that a clock has just jumped to: when it is back, what is new would have
-    -- earlier ids, and be in no sum and no answer.
+    -- Do not advance right after a clock jump. If the clock then went back, new rows would get
+    -- earlier ids and be missing from both the sums and the reports.
     if coalesce(v_progress.indexed_to >= v_progress.next_to, true)
        and devart_private.clock_is_steady() then
         v_progress.next_to := devart_private.first_id_at(clock_timestamp() - p_margin);
@@ -197,8 +200,8 @@ begin
 end
 $$;
 
--- Adds up the next day again that is over for an hour: rows whose ids the clock had put among those
--- that were added up already are in its sums then. Returns how many days.
+-- Recomputes the sums of the next day that ended at least an hour ago. This picks up rows that a
+-- clock step gave ids in the range that was already summed. Returns the number of days (0 or 1).
 create or replace function devart_private.recount_day()
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -229,8 +232,8 @@ begin
 end
 $$;
 
--- For who drops old rows of the ledger: adds up what it can, and says whether all that was charged
--- before this day (of UTC) is in the sums now. If not, ask again later.
+-- Call this before dropping old ledger rows. It sums one batch, and returns whether all charges
+-- before the UTC day p_before are in the summary tables. If not, call it again later.
 create or replace function devart_private.roll_up_charges(p_before date)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$

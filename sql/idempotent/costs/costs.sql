@@ -1,19 +1,19 @@
--- What people ask about costs. Answers come from sums of the ledger (cost_sums.sql,
--- task_totals.sql) and, for what these do not have yet, from the ledger itself; so they are
--- always exact. Days are those of UTC; null asks for any. They cover the current project.
+-- Cost queries for the current project. They combine the summary tables (cost_sums.sql,
+-- task_totals.sql) with the ledger rows that are not summed yet, so totals are always exact. Days
+-- are in UTC, and a null date means no bound.
 
--- Up to which id the sums go, for who reads the rest.
+-- The ledger id up to which the summary tables are complete. Queries read later rows directly.
 create or replace function devart_private.summed_up_to()
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select p.indexed_to from devart_private.ledger_progress p
 $$;
 
--- What was spent on these days, by one or several of day, service, agent, workflow, kind (of task)
--- and unit; with the last, also how much of each unit was used (money where unit is null). calls:
--- how many were settled. Null: not asked for; no agent, no workflow, or no task (or one that was
--- deleted before it was added up).
--- Errors: 22023 groups.
+-- The spending on these days, grouped by any of day, service, agent, workflow, kind (of task) and
+-- unit. With unit, it also returns the quantity of each unit, and the money is in the rows whose
+-- unit is null. calls counts settled calls. A column is null if it is not in groups, or if the
+-- charge had no agent, workflow or task (or the task was deleted before it was summed).
+-- Errors: 22023 invalid groups.
 create or replace function devart.usage_by(
     groups text[], since date default null, until date default null
 )
@@ -22,7 +22,7 @@ returns table (
     quantity numeric, spent_usd numeric, calls bigint
 )
 language plpgsql stable security definer
--- Planned for these groups: what is not asked for costs nothing then.
+-- A custom plan lets Postgres skip the groups that were not requested.
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_custom_plan set jit = off as $$
 declare
     v_none constant uuid := '00000000-0000-0000-0000-000000000000';
@@ -82,8 +82,8 @@ left join devart.service_status s on s.id = u.service_id
 left join devart.agents a on a.id = u.agent_id
 left join devart.workflows w on w.id = u.workflow_id;
 
--- Tasks that do not count in task_cost_days: those of today, open ones, and those that were charged
--- or retried since. is_counted: it does, with other figures.
+-- The totals of the tasks that task_cost_days lacks or has outdated figures for: today's tasks,
+-- open ones, and those charged or retried since. is_counted marks the outdated ones.
 create or replace function devart_private.live_totals()
 returns table (
     task_id uuid, day date, kind text, spent_usd numeric, wasted_usd numeric, has_failed boolean,
@@ -129,8 +129,9 @@ set search_path = pg_catalog, pg_temp set plan_cache_mode = force_custom_plan se
     from live l left join devart.tasks t on t.id = l.task_id and l.status is null
 $$;
 
--- What tasks cost that were first charged on these days: so many of a kind cost about cost_usd
--- each. Exact for tasks of today; of others about the same are together (0130_costs.sql).
+-- The costs of the tasks first charged on these days. Each row stands for `tasks` tasks of one kind
+-- that cost about cost_usd each. Today's tasks are exact, and older ones are grouped into buckets
+-- of similar cost (0130_costs.sql).
 create or replace function devart_private.task_figures(p_since date, p_until date)
 returns table (
     kind text, cost_usd numeric, tasks bigint, failed bigint, spent_usd numeric, wasted_usd numeric
@@ -153,15 +154,15 @@ set search_path = pg_catalog, pg_temp as $$
     union all
     select l.kind, l.spent_usd, 1, l.has_failed::int, l.spent_usd, l.wasted_usd from live l
     union all
-    -- As they count there.
+    -- Subtracts the outdated figures that task_cost_days has for these tasks.
     select t.kind, t.spent_usd, -1, -(t.status = 'FAILED')::int, -t.spent_usd, -t.wasted_usd
     from live l join devart_private.task_totals t on t.task_id = l.task_id
     where l.is_counted
 $$;
 
--- What tasks of each kind cost that were first charged on these days, whenever they were charged
--- later: how many, in total, on average, the median and what 95 of 100 cost at most; how many of
--- 100 failed; and what failed and rescued attempts cost for nothing. The dearest kind first.
+-- Cost statistics by kind for the tasks first charged on these days, including their later charges:
+-- the count, total, average, median and p95, the percentage that failed, and the money wasted on
+-- failed and rescued attempts. The most expensive kind comes first.
 create or replace function devart.costs_by_kind(since date default null, until date default null)
 returns table (
     kind text, tasks bigint, total_usd numeric, average_usd numeric, p50_usd numeric,
@@ -195,10 +196,10 @@ $$;
 create or replace view devart.task_cost_summary with (security_invoker = true) as
 select c.* from devart.costs_by_kind() c;
 
--- What one task has cost so far: itself, all below it, each once, and both together; how much of
--- that failed and rescued attempts cost for nothing; and the task's own attempts: attempt (null: it
--- was charged outside of any), spent_usd, outcome (null: it lasts) and wasted_usd. No row when
--- there is no such task, or the caller may not see all of them.
+-- The cost of one task so far: its own, that of its descendants, the total, and the part wasted on
+-- failed and rescued attempts. attempts lists the task's own attempts, each with attempt (null for
+-- charges outside an attempt), spent_usd, outcome (null while it runs) and wasted_usd. Returns no
+-- row if the task does not exist or the caller may not see its project.
 create or replace function devart.task_costs(task_id uuid)
 returns table (
     kind text, own_usd numeric, children_usd numeric, total_usd numeric, wasted_usd numeric,

@@ -1,15 +1,16 @@
--- What services will have spent when their open window ends, if the coming hours are like the same
--- hours of the last seven days. (Views in devart, so that Grafana reads them, too.)
+-- Forecasts each service's spending at the end of its current window, assuming that each coming
+-- hour is like the same hour of the last week. The views are in devart so that Grafana can read
+-- them.
 
--- The open window of each service: one that has ended is over though no charge has opened the next
--- yet. since: from when on there is history of it, the last seven days at most; null: none.
+-- The current window of each service. An ended window counts as reset even if no charge has opened
+-- the next one yet. since is the start of the available history, at most seven days ago, or null.
 create or replace view devart.service_windows with (security_invoker = true) as
 select
     s.id as service_id, s.name as service, s.status, s.budget_usd, s.held_usd,
     case when s.window_end <= now() then 0 else s.spent_usd end as spent_usd,
     case
         when s.window_end is null or s.window_end > now() then s.window_end
-        -- The colon: as devart_private.zone, which readers may not call.
+        -- The colon has the same purpose as in devart_private.zone, which readers may not call.
         else (date_trunc(s.period::text, now() at time zone (':' || s.time_zone))
               + ('1 ' || s.period)::interval) at time zone (':' || s.time_zone)
     end as window_end,
@@ -21,8 +22,8 @@ left join lateral (
     select min(h.hour) as hour from devart.usage_hours h where h.service_id = s.id
 ) f on true;
 
--- Expected spending hour by hour, for up to 31 days: each hour of the last seven days comes again
--- every week. Where there is less history, its average comes every hour.
+-- The expected spending per hour, for up to 31 days. Each hour of the last seven days repeats
+-- weekly. With less history, the hourly average is used instead.
 create or replace view devart.expected_hours with (security_invoker = true) as
 with ends as (
     select w.service_id, w.since,
@@ -52,10 +53,11 @@ select h.service_id, h.hour, h.spent_usd * greatest(extract(epoch from
 from hours h
 where h.hour < h.until;
 
--- Of each service: expected_usd, what its open window will have come to (null: it has no end), and
--- by how much that may be off, as days differ so much (null: less than two days are known);
--- days_known: how many of the last seven days it is told by; exhausted_at: when its budget will be
--- spent, if that is before the window's end and within 31 days.
+-- The forecast for each service:
+-- - expected_usd: the total at the end of the window, or null if the budget never resets.
+-- - give_or_take_usd: its standard deviation, from the daily totals. Null with under two days.
+-- - days_known: the days of history used, at most seven.
+-- - exhausted_at: when the budget runs out, if that is within the window and within 31 days.
 create or replace view devart.spending_forecast with (security_invoker = true) as
 with expected as (
     select e.service_id, e.hour, e.expected_usd,

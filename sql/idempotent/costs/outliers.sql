@@ -1,10 +1,10 @@
--- Tasks that cost far more than others of their kind in their project. What is usual is native:
--- pg_devart/core/src/outlier.rs.
+-- Flags tasks that cost far more than others of their kind in their project. The statistics are
+-- computed in pg_devart/core/src/outlier.rs.
 
 drop function if exists devart_private.ended_costs(text, devart_private.task_totals[]);
 
--- What tasks of a kind have cost that ended in the last 30 days, the latest 10,000. p_live: those
--- of which the totals do not know yet how they ended, or all that they cost.
+-- The totals of the latest 10,000 tasks of a kind that finished in the last 30 days. p_live has
+-- current figures for the tasks whose outcome or full cost is not in task_totals yet.
 create or replace function devart_private.ended_costs(
     p_project_id uuid, p_kind text, p_live devart_private.task_totals[]
 )
@@ -22,11 +22,11 @@ set search_path = pg_catalog, pg_temp as $$
     order by e.ended_at desc limit 10000
 $$;
 
--- Compares these costs with each other, as outlier_method and outlier_detection_stddev say, and
--- keeps in devart.task_flags which tasks stand out, of all (p_all) or those not judged before. One
--- that does so no more, since its cost was corrected, is flagged no more; one that a person
--- unflagged stays so. Fewer than 20 say nothing yet, and are judged when there are more. Returns
--- how many are new.
+-- Finds the outliers of a kind, using the settings outlier_method and outlier_detection_stddev, and
+-- records them in devart.task_flags. It judges all tasks if p_all, and otherwise only the new ones.
+-- A flag ends if the task is no longer an outlier, for example after a correction. A task that a
+-- user unflagged stays unflagged. With fewer than 20 tasks, it waits for more. Returns the number
+-- of new flags.
 create or replace function devart_private.judge_costs(
     p_project_id uuid, p_kind text, p_all boolean, p_live devart_private.task_totals[]
 )
@@ -75,7 +75,8 @@ begin
 end
 $$;
 
--- Tells people of tasks of a kind that were just flagged: how many, and the dearest of them.
+-- Sends one alert about the newly flagged tasks of a kind, with their count and the most expensive
+-- one.
 create or replace function devart_private.tell_of_outliers(p_kind text, p_task_ids uuid[])
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -89,7 +90,7 @@ set search_path = pg_catalog, pg_temp as $$
     limit 1
 $$;
 
--- Lets these tasks say what devart.task_flags does. Those that somebody has locked come later.
+-- Copies the flags from devart.task_flags to these tasks. Locked tasks are left for a later call.
 create or replace function devart_private.mark_flagged_tasks(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -122,8 +123,8 @@ begin
 end
 $$;
 
--- Judges tasks that have ended since, at most once in a minute: what is usual is told by all of
--- their kind. Returns how many are new.
+-- Judges the newly finished tasks of up to p_kinds kinds. It runs at most once a minute, because it
+-- reads all recent tasks of each kind. Returns the number of new flags.
 create or replace function devart_private.flag_new_outliers(p_kinds int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -145,7 +146,7 @@ begin
               and t.ended_at > now() - interval '30 days'
             group by t.project_id, t.kind
         ) n
-        -- Those of which there are enough to say what is usual.
+        -- Only kinds with at least 20 tasks, the minimum for the statistics.
         where exists (
             select from devart_private.task_totals o
             where o.project_id = n.project_id and o.kind = n.kind and o.status is not null
@@ -157,10 +158,10 @@ begin
 end
 $$;
 
--- Flags tasks that cost far more than others of their kind: more than the mean of its tasks of the
--- last 30 days plus outlier_detection_stddev standard deviations (outlier_method mad: median and
--- median absolute deviation). maintain() does so with what has ended since, once a minute; this
--- looks at all 30 days again, as after a change of the settings. Returns how many are new.
+-- Flags the tasks whose cost exceeds the 30-day mean of their kind by more than
+-- outlier_detection_stddev standard deviations. With outlier_method mad, it uses the median and the
+-- median absolute deviation. maintain() judges newly finished tasks once a minute. This function
+-- judges all 30 days again, for example after the settings change. Returns the number of new flags.
 -- Errors: 42501 not a supervisor.
 create or replace function devart.flag_costly_tasks()
 returns int language plpgsql security definer
@@ -191,9 +192,10 @@ begin
 end
 $$;
 
--- Says that a task's cost is as it should be: it is flagged no more, and not again for this.
--- reason: 1 to 1000 characters, kept beside the figures.
--- Errors: P0002 no such task, 55000 it is not flagged, 22023 reason, 42501 not a supervisor.
+-- Accepts a task's cost as expected: clears its flag and keeps it from being flagged again. reason
+-- (1 to 1000 characters) is stored with the flag.
+-- Errors: P0002 no such task, 55000 it is not flagged, 22023 invalid reason, 42501 not a
+-- supervisor.
 create or replace function devart.unflag_task(task_id uuid, reason text)
 returns devart.tasks language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

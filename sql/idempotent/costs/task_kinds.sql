@@ -1,8 +1,8 @@
--- The kind of a task: what its costs are compared by, and what people read beside them.
+-- The kind of a task: the label by which costs are grouped, compared and displayed.
 
--- Its workflow and template, as "release/test"; without them what it requires, as "code-review"; or
--- "any", as any agent may take it. As long as an index can hold. And the workflow that it belongs
--- to, by its own run or one above it.
+-- The kind is the workflow and template, such as "release/test". Otherwise it is the required
+-- capabilities, such as "code-review", or "any" if there are none. Long names are shortened to fit
+-- in an index. workflow_id comes from the task's own run or from an ancestor's.
 create or replace view devart_private.task_kinds as
 select
     t.id as task_id, coalesce(w.id, r.workflow_id) as workflow_id,

@@ -1,9 +1,9 @@
--- What each task has cost: open until it has ended, then counted for good on the day of its first
--- charge.
+-- The total cost of each task. A total is open until the task finishes, and is then counted on the
+-- day of its first charge.
 
--- What each attempt of a task cost, how it ended (null: it lasts), and how much of that was for
--- nothing: all that a failed or rescued attempt spent, except for its saved steps and the model
--- calls that a later attempt replayed. If the task failed permanently, these count too.
+-- Each attempt's cost, its outcome (null while it runs) and its wasted cost. A failed or rescued
+-- attempt wastes all of its spending, except for saved steps and for model calls that a later
+-- attempt replayed. If the task failed permanently, those are wasted too.
 create or replace function devart_private.attempt_costs(p_task_id uuid)
 returns table (attempt int, spent_usd numeric, outcome text, wasted_usd numeric)
 language sql stable
@@ -29,7 +29,7 @@ set search_path = pg_catalog, pg_temp as $$
     ), outcomes as (
         select s.*, case
             when e.to_status in ('SCHEDULED', 'FAILED') then 'failed'
-            -- Returned by its agent it would have none.
+            -- A task that its agent returned has no error.
             when e.to_status = 'TODO' and e.has_error then 'rescued'
             when e.to_status = 'TODO' then 'returned'
             when e.to_status in ('WAITING', 'AWAITING_APPROVAL') then 'waits'
@@ -46,14 +46,14 @@ set search_path = pg_catalog, pg_temp as $$
     from outcomes o
 $$;
 
--- What failed and rescued attempts of a task have cost for nothing.
+-- The money wasted on a task's failed and rescued attempts.
 create or replace function devart_private.wasted_on(p_task_id uuid)
 returns numeric language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce(sum(a.wasted_usd), 0) from devart_private.attempt_costs(p_task_id) a
 $$;
 
--- Lets these tasks count in task_cost_days (p_sign 1) or no more (-1).
+-- Adds these tasks to task_cost_days (p_sign 1) or subtracts them (p_sign -1).
 create or replace function devart_private.count_tasks(p_task_ids uuid[], p_sign int)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -74,8 +74,9 @@ set search_path = pg_catalog, pg_temp as $$
             wasted_usd = d.wasted_usd + excluded.wasted_usd
 $$;
 
--- Adds new rows of the ledger to their tasks. One that had ended is open again: it costs something
--- else now, and may have been retried. One that was forgotten stays so, lest it counts twice.
+-- Adds new ledger rows to their tasks' totals. A closed total is reopened, since its cost has
+-- changed and the task may have been retried. A total that forget_totals deleted is not recreated,
+-- which would count the task twice.
 create or replace function devart_private.add_to_tasks(p_after uuid, p_to uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -88,7 +89,7 @@ begin
     insert into devart_private.task_totals as t (task_id, day, kind, spent_usd, project_id)
     select c.task_id, c.day, c.kind, c.spent_usd, c.project_id
     from devart_private.task_costs_between(p_after, p_to) c
-    -- Values, not "exists", which may read the whole ledger once instead of a few of its rows.
+    -- Scalar subqueries force index lookups. With "exists", the planner may scan the whole ledger.
     where (select k.task_id from devart_private.task_totals k where k.task_id = c.task_id)
               is not null
        or (select e.id from devart.charges e
@@ -101,8 +102,8 @@ begin
 end
 $$;
 
--- Opens the totals of at most p_limit tasks that were retried: from their saved steps they may go
--- on without any charge. Returns how many it has looked at.
+-- Reopens the totals of at most p_limit retried tasks, which can finish from their saved steps
+-- without a new charge. Returns how many it processed.
 create or replace function devart_private.reopen_totals(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -128,7 +129,7 @@ begin
 end
 $$;
 
--- Closes what these tasks have cost, which have ended or are gone.
+-- Closes the totals of these finished or deleted tasks.
 create or replace function devart_private.close_totals_of(p_task_ids uuid[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -139,13 +140,13 @@ begin
         select o.task_id, coalesce(t.status, 'CANCELLED') as status,
                coalesce(t.finished_at, now()) as ended_at,
                t.attempt > 1 or t.retry_count > 0 or t.status = 'FAILED' as may_have_wasted,
-               -- Once more from the ledger: see recount_day.
+               -- Summed from the ledger again, for the same reason as in recount_day.
                (select sum(c.amount_usd) from devart.charges c
                 where c.task_id = t.id and c.id <= v_summed_up_to
                   and c.kind in ('settle', 'overage', 'adjustment')) as spent_usd
         from devart_private.task_totals o left join devart.tasks t on t.id = o.task_id
         where o.task_id = any (p_task_ids) and o.status is null
-          -- One that was retried meanwhile stays open.
+          -- A task that was retried in the meantime stays open.
           and coalesce(t.status in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED'), true)
     )
     update devart_private.task_totals o
@@ -156,8 +157,8 @@ begin
 end
 $$;
 
--- Closes those of all tasks that have ended. It looks through all that are open, so not more often
--- than p_every.
+-- Closes the totals of up to p_limit finished tasks. It scans all open totals, so it runs at most
+-- once per p_every unless the batch was full.
 create or replace function devart_private.close_totals(
     p_limit int, p_every interval default '10 seconds'
 )
@@ -187,7 +188,7 @@ begin
 end
 $$;
 
--- Lets tasks of past days count in task_cost_days when they have ended.
+-- Adds the closed totals of past days to task_cost_days.
 create or replace function devart_private.fold_totals(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -206,8 +207,8 @@ begin
 end
 $$;
 
--- Forgets single tasks that ended three months ago: outliers are sought among later ones, and days
--- have their sums.
+-- Deletes the totals of tasks that finished more than 90 days ago. Outlier detection uses only
+-- newer ones, and task_cost_days keeps the sums.
 create or replace function devart_private.forget_totals(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off

@@ -1,6 +1,6 @@
 -- What remains of a deleted task: its history, an audit entry, and its approvals without text.
 
--- A row of an audit entry, with nothing that a customer or an agent wrote.
+-- Strips the content that a customer or an agent wrote from a row in an audit entry.
 create or replace function devart_private.audited_without_content(p_table text, p_row jsonb)
 returns jsonb language sql stable strict
 set search_path = pg_catalog, pg_temp as $$
@@ -22,7 +22,8 @@ begin
 end
 $$;
 
--- Lets a later erasure of the task find what its deletion cuts off from it.
+-- Records a task's children, next conversation turn and events before it is deleted, so that a
+-- later erasure of the task can still find them.
 create or replace function devart_private.remember_task_copies()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -46,7 +47,8 @@ $$;
 create or replace trigger tasks_remember_copies before delete on devart.tasks
     for each row execute function devart_private.remember_task_copies();
 
--- customer_scope_id lets an erasure of the customer find the task's history.
+-- Writes an audit entry for each task that a user deletes, clears the text of its approvals, and
+-- deletes its alerts. customer_scope_id lets an erasure of the customer find the task's history.
 create or replace function devart_private.audit_deleted_tasks()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

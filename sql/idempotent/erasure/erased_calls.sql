@@ -14,8 +14,8 @@ set search_path = pg_catalog, pg_temp as $$
     where r.call_id = p_call_id and length(q[1]) >= 22
 $$;
 
--- Those of the calls that sent the erased call's last message again, for the same caller. A short
--- message counts only after the same earlier messages.
+-- Returns the calls among p_call_ids in which the same caller resent the erased call's last
+-- message. A short message matches only if the earlier messages match too.
 create or replace function devart_private.calls_repeating(
     p_erasure devart_private.erasures, p_call_ids uuid[]
 )
@@ -106,7 +106,7 @@ exception when raise_exception then
 end
 $$;
 
--- Keeps the messages that these calls, which stay, have in common with erased ones.
+-- Removes from erased_messages the messages that these retained calls also use.
 create or replace function devart_private.keep_messages_of(p_erasure_id uuid, p_call_ids uuid[])
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -119,7 +119,7 @@ set search_path = pg_catalog, pg_temp as $$
     where (e.digest, e.day, e.owner_id, e.erasure_id) = (m.digest, m.day, m.owner_id, p_erasure_id)
 $$;
 
--- Deletes one batch. Returns whether none is left.
+-- Deletes one batch of the listed messages. Returns whether none are left.
 create or replace function devart_private.delete_erased_messages(p_erasure_id uuid)
 returns boolean language sql
 set search_path = pg_catalog, pg_temp as $$

@@ -12,7 +12,8 @@ set search_path = pg_catalog, pg_temp as $$
     on conflict do nothing
 $$;
 
--- Keeps these tags, which calls that stay have too, unless one is the erasure's subject.
+-- Exempts these tags from aliasing because retained calls use them too. The erasure's own subject
+-- is never exempt.
 create or replace function devart_private.keep_shared_tags(
     p_erasure devart_private.erasures, p_tags jsonb[]
 )

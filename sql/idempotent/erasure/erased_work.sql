@@ -19,7 +19,7 @@ begin
 end
 $$;
 
--- p_ids: tasks or runs. Returns whether any was open.
+-- Cancels these tasks or runs. Returns whether any of them was unfinished.
 create or replace function devart_private.cancel_erased(p_ids uuid[])
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -79,12 +79,12 @@ set search_path = pg_catalog, pg_temp as $$
     on conflict do nothing
 $$;
 
--- Some of the tasks may have been deleted before.
+-- Deletes these tasks and clears the text of their charges. Some may already have been deleted.
 create or replace function devart_private.erase_tasks(p_ids uuid[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    -- Reports read the customer and the user from the task, so its charges take them over.
+    -- Reports read the customer and the user from the task, so copy both to its charges first.
     perform devart_private.change_all_months('charges', $sql$
         update %s c
         set idempotency_key = null, reason = null,
@@ -112,7 +112,7 @@ begin
 end
 $$;
 
--- Removes what other rows say about these tasks or runs.
+-- Deletes the recorded maintenance errors and the stops of these tasks or runs.
 create or replace function devart_private.erase_remarks(p_ids uuid[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -126,7 +126,7 @@ end
 $$;
 
 -- Erases one batch of calls, sandboxes, tasks or runs. Returns whether nothing was left.
--- Errors: 55006 it has to wait.
+-- Errors: 55006 the erasure must wait for running work.
 create or replace function devart_private.erase_work(p_erasure devart_private.erasures)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$

@@ -112,7 +112,7 @@ begin
      'devart.charges', 'id', 'true', format($sql$
         select devart_private.keep_shared_tags($1, array_agg(distinct r.tags)) from {source} r
         where {batch} and %s and r.tags is not null and not %s$sql$, v_project, v_erased_charge)),
-    -- Holds before charges, which copy their tags.
+    -- Holds come before charges, because a new charge copies the tags of its hold.
     ('holds', v_has_tags or v_kind <> 'retention' and p_erasure.counts ? 'tasks', 'devart.holds',
      'id', 'true', format($sql$
         update {source} r set tags = %s, usage = devart_private.usage_without_text(r.usage)
@@ -159,7 +159,7 @@ begin
     ('alerts', v_has_ids, 'devart.alerts', 'id', 'true', $sql$
         delete from {source} r
         where {batch} and devart_private.mentions_erased(($1).id, r.payload)$sql$),
-    -- What is left for GitHub concludes the check runs of cancelled work.
+    -- GitHub rows stay, because they conclude the check runs of the cancelled work.
     ('outbox', v_has_ids, 'devart_private.outbox', 'id', 'true', $sql$
         delete from {source} r where {batch} and r.topic not like 'github.%'
           and devart_private.mentions_erased(($1).id, r.payload)$sql$),
@@ -168,7 +168,7 @@ begin
         where {batch} and devart_private.mentions_erased(($1).id, case
             -- A task's message is about that task, although it names its parent and its run.
             when r.type like 'task.%' then r.data -> 'task_id' else r.data end)$sql$),
-    -- A view belongs to no project, so it goes only if the subject was found in this one.
+    -- A view belongs to no project, so it is deleted only if the subject was found in this one.
     ('saved views', v_kind <> 'retention' and p_erasure.counts - 'budgets' <> '{}',
      'devart_private.saved_views', 'id', 'true', $sql$
         delete from {source} r

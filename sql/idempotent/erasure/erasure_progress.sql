@@ -44,8 +44,8 @@ begin
 end
 $$;
 
--- Runs batches for about p_time. Returns whether the last pass has ended. It gives way to every
--- lock, so that it neither deadlocks with other work nor holds it up.
+-- Runs batches for about p_time. Returns whether the last pass has ended. A short lock_timeout
+-- keeps it from deadlocking with other work or delaying it.
 create or replace function devart_private.run_erasure(
     p_erasure_id uuid, p_time interval, p_is_preview boolean
 )
@@ -108,7 +108,7 @@ begin
 end
 $$;
 
--- The step of maintain(). Unfinished erasures take turns. Returns how many had one.
+-- The step of maintain() that advances erasures, which take turns. Returns 1 if it ran one, else 0.
 create or replace function devart_private.continue_erasures()
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$

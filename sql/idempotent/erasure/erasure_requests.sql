@@ -130,7 +130,8 @@ begin
 end
 $$;
 
--- records, such as budgets and ledger entries, appear only if there is no task or call to count.
+-- The counts to report. The count `records`, such as budgets and ledger entries, appears only if
+-- there is no task or call to count.
 create or replace function devart_private.erasure_counts(p_counts jsonb)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -139,8 +140,8 @@ set search_path = pg_catalog, pg_temp as $$
     where k <> 'records' or p_counts - 'budgets' - k = '{}' and p_counts ? k
 $$;
 
--- What the admin may have meant by a customer or a tag that matches nothing. It reads only the
--- latest tasks and calls.
+-- Suggests similar customers or tags when the given one matches nothing. It reads only the latest
+-- tasks and calls.
 create or replace function devart_private.erasure_suggestions(p_erasure devart_private.erasures)
 returns text[] language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -209,7 +210,7 @@ exception when raise_exception then
 end
 $$;
 
--- Errors: 22023, 42501, P0002.
+-- Requests an erasure, which maintain() then runs, and returns its id. Errors: 22023, 42501, P0002.
 create or replace function devart.erase(
     customer text default null, task text default null, call text default null,
     user_email text default null, tag text default null, keep_tags boolean default false
@@ -229,7 +230,7 @@ begin
 end
 $$;
 
--- Errors: 42501.
+-- Lists the current project's erasures, newest first. Errors: 42501.
 create or replace function devart.erasures()
 returns table (
     id uuid, kind text, requested_by text, created_at timestamptz, finished_at timestamptz,

@@ -1,6 +1,6 @@
 -- Finds the tasks, runs and calls that an erasure covers (docs/design/stored-messages.md).
 
--- Returns how many of the ids are new.
+-- Adds ids to an erasure, and returns how many of them are new.
 create or replace function devart_private.note_erased(
     p_erasure_id uuid, p_kind text, p_ids uuid[], p_stage text default 'found'
 )
@@ -105,7 +105,8 @@ begin
 end
 $$;
 
--- Null for an event without a key, which is meant for any task.
+-- Identifies an event by its name and key. Null for an event without a key, which is meant for any
+-- task.
 create or replace function devart_private.event_digest(p_name text, p_key text)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -166,7 +167,7 @@ begin
 end
 $$;
 
--- Follows one batch. Returns whether nothing was left to follow.
+-- Adds the copies and records of one batch of tasks and runs. Returns whether nothing was left.
 create or replace function devart_private.follow_erased(p_erasure_id uuid)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$

@@ -1,6 +1,7 @@
--- Which deployment gets a call: weights, cool-downs, and pins that keep a conversation in place.
+-- Chooses the deployment for a call, by weights, cool-downs, and pins that keep a conversation on
+-- one deployment.
 
--- The key of a pin. p_owner_id: whose conversation or response p_digest identifies.
+-- The key of a pin. p_owner_id owns the conversation or response that p_digest identifies.
 create or replace function devart_private.pin_digest(
     p_model_id uuid, p_owner_id uuid, p_digest uuid
 )
@@ -35,12 +36,13 @@ $$;
 
 -- The deployments of p_model to try, in order: the pinned one, the other healthy ones by weight,
 -- and as a last resort those that cool down after an error. Their providers are of p_kind.
--- p_conversation: the digests of services/gateway/src/conversation.rs. A test tries all.
---
--- is_usable: the gateway can call some deployment. pin: what a success pins. pinned_id: where the
--- conversation is. is_bound: it continues a response that no other provider has. retry_after: the
--- seconds until a deployment that is left out after a 429 returns. has_several: the result can
--- differ from call to call.
+-- p_conversation has the digests of services/gateway/src/conversation.rs. A model test tries all.
+-- - is_usable: the gateway can call at least one deployment.
+-- - pin: the digest to pin if the call succeeds.
+-- - pinned_id: the deployment that the conversation is pinned to.
+-- - is_bound: the call continues a response that no other provider has.
+-- - retry_after: the seconds until a deployment that was skipped after a 429 is available.
+-- - has_several: the model has several deployments, so the result can differ between calls.
 create or replace function devart_private.deployments_to_try(
     p_call devart.model_calls, p_model devart.models, p_kinds jsonb, p_kind jsonb, p_failed uuid[],
     p_conversation jsonb,
@@ -70,7 +72,7 @@ begin
 
     v_opening := devart_private.pin_digest(
         p_model.id, v_caller_id, (p_conversation ->> 'opening')::uuid);
-    -- Parallel calls that have no pin yet agree, since they draw from the same seed.
+    -- Parallel calls without a pin choose the same deployment, since they draw from the same seed.
     v_work_id := devart_private.pinned_work(p_call.task_id);
     v_seed := coalesce(
         devart_private.pin_digest(
@@ -86,7 +88,8 @@ begin
         -- An unknown response dates from when the primary deployment was the only one.
         v_provider := case when p_kinds -> v_provider = p_kind then v_provider end;
     elsif v_work_id is not null then
-        -- A task that has used its prompt_cache_key stays when others with that key move.
+        -- A task that has used its prompt_cache_key keeps its deployment, even if other tasks with
+        -- that key move.
         pinned_id := coalesce(
             (devart_private.pinned_deployment(
                 devart_private.pin_digest(p_model.id, v_work_id, v_seed))).id,

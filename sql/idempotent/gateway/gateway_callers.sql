@@ -1,6 +1,6 @@
--- Who calls the gateway: a gateway key, an agent with its key, or a task with a token that lasts as
--- long as its lease. A token is derived from the lease, so nothing is stored and no sidecar holds a
--- secret.
+-- Authenticates the gateway's callers: a gateway key, an agent with its API key, or a task with a
+-- token that lasts as long as its lease. A token is derived from the lease, so nothing is stored
+-- and no sidecar holds a secret.
 
 create or replace function devart_private.gateway_token_secret(p_sealed_lease uuid)
 returns bytea language plpgsql stable
@@ -12,8 +12,8 @@ begin
 end
 $$;
 
--- The key with which a task calls the gateway. It is valid until the lease ends, and for nothing
--- else. Errors: 55P03 not the current lease, 42501 the caller does not work on the task.
+-- Returns the token with which a task calls the gateway. It is valid only there, and only until the
+-- lease ends. Errors: 55P03 not the current lease, 42501 the caller does not work on the task.
 create or replace function devart.gateway_token(task_id uuid, lease_token uuid)
 returns text language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -68,7 +68,8 @@ begin
 end
 $$;
 
--- Without a search_path of its own, so that Postgres inlines it and reads only these columns.
+-- Whether p_secret is the task's valid token. It sets no search_path, so that Postgres inlines it
+-- and reads only these columns.
 create or replace function devart_private.token_opens(p_task devart.tasks, p_secret bytea)
 returns boolean language sql as $$
     select (p_task.status = 'IN_PROGRESS' and p_task.agent_id is not null
@@ -77,9 +78,10 @@ returns boolean language sql as $$
 $$;
 
 -- Authenticates a task token (p_task_id and its secret), or an agent key or gateway key (p_key_id
--- and its SHA-256). project_id is null if it is not valid now. role: that of a personal key's
--- owner. refusal: why a valid key may call nothing. Locks the task, which comes first in the lock
--- order. With p_skip_locked, the token of a task that is locked already is not accepted.
+-- and its SHA-256). project_id is null if the credential is not valid. role is that of a personal
+-- key's owner. refusal explains why a valid key may call nothing. Locks the task, which comes first
+-- in the lock order. With p_skip_locked, the token of a task that is already locked is not
+-- accepted.
 drop function if exists devart_private.gateway_caller(uuid, text, bytea),
     devart_private.gateway_caller(uuid, text, bytea, boolean);
 create or replace function devart_private.gateway_caller(
@@ -150,7 +152,8 @@ begin
 end
 $$;
 
--- Writes at most once a minute and never waits, so that calls do not queue on their key.
+-- Updates a key's last_used_at. It writes at most once a minute and never waits, so that calls do
+-- not queue on their key.
 create or replace function devart_private.note_key_use(p_key_id uuid)
 returns void language plpgsql strict
 set search_path = pg_catalog, pg_temp as $$
@@ -179,7 +182,8 @@ begin
 end
 $$;
 
--- The verdict on an authenticated caller who may not call p_model, or null. Notes the use of a key.
+-- Returns a refusal if the authenticated caller may not call p_model, or null. Also records the use
+-- of a gateway key.
 create or replace function devart_private.caller_refusal(
     p_project_id uuid, p_agent_id uuid, p_key_id uuid, p_models text[], p_key_refusal text,
     p_model text
@@ -246,7 +250,7 @@ begin
             'upstream', case when strpos(d.upstream, '*') > 0 then n.name else d.upstream end
         ) order by n.name), '[]')
         from devart.models m join devart.service_registry s on s.id = m.id
-        -- Tokens are counted at a deployment that works.
+        -- For a single model, prefer a healthy deployment, since it is used to count tokens.
         cross join lateral (
             select o.provider, o.upstream from devart.model_deployments o where o.model_id = m.id
             order by p_name is not null and coalesce(o.failures > 0, false),

@@ -21,8 +21,8 @@ begin
 end
 $$;
 
--- The prices on a day, out of a list in which the last one whose constraint holds applies. Of those
--- that depend on the time of day, the highest.
+-- The prices on a day. The last entry of the list whose constraint holds applies. If prices depend
+-- on the time of day, the highest is used.
 create or replace function devart_private.genai_prices_on(p_conditions jsonb, p_day date)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -65,7 +65,8 @@ set search_path = pg_catalog, pg_temp as $$
     having p_prices ->> 'input_mtok' is not null and (select count(*) from thresholds) <= 1
 $$;
 
--- A model's columns today, with the changes that are announced. Null as genai_price_columns.
+-- A model's catalog columns for today, with its announced price changes. Returns null in the same
+-- cases as genai_price_columns.
 create or replace function devart_private.genai_columns(p_model jsonb)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$

@@ -19,7 +19,7 @@ begin
 end
 $$;
 
--- A deleted task takes its requests and responses along. Its calls stay, as its charges do.
+-- Deletes the stored requests and responses of deleted tasks. Their calls and charges stay.
 create or replace function devart_private.forget_bodies_of_tasks()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -46,8 +46,8 @@ create or replace trigger tasks_forget_model_bodies after delete on devart.tasks
     for each statement execute function devart_private.forget_bodies_of_tasks();
 
 -- Deletes the messages that only deleted tasks of a conversation used. A transaction that stores
--- messages either locks the conversation's rows of message_sweeps, or began before they existed and
--- is awaited. Returns the number of those rows that it has tried.
+-- messages either locks the conversation's rows of message_sweeps, or began before they existed, in
+-- which case this function waits for it. Returns the number of message_sweeps rows that it tried.
 create or replace function devart_private.sweep_messages(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set lock_timeout = '100ms' as $$
@@ -107,7 +107,7 @@ begin
         where o.call_id < devart_private.first_id_at(v_day::timestamp at time zone 'UTC')
         order by o.call_id limit p_limit));
     get diagnostics v_bodies = row_count;
-    -- Only when no body refers to them any more.
+    -- Messages are deleted only after all old bodies, which refer to them.
     if v_bodies < p_limit then
         delete from devart_private.model_messages m where m.ctid = any (array(
             select o.ctid from devart_private.model_messages o

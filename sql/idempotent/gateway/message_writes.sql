@@ -1,4 +1,4 @@
--- Stores the requests of model calls as parts that they share (docs/design/stored-messages.md).
+-- Stores the requests of model calls as parts that calls share (docs/design/stored-messages.md).
 
 -- The part of a message's key that comes from a call.
 create or replace function devart_private.message_owner(
@@ -17,7 +17,8 @@ begin
 end
 $$;
 
--- While this is false, a stored group has all of its parts.
+-- Whether a sweep or an erasure is deleting this owner's messages. If not, every stored group has
+-- all of its parts.
 create or replace function devart_private.is_deleting_messages(p_day date, p_owner_id uuid)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -117,7 +118,8 @@ begin
         end if;
     end loop;
     if v_is_deleting then
-        -- Takes back the parts that an erasure is about to delete.
+        -- Removes the parts that these calls use from erased_messages, so that the erasure keeps
+        -- them.
         delete from devart_private.erased_messages e where e.ctid = any (array(
             select o.ctid from unnest(v_places, p_digests) as p (place, digest)
             join devart_private.erased_messages o
@@ -125,7 +127,7 @@ begin
             order by o.digest, o.day, o.owner_id, o.erasure_id for update of o));
     end if;
     begin
-        -- pglz is several times slower, and usually gives up on prose.
+        -- pglz is several times slower than lz4, and usually fails to compress prose.
         set local default_toast_compression = lz4;
     exception when invalid_parameter_value then
         -- This server was built without lz4.
@@ -140,7 +142,7 @@ begin
         from unnest(v_places, p_digests) with ordinality as p (place, digest, n)
         where v_owners[p.place] is not null
     ),
-    -- Always in the same order, so that transactions that share parts cannot deadlock.
+    -- Inserts in a fixed order, so that transactions that share parts cannot deadlock.
     messages as (
         insert into devart_private.model_messages (day, owner_id, digest, content, parts)
         select v_days[p.place], v_owners[p.place], p.digest, p_parts[p.n], p_groups[p.n]::uuid[]

@@ -15,7 +15,8 @@ begin
 end
 $$;
 
--- A provider's error, unless it is about an invalid request: those can quote the prompt.
+-- Returns a provider's error, or a generic text for an invalid request, whose error can quote the
+-- prompt.
 create or replace function devart_private.error_without_prompt(p_status_code int, p_error text)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -32,7 +33,7 @@ select b.call_id, b.day,
     coalesce(b.message_parts, array[b.messages]) as messages, b.member_parts is null as is_chained
 from devart_private.model_bodies b join devart.model_calls c on c.id = b.call_id;
 
--- The parts with a text that a list stands for, first to last.
+-- Expands the groups or the chain in a list into the digests of its text parts, in order.
 create or replace function devart_private.expand_parts(
     p_request devart_private.stored_requests, p_list uuid[]
 )
@@ -150,10 +151,10 @@ begin
 end
 $$;
 
--- The request and response of a model call, for a caller who may read prompts; of a replayed call,
--- those of the original. The response is in the route's non-streamed format. known_messages: how
--- many of the request's first messages an earlier call had already. No row while the call runs, if
--- record_model_bodies was off, or after retention_days_model_bodies.
+-- Returns the request and response of a model call, if the caller may read prompts. For a replayed
+-- call, it returns those of the original. The response is in the route's non-streamed format.
+-- known_messages is the number of leading messages that an earlier call had already sent. There is
+-- no row while the call runs, if record_model_bodies was off, or after retention_days_model_bodies.
 create or replace function devart.model_call_bodies(call_id uuid)
 returns table (request json, response json, known_messages int)
 language plpgsql stable security definer

@@ -1,5 +1,5 @@
--- Admitting many model calls in one transaction (docs/design/gateway.md). A batch refuses
--- nothing: what it cannot admit as asked is left to begin_model_call.
+-- Admits many model calls in one transaction (docs/design/gateway.md). A batch never refuses a
+-- call: it leaves any call that it cannot admit as requested to begin_model_call.
 
 -- Makes a batch give up on a lock that may concern only one of its calls. The gateway then repeats
 -- each call alone. This is below the default deadlock_timeout, so the batch yields first.
@@ -27,7 +27,8 @@ begin
 end
 $$;
 
--- Holds money for the calls that every budget affords, records them, and returns their places.
+-- Holds money for the calls that fit all of their budgets, records them, and returns their
+-- positions in the batch.
 create or replace function devart_private.hold_planned_calls(
     p_plans devart_private.planned_call[], p_hold_seconds float8
 )
@@ -83,7 +84,8 @@ end
 $$;
 
 -- Admits or replays requests. Each has the arguments and options of begin_model_call by name.
--- Returns a verdict for each, in the same order: admitted, replay, or null to ask begin_model_call.
+-- Returns a verdict for each, in the same order: admitted, replay, or null if the gateway must call
+-- begin_model_call.
 create or replace function devart_private.begin_model_calls(
     p_requests jsonb, p_kinds jsonb, p_hold_seconds float8
 )
@@ -161,7 +163,7 @@ begin
             continue when v_plan.verdict is not null;
         end if;
 
-        -- The calls of this batch are not counted yet.
+        -- calls_left does not include the calls planned in this batch.
         continue when v_limits_calls and v_call.task_id is not null
             and devart_private.calls_left(v_call) <= cardinality(v_plans);
         if v_call.customer is not null then

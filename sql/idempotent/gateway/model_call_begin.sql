@@ -57,17 +57,17 @@ begin
         p_call.request_digest, p_outcome, 0, p_error, p_call.project_id, p_call.key_id,
         p_call.user_id, p_call.tags, p_call.turn, p_call.customer
     );
-    -- Those of tasks decide about replays.
+    -- A task's refused calls are all kept, because replay decisions depend on them.
     if p_call.task_id is null then
         perform devart_private.bound_refused_calls(v_id, coalesce(p_call.agent_id, p_call.key_id));
     end if;
 end
 $$;
 
--- Answers a call that no model admitted. A budget refusal is recorded, and the call's task waits
--- for approval as with dispatch_task. A task's call to a deferred model is recorded too, for
--- last_suspect_attempt. p_has_unusable_fallback: a substitute has money that this call cannot use,
--- so the task must not resume because of it.
+-- Returns the verdict on a call that no model admitted. A budget refusal is recorded, and the
+-- call's task waits for approval as with dispatch_task. A task's call to a deferred model is
+-- recorded too, for last_suspect_attempt. p_has_unusable_fallback means that a fallback has budget
+-- that this call cannot use, so that budget must not resume the task.
 create or replace function devart_private.refuse_model_call(
     p_call devart.model_calls, p_refusal jsonb, p_has_unusable_fallback boolean
 )
@@ -119,7 +119,7 @@ begin
 end
 $$;
 
--- In tokens. It is assumed for a model whose limit is unknown.
+-- The model's maximum output in tokens, or an assumed value if it is unknown.
 create or replace function devart_private.longest_reply(p_model devart.models)
 returns int language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -138,7 +138,8 @@ begin
 end
 $$;
 
--- The cap of a call whose budgets are ample, or null if it needs none. p_most is the client's.
+-- The output cap of a call whose budgets are ample, or null if it needs none. p_most is the
+-- client's cap.
 create or replace function devart_private.first_output_cap(
     p_model devart.models, p_route text, p_deployment_id uuid, p_input_tokens bigint, p_least int,
     p_most int, p_choices int
@@ -157,7 +158,7 @@ end
 $$;
 
 -- Holds money for a call to p_call.deployment_id, with the highest output cap that is affordable.
--- Answers as hold_within_limits, or with the verdict wait_for_holds.
+-- Returns the result of hold_within_limits, or the verdict wait_for_holds.
 create or replace function devart_private.hold_affordable_call(
     p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
     p_input_unit text, p_input_tokens bigint, p_least_output int, p_most_output int, p_choices int,
@@ -212,7 +213,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_drops_thinking boolean := false;
 begin
-    -- Only where the option has been accepted, since another model may refuse it.
+    -- Send the option only to a deployment that has accepted it, since another model may reject it.
     if p_call.task_id is not null and p_call.route = 'messages' then
         v_drops_thinking := exists (
             select from devart.model_calls c
@@ -234,25 +235,28 @@ begin
 end
 $$;
 
--- Decides about a request to the gateway. The first three arguments are those of gateway_caller.
--- p_input_unit, p_input_tokens: the estimated input. p_most_output: the client's cap, if any;
--- p_least_output: the lowest useful one; p_choices: how many replies it asks for. p_kinds: the
--- gateway's providers and their kinds. p_failed: deployments or models that have failed this call.
--- p_options: tiers (the service tiers that it asks for), tags, is_retry, conversation, turn,
--- offered, ticket (for release_unsent_calls), objects and other_models (that the request names),
--- test_of (the model whose test this is; it needs no key and has no fallback), and request (its
--- text after the verdict send_request, and otherwise null).
+-- Admits, replays or refuses a request to the gateway. The first three arguments are those of
+-- gateway_caller.
+-- - p_input_unit, p_input_tokens: the estimated input.
+-- - p_most_output: the client's output cap, if any. p_least_output: the lowest useful cap.
+-- - p_choices: the number of replies requested.
+-- - p_kinds: the gateway's providers and their kinds.
+-- - p_failed: the deployments or models that have already failed this call.
+-- - p_options: tiers (the requested service tiers), tags, is_retry, conversation, turn, offered,
+--   ticket (for release_unsent_calls), objects and other_models (that the request names), test_of
+--   (the model under test; a test needs no key and has no fallback), and request (its text after
+--   the verdict send_request, and otherwise null).
 --
--- Answers an object whose `verdict` is one of:
---   admitted           money is held: call_id, service_id, model, provider, upstream, output_cap
---                      (null: leave the request as it is), deployment_id, has_alternative (another
---                      deployment could take over), pin (for finish_model_call), drops_thinking
---                      (the task or the turn before it needed the option to drop thinking blocks)
---   replay             call_id, model, response, stream
---   wait_for_holds     ask again soon; only if p_may_wait, or after a lost race for a rate limit
---   wait_for_response  an identical call is still running, or a user is deciding: ask again soon
---   send_request       ask again with the request, which differs from the recorded one
---   refused            code, and for budgets what reserve_charge and dispatch_task answer
+-- Returns an object whose `verdict` is one of:
+-- - admitted: money is held. It has call_id, service_id, model, provider, upstream, output_cap
+--   (null: leave the request as it is), deployment_id, has_alternative (another deployment could
+--   take over), pin (for finish_model_call) and drops_thinking (the task or the turn before it
+--   needed the option to drop thinking blocks).
+-- - replay: it has call_id, model, response and stream.
+-- - wait_for_holds: retry soon. Only if p_may_wait, or after a lost race for a rate limit.
+-- - wait_for_response: retry soon. An identical call is still running, or a user is deciding.
+-- - send_request: retry with the request's text, which differs from the recorded one.
+-- - refused: it has code, and for budgets the fields that reserve_charge and dispatch_task return.
 drop function if exists devart_private.begin_model_call(
     uuid, text, bytea, text, text, boolean, uuid, text, bigint, int, int, int, jsonb, uuid[],
     boolean, float8);

@@ -1,8 +1,8 @@
 -- Model calls in flight, and their end: settling or releasing the hold, and completing the record.
 
--- Extends the holds of calls that are still running to p_hold_seconds from now, once half of that
--- has passed. Returns the calls whose response nobody will need: the task is cancelled or deleted,
--- or all work is stopped.
+-- Extends the holds of running calls to p_hold_seconds from now, once half of that time has passed.
+-- Returns the calls whose response is not needed any more, because the task is cancelled or
+-- deleted, or all work is stopped.
 create or replace function devart_private.renew_model_calls(p_ids uuid[], p_hold_seconds float8)
 returns uuid[] language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -57,7 +57,7 @@ begin
 end
 $$;
 
--- Defers a model whose provider answered 429, for no longer than an agent could.
+-- Defers a model whose provider returned 429, for at most max_agent_defer_seconds.
 create or replace function devart_private.defer_model(p_service_id uuid, p_seconds float8)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -76,7 +76,8 @@ begin
 end
 $$;
 
--- A call's error as its record shows it, which every member reads.
+-- The error text to store with a call. Every member can read it, so errors that can quote the
+-- prompt are replaced if prompts are restricted or not stored.
 create or replace function devart_private.recorded_error(p_call devart.model_calls, p_result jsonb)
 returns text language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -92,8 +93,8 @@ end
 $$;
 
 -- Completes the records of calls that are settled or released, and updates the health of their
--- deployments and models. The arrays have one element per call; p_settled has the answers of
--- settle_model_calls. p_balanced: the models that have several deployments.
+-- deployments and models. The arrays have one element per call, and p_settled has the results of
+-- settle_model_calls. p_balanced lists the models that have several deployments.
 create or replace function devart_private.record_model_calls(
     p_ids uuid[], p_usages jsonb[], p_results jsonb[], p_settled jsonb[], p_balanced uuid[]
 )
@@ -129,7 +130,7 @@ begin
         if v_call.partly_priced then
             perform devart_private.alert_unpriced(v_call, p_settled[v_at] -> 'unpriced');
         end if;
-        -- A further success of a deployment changes nothing.
+        -- Consecutive successes of a deployment need only one health update.
         continue when v_call.outcome = 'succeeded' and v_call.deployment_id = any (v_working);
         v_working := case when v_call.outcome = 'succeeded'
             then v_working || v_call.deployment_id else '{}' end;
@@ -192,7 +193,7 @@ begin
             c.task_id is not null and (
                 select true from devart.tasks t where t.id = c.task_id) is null as is_deleted
         from devart.model_calls c where c.id = any (p_ids)
-        -- The order in which pins are locked.
+        -- Sorted by pin, so that all transactions lock pins in the same order.
         order by p_results[array_position(p_ids, c.id)] ->> 'pin', c.id
     loop
         v_call := v_row.call;
@@ -240,7 +241,7 @@ begin
             v_settle_usages := v_settle_usages || coalesce(p_usages[v_at], '{"input_token": 0}');
         end if;
     end loop;
-    -- Before the settlement, which locks budgets that other calls wait for.
+    -- Bodies are stored before the settlement, which locks budgets that other calls wait for.
     if v_is_recording then
         perform devart_private.store_model_bodies(
             v_stored, p_ends, p_digests, p_parts, p_groups, p_nested, p_counts, p_responses,

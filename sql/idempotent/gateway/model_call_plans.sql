@@ -1,4 +1,4 @@
--- What the admission of one model call and that of a batch have in common.
+-- The admission steps that single model calls and batches share.
 
 -- Fills in p_call from its caller (a row of gateway_caller) and its request. The plan's verdict is
 -- a refusal if the caller may not name that customer or those stored objects, and otherwise null.

@@ -23,8 +23,9 @@ begin
 end
 $$;
 
--- A model as it serves the name p_asked: a pattern with the upstream name and the output limit of
--- its match. All nulls if the pattern does not match, or has no price for the name.
+-- Resolves a model for the requested name p_asked. A pattern gets the upstream name and the output
+-- limit of its match. Returns all nulls if the pattern does not match, or has no price for the
+-- name.
 create or replace function devart_private.model_serving(p_model_id uuid, p_asked text)
 returns devart.models language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -81,7 +82,7 @@ begin
 end
 $$;
 
--- The price of a token in a call with so much input.
+-- The price of one token in a call with p_input input tokens.
 create or replace function devart_private.token_price(p_prices jsonb, p_unit text, p_input bigint)
 returns numeric language sql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -90,9 +91,9 @@ set search_path = pg_catalog, pg_temp as $$
     from coalesce(p_prices -> p_unit, p_prices -> 'input_token') as p (price)
 $$;
 
--- reserve_model_call at the call's own prices. That function knows only the service's, so it is
--- given the numbers of tokens that cost the same at those. A discount is not counted on, since the
--- provider may not grant it. p_call.cost_usd is held in addition, for other models.
+-- Calls reserve_model_call at the call's own prices. That function knows only the service's prices,
+-- so the token counts are scaled to cost the same. The flex discount is ignored, since the provider
+-- may not grant it. p_call.cost_usd is held in addition, for other models that the request names.
 create or replace function devart_private.hold_model_call(
     p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
     p_input_unit text, p_input_tokens bigint, p_least int, p_most int, p_choices int,
@@ -140,9 +141,10 @@ begin
 end
 $$;
 
--- Pins the prices that the provider has applied on a call's hold, and returns the usage to settle.
--- A stated cost is the unit billed_usd, beside which all others are free. A surcharge that the
--- catalog does not know is a unit too, so that the call is marked unless an admin has priced it.
+-- Stores the prices that the provider applied on a call's hold, and returns the usage to settle. If
+-- the provider states the cost, it becomes the unit billed_usd and all other units are free. A
+-- surcharge that the catalog does not know also becomes a unit, so that the call is marked as
+-- partly priced unless an admin has priced that unit.
 create or replace function devart_private.reprice_model_call(
     p_call devart.model_calls, p_usage jsonb, p_tiers jsonb, p_billed_usd numeric
 )

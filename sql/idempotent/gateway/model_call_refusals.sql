@@ -14,8 +14,9 @@ set search_path = pg_catalog, pg_temp as $$
         for update skip locked));
 $$;
 
--- Records a refusal that begin_model_call has not, as its client got it. The first three arguments
--- are those of gateway_caller; nothing is recorded for an invalid key.
+-- Records a refusal that begin_model_call did not record, with the status and error that the client
+-- got. The first three arguments are those of gateway_caller. Nothing is recorded for an invalid
+-- key.
 create or replace function devart_private.record_refused_call(
     p_task_id uuid, p_key_id text, p_secret bytea, p_model text, p_route text, p_streamed boolean,
     p_status_code int, p_error text

@@ -30,7 +30,7 @@ create or replace trigger models_sync_deployment after insert or update of provi
     on devart.models
     for each row execute function devart_private.sync_primary_deployment();
 
--- A change of the model has its own entry.
+-- Changes made by the trigger on models are skipped, since the model has its own audit entry.
 create or replace trigger model_deployments_audit after insert or update of weight or delete
     on devart.model_deployments
     for each row when (pg_catalog.pg_trigger_depth() = 0) execute function devart_private.audit();
@@ -109,7 +109,7 @@ begin
         insert into devart.model_deployments as d (model_id, provider, upstream, weight)
         values (v_model.id, v_provider, v_upstream, coalesce(add_model_deployment.weight, 1))
         returning d.id into v_id;
-        -- The new deployment has quota, so what defer_model did no longer applies.
+        -- The new deployment has quota, so end a deferral made by defer_model.
         perform devart_private.put_service_off(s.id, null, null) from devart.service_registry s
         where s.id = v_model.id and s.deferred_until > now()
           and s.deferred_reason = 'the provider returned 429';

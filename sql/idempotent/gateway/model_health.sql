@@ -1,8 +1,9 @@
--- Whether models work: gateways' reports, health, alerts about providers, and tests.
+-- The health of models: gateway heartbeats, alerts about providers, and model tests.
 
--- Records that a gateway is running, and gives it the tests that admins have requested, as an array
--- of id, name, provider and upstream. A pattern is tested with its cheapest current match. Null
--- p_providers: the gateway is stopping. p_details has its name, version and tool_servers (names).
+-- Records that a gateway is running. Returns the model tests that admins have requested, as an
+-- array of id, name, provider and upstream. A pattern is tested with its cheapest current match. A
+-- null p_providers means that the gateway is stopping. p_details has its name, version and
+-- tool_servers (names).
 create or replace function devart_private.report_gateway(
     p_id uuid, p_providers jsonb, p_details jsonb default null
 )
@@ -10,7 +11,7 @@ returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp set jit = off as $$
 declare
     v_tests jsonb;
-    -- Ids, because every project reads this row, and a server's name may be hidden from some.
+    -- Stored as ids, because every project reads this row and some may not see a server's name.
     v_servers uuid[] := case when p_details is not null then array(
         select s.id from devart.tool_servers s
         where p_details -> 'tool_servers' ? s.name order by s.id) end;
@@ -128,8 +129,8 @@ begin
 end
 $$;
 
--- Updates health from a call that has ended. A success of a working model writes nothing. An
--- invalid request says nothing about the model, unless it is the request of a test.
+-- Updates a model's health from a finished call. A success of a working model writes nothing. An
+-- invalid request does not mark the model as failing, unless it is a test.
 create or replace function devart_private.note_model_health(p_call devart.model_calls)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$

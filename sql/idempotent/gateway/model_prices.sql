@@ -131,8 +131,8 @@ begin
 end
 $$;
 
--- Sets a model's prices: those given (per million tokens: input, output, cached input, cache write)
--- and, if p_reset, the catalog's for the rest, in place of all that it had.
+-- Sets the model's prices in p_given (per million tokens: input, output, cached input, cache
+-- write). If p_reset, the catalog's prices replace all of the others.
 create or replace function devart_private.set_model_prices(
     p_id uuid, p_given numeric[], p_entry devart.model_catalog, p_reset boolean
 )
@@ -161,8 +161,8 @@ begin
 end
 $$;
 
--- What the catalog says about the end of a model's deployments, from 90 days before it, or null.
--- Azure has dates of its own, also for the models that it has at their vendor's prices.
+-- The catalog's retirement or deprecation notice for a model's deployments, from 90 days before the
+-- date, or null. Azure has its own dates, even for models that it sells at their vendor's prices.
 create or replace function devart_private.model_retirement(p_model_id uuid)
 returns text language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$

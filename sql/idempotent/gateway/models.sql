@@ -85,12 +85,12 @@ begin
 end
 $$;
 
--- Adds a model, or changes the one with this name: then what is left out stays. Clients ask the
--- gateway for `name`; it calls `upstream` (default: the name) at `provider`. Prices are US dollars
--- per million tokens. Provider, prices and max_output_tokens default to devart.model_catalog.
--- budget_usd resets each `period` (default: never). `fallback` names the model that is called when
--- this one is over budget or its provider fails. A name with * is a pattern, which serves every
--- matching model of the catalog at that model's prices.
+-- Adds a model, or updates the one with this name, in which case omitted arguments keep their
+-- values. Clients ask the gateway for `name`, and it calls `upstream` (default: the name) at
+-- `provider`. Prices are US dollars per million tokens. Provider, prices and max_output_tokens
+-- default to devart.model_catalog. budget_usd resets each `period` (default: never). `fallback`
+-- names the model that is called when this one is over budget or its provider fails. A name with *
+-- is a pattern, which serves every matching model of the catalog at that model's prices.
 -- Errors: 22023 the catalog does not have the model and provider or prices are missing, or an
 -- argument is out of range, 23514 an invalid name, P0002 no such fallback, 42501 not an admin.
 create or replace function devart.add_model(

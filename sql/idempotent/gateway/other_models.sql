@@ -1,8 +1,9 @@
 -- Models that a provider calls within a request to another: advisors and server-side fallbacks.
 -- Requests and responses use the provider's names for them.
 
--- The models that serve this name of a provider. A model of that name decides, as for a direct
--- call. Otherwise the project's own come first, and exact ones before the longest pattern.
+-- The models that serve this provider's name p_name. A model with that exact name wins, as for a
+-- direct call. Otherwise the models that the project can use come first, then exact upstream names,
+-- then the longest pattern.
 create or replace function devart_private.models_with_upstream(
     p_project_id uuid, p_provider text, p_name text
 )
@@ -49,7 +50,7 @@ begin
 end
 $$;
 
--- What tokens of such a model cost, at its own prices or the catalog's. Null if it has neither.
+-- The cost of another model's tokens, at its own prices or the catalog's. Null if it has neither.
 create or replace function devart_private.other_model_cost(
     p_project_id uuid, p_provider text, p_name text, p_tokens jsonb
 )

@@ -52,7 +52,8 @@ begin
 end
 $$;
 
--- Moves those changes into their entries' columns. Returns the number of entries.
+-- Applies the due price changes to the columns of their catalog entries. Returns the number of
+-- entries.
 create or replace function devart_private.advance_model_catalog()
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -238,7 +239,8 @@ declare
     v_price record;
 begin
     perform devart_private.require_installation_admin('money');
-    -- Before, so that a due change does not replace a loaded price. After, for loaded changes.
+    -- Advance before loading, so that a due change does not overwrite a loaded price, and again
+    -- afterwards for the loaded changes.
     perform devart_private.advance_model_catalog();
     perform devart_private.load_model_catalog(
         devart_private.catalog_entries_in(coalesce(update_model_prices.catalog, '[]')));

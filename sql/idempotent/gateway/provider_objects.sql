@@ -32,8 +32,9 @@ begin
 end
 $$;
 
--- For a request that is not metered. The first three arguments are those of gateway_caller. Returns
--- whether the caller may use the objects, or null if its key is not valid. It then owns p_created.
+-- Checks object ownership for an unmetered request. The first three arguments are those of
+-- gateway_caller. Returns whether the caller may use the objects, or null if its key is not valid.
+-- If it may, it becomes the owner of p_created.
 create or replace function devart_private.use_provider_objects(
     p_task_id uuid, p_key_id text, p_secret bytea, p_digests jsonb, p_created uuid
 )

@@ -1,8 +1,8 @@
 -- The cost of calls that were interrupted before their usage arrived, or never sent.
 
--- Corrects an estimated input by the caller's latest call that began with the same text: by its
--- real number of tokens, and by the share that was cached. It never raises the estimate, since that
--- call's input may have included search results or stored context.
+-- Corrects an input estimate from the caller's latest call that began with the same text, using
+-- that call's real token count and cached share. It never raises the estimate, since that call's
+-- input may have included search results or stored context.
 create or replace function devart_private.estimate_from_earlier_turn(
     p_call devart.model_calls, p_usage jsonb, p_prefixes jsonb
 )

@@ -1,6 +1,7 @@
 -- A member's own budget in a project, and requests to raise it. These are approvals with the
 -- subject `allowance`, whose subject_id is the budget (see approvals/approvals.sql).
 
+-- Returns the caller's budget in the current project, and their latest request to raise it.
 -- Errors: 42501 not a member.
 create or replace function devart.my_allowance()
 returns table (
@@ -40,7 +41,7 @@ begin
 end
 $$;
 
--- The text that approvers decide about.
+-- The text of the request that approvers see.
 create or replace function devart_private.allowance_terms(
     p_budget devart.budgets, p_member text, p_usd numeric, p_reason text
 )
@@ -54,6 +55,7 @@ set search_path = pg_catalog, pg_temp as $$
         'Reason: ' || regexp_replace(p_reason, '[[:space:]]+', ' ', 'g')), 'UTF8')
 $$;
 
+-- Requests a higher budget for the caller, and returns the approval's id.
 -- Errors: 22023, 42501 not a member, 55000 no budget, a pending request or an archived project.
 create or replace function devart.request_allowance(amount_usd numeric, reason text default null)
 returns uuid language plpgsql security definer
@@ -100,8 +102,8 @@ begin
 end
 $$;
 
--- Other approvers read the member's terms, also in chats, so they must never grant more than those
--- say. Errors: 22023.
+-- Changes the amount of a request. If it needs several approvers, the amount cannot exceed the
+-- member's terms, which the other approvers read, also in chats. Errors: 22023.
 create or replace function devart_private.change_allowance(
     p_approval devart.approvals, p_usd numeric
 )
@@ -125,14 +127,14 @@ set search_path = pg_catalog, pg_temp as $$
     select '{approve,reject}'::text[]
 $$;
 
--- Always, so that the request can still be rejected after its budget is removed.
+-- Always true, so that the request can still be rejected after its budget is removed.
 create or replace function devart_private.approval_is_current_allowance(p_approval devart.approvals)
 returns boolean language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select true
 $$;
 
--- Errors: 55000 the budget has been removed.
+-- Raises the member's budget for the current window. Errors: 55000 the budget has been removed.
 create or replace function devart_private.approval_granted_allowance(
     p_approval devart.approvals, p_substitute uuid
 )

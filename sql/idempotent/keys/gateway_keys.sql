@@ -7,8 +7,8 @@ create or replace trigger gateway_keys_audit
     on devart.gateway_keys
     for each row execute function devart_private.audit();
 
--- dvk_<id, 12>_<secret, 32>, from the random parts of an agent key. The first 16 characters are the
--- prefix, which is not secret.
+-- Generates a key of the form dvk_<id, 12>_<secret, 32> from the random parts of an agent key. The
+-- first 16 characters are the prefix, which is not secret.
 create or replace function devart_private.new_key_secret()
 returns text language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -26,8 +26,8 @@ set search_path = pg_catalog, pg_temp as $$
         'expires_at', p_key.expires_at)
 $$;
 
--- An application's key spends outside every member's budget, and calls tools as an agent does.
--- Errors: 42501.
+-- Requires the admin rights for both money and agents, because an application's key spends outside
+-- every member's budget and calls tools as an agent does. Errors: 42501.
 create or replace function devart_private.require_key_admin()
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -59,8 +59,8 @@ begin
 end
 $$;
 
--- The same, but a personal key only for its owner: an admin must not spend in a member's name.
--- Errors: P0002, 42501, 55000 it is revoked.
+-- Like key_to_revoke, but only the owner may change a personal key: an admin must not spend in a
+-- member's name. Errors: P0002, 42501, 55000 the key is revoked.
 create or replace function devart_private.key_to_change(p_key_id uuid)
 returns devart.gateway_keys language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -218,7 +218,7 @@ begin
 end
 $$;
 
--- The key's row stays, for cost reports.
+-- Revokes a key, and deletes its secrets and budget. The key's row stays for cost reports.
 create or replace function devart_private.end_gateway_key(p_key devart.gateway_keys)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$

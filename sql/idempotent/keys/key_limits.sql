@@ -1,6 +1,7 @@
 -- The limits of a gateway key: its models, tools, expiry and budget.
 
--- Errors: 22023 not an array of at most 100 names. Null, and JSON's null, pass.
+-- Validates a list of names. SQL null and JSON null are accepted.
+-- Errors: 22023 not an array of at most 100 names.
 create or replace function devart_private.check_name_list(p_field text, p_names jsonb)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$

@@ -1,4 +1,4 @@
--- What an agent may know about the budgets that limit it.
+-- Lets an agent read the budgets that limit it.
 
 -- The budgets that apply to the calling agent's spending: with a task token, for that task;
 -- otherwise for all tasks that it is working on. No rows for other callers.

@@ -1,11 +1,11 @@
--- Who may raise or edit a limit: supervisors raise the budget of a service, admins edit services
--- and budgets. (Who may do so by hand is in privileges/policies.sql and privileges/grants.sql, and by an approval
--- in approvals/approvals.sql.)
+-- Raising and editing limits. Supervisors raise a service's budget, and admins edit services and
+-- budgets. Direct writes are governed by privileges/policies.sql and privileges/grants.sql, and
+-- increases by approval are in approvals/approvals.sql.
 
 drop function if exists devart_private.check_amount(text, numeric, numeric);
 
--- Refuses what is no amount of money: NaN, infinity, and p_too_much or more, also when it only
--- becomes that by being kept with p_decimals. (What is negative, the tables refuse.) Errors: 22023.
+-- Rejects NaN, infinity, and amounts that reach p_too_much when rounded to p_decimals. Table
+-- constraints reject negative amounts. Errors: 22023.
 create or replace function devart_private.check_amount(
     p_field text, p_amount numeric, p_too_much numeric, p_decimals int default 6
 )
@@ -21,7 +21,7 @@ begin
 end
 $$;
 
--- The service, locked, in the window of this moment. Errors: P0002.
+-- Locks and returns the service, after opening its current window. Errors: P0002.
 create or replace function devart_private.service_to_change(p_service_id uuid)
 returns devart.service_registry language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -39,10 +39,11 @@ begin
 end
 $$;
 
--- Raises a service's budget by amount_usd, or to budget_usd (US dollars; one of the two), and gives
--- the service. A suspension ends when there is room again, and waiting tasks go on. (Lowering a
--- budget is an edit of the service, for admins.) Errors: P0002 no such service, 22023 neither or
--- both, or not an increase, 55000 the service has no limit, 42501 not a supervisor.
+-- Raises a service's budget either by amount_usd or to budget_usd (US dollars), and returns the
+-- service. If that leaves room, a suspension ends and waiting tasks resume. To lower a budget, an
+-- admin calls update_service.
+-- Errors: P0002 no such service, 22023 neither or both amounts, or not an increase, 55000 the
+-- service has no budget, 42501 not a supervisor.
 create or replace function devart.increase_budget(
     service_id uuid, amount_usd numeric default null, budget_usd numeric default null
 )
@@ -75,7 +76,8 @@ begin
     set budget_usd = coalesce(
             increase_budget.budget_usd, s.budget_usd + increase_budget.amount_usd)
     where s.id = increase_budget.service_id;
-    -- More than before means so in the next window, too, which is without what single tasks got.
+    -- The increase is permanent. With amount_usd, raises for single tasks stay temporary, so
+    -- restore raised_usd, which limit_before_write has cleared.
     update devart.service_registry s
     set raised_usd = case when increase_budget.budget_usd is null
         then v_service.raised_usd else 0 end
@@ -85,10 +87,10 @@ begin
 end
 $$;
 
--- Edits a service. changes: column to new value. A new period or time zone begins a new window; a
--- budget above what is spent ends a suspension, one below begins it. status DISABLED takes the
--- service out of use, until it is ACTIVE again. Errors: P0002 no such service, 22023 unknown field
--- or a value that makes no sense, 42501 not an admin.
+-- Edits a service. changes maps columns to new values. A new period or time zone begins a new
+-- window. A budget above the spending ends a suspension, and one below it begins one. The status
+-- DISABLED takes the service out of use until it is set to ACTIVE.
+-- Errors: P0002 no such service, 22023 unknown field or invalid value, 42501 not an admin.
 create or replace function devart.update_service(service_id uuid, changes jsonb)
 returns devart.service_registry language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -105,14 +107,14 @@ begin
         'estimate_floor_usd', (update_service.changes ->> 'estimate_floor_usd')::numeric, 1e12);
     perform devart_private.require_service_manager(update_service.service_id);
     if update_service.changes ? 'name' then
-        -- By itself and first: the name is a key, and whoever writes one, be it the same again,
-        -- waits for all who refer to the service.
+        -- The name is updated first and separately. It is a unique key, so writing it, even
+        -- unchanged, waits for all transactions that reference the service.
         update devart.service_registry s set name = update_service.changes ->> 'name'
         where s.id = update_service.service_id
           and s.name is distinct from update_service.changes ->> 'name';
     end if;
     if update_service.changes ? 'substitute_service_id' then
-        -- With all that the substitute leads to, by id, as agents lock them.
+        -- Locks the whole fallback chain in id order, as reservations do.
         perform devart_private.lock_services(
             update_service.service_id || array(
                 select c.id from devart_private.substitute_chain(
@@ -134,7 +136,8 @@ begin
 end
 $$;
 
--- The budget, locked, for an admin, in the window of this moment. Errors: P0002, 42501.
+-- Locks and returns the budget for an admin, after opening its current window.
+-- Errors: P0002, 42501.
 create or replace function devart_private.budget_to_manage(p_budget_id uuid)
 returns devart.budgets language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -156,9 +159,9 @@ begin
 end
 $$;
 
--- Edits a budget. changes: column to new value. A new period or time zone begins a new window.
--- Errors: P0002 no such budget, 22023 unknown field or a value that makes no sense, 42501 not an
--- admin.
+-- Edits a budget. changes maps columns to new values. A new period or time zone begins a new
+-- window.
+-- Errors: P0002 no such budget, 22023 unknown field or invalid value, 42501 not an admin.
 create or replace function devart.update_budget(budget_id uuid, changes jsonb)
 returns devart.budgets language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -184,8 +187,8 @@ begin
 end
 $$;
 
--- Ends a budget. What was charged under it stays in devart.budget_windows. Errors: P0002 no such
--- budget, 42501 not an admin.
+-- Deletes a budget. Its spending stays in devart.budget_windows.
+-- Errors: P0002 no such budget, 42501 not an admin.
 create or replace function devart.delete_budget(budget_id uuid)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

@@ -56,7 +56,8 @@ begin
 end
 $$;
 
--- Gives a new task its creator's budget. Calling it again changes nothing. Errors: 22023.
+-- Gives a new task the budget that its creator specified. Calling it again changes nothing.
+-- Errors: 22023.
 create or replace function devart_private.give_task_budget(p_task_id uuid, p_usd numeric)
 returns void language plpgsql strict
 set search_path = pg_catalog, pg_temp as $$

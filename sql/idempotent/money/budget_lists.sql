@@ -1,7 +1,8 @@
--- Lists of budgets by what they limit, through an index (tasks/task_lists.sql: why by a function).
+-- Lists budgets by scope through an index (tasks/task_lists.sql explains why it is a function).
 
--- Ids of the budgets of this scope, of this id, or both, that the caller may see, newest first: at
--- most max_rows (1 to 1000), of those before an id. In the current project.
+-- Returns the ids of the current project's budgets that the caller may see, newest first. scope and
+-- scope_id are optional filters. It returns at most max_rows (1 to 1000), starting after the id
+-- `before`.
 -- Errors: 22023 max_rows out of range.
 create or replace function devart.find_budgets(
     scope devart.budget_scope default null, scope_id uuid default null, before uuid default null,
@@ -39,8 +40,9 @@ begin
 end
 $$;
 
--- What a budget limits, in words: the agent's name, the task's title, the run's workflow, or the
--- address of a person, for those who may know it (devart.users). Null when it is gone.
+-- The display name of a budget's subject: the name of a project, key or agent, a task's title, a
+-- run's workflow, or a user's email address (with the visibility of devart.users). Null if the
+-- subject is deleted or hidden from the caller.
 create or replace function devart.name_of_budget(scope devart.budget_scope, scope_id uuid)
 returns text language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -67,7 +69,7 @@ begin
             where r.id = v_id and devart_private.sees_project(r.project_id))
         when 'user' then (
             select u.email from auth.users u
-            -- The enum begins with who may do the most.
+            -- The enum is ordered from the most privileged role to the least.
             where u.id = v_id and (
                 v_reads_all or devart_private.role_in(devart.current_project(), u.id) <= case
                     devart.get_my_role()

@@ -21,8 +21,9 @@ begin
 end
 $$;
 
--- A budget belongs to the project of what it limits. Only in the project "default" can it precede
--- that, since elsewhere an unknown id must fail like another project's. Errors: P0002, 42501.
+-- Assigns a budget to the project of its subject. Only in the project "default" can a budget be
+-- created before its subject, since elsewhere an unknown id must fail in the same way as another
+-- project's id. Errors: P0002, 42501.
 create or replace function devart_private.budgets_find_project()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -67,7 +68,7 @@ begin
         perform devart_private.refuse_argument(
             'scope_id', format('No %s has the id %s.', new.scope, new.scope_id), 'P0002');
     else
-        -- So that a caller without the right gets the same error for both kinds of id.
+        -- An unauthorized caller gets the same error for an unknown id as for another project's id.
         perform devart_private.require_admin('money');
     end if;
     return new;
@@ -156,7 +157,7 @@ begin
 end
 $$;
 
--- A service or a budgets row as messages name it, such as: project "support".
+-- The name of a service or a budgets row for messages, such as: project "support".
 create or replace function devart_private.limit_name(p_id uuid)
 returns text language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$

@@ -1,7 +1,7 @@
 -- A cost that an agent reports beyond its project's budget counts against the project's own limits
 -- only, so that one project cannot stop the others.
 
--- What is left of the project's hard budget, if there are other projects. Otherwise null.
+-- The remainder of the project's hard budget, or null if it has none or is the only project.
 create or replace function devart_private.room_to_report(p_project_id uuid)
 returns numeric language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -14,8 +14,8 @@ begin
 end
 $$;
 
--- Adds p_usd to those of the windows that limit no other project, and returns the windows for its
--- ledger entry. A closed window without a budget takes the place of a shared service's.
+-- Adds p_usd to the windows that limit no other project, and returns the windows for its ledger
+-- entry. A shared service's window is replaced by a closed window without a budget.
 create or replace function devart_private.count_excess(
     p_service_id uuid, p_window_id uuid, p_budget_window_ids uuid[], p_task_id uuid, p_usd numeric,
     out window_id uuid, out budget_window_ids uuid[]

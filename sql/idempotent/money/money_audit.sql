@@ -1,12 +1,17 @@
--- Whether the ledger and the windows agree.
+-- Checks that the ledger, the holds and the budget windows agree.
 
--- The rows that break rule 12 of the budgets: for every window, open or closed, of every scope,
---   spent_usd = settle + overage + adjustment, and
---   held_usd = hold - release - (settle rows that have a hold) = what its open holds amount to;
--- for every hold,
---   what it holds while it is open, else nothing = hold - release - settle of its own rows,
---   what is presumed of it = what was held, and no dispatched one expired without;
--- and no row of what was spent is corrected to less than nothing. Empty when all is well.
+-- Returns the violations of these invariants, and no rows if all hold.
+--
+-- For every window, open or closed, of every scope:
+-- - spent_usd = settle + overage + adjustment
+-- - held_usd = hold - release - (settle rows that have a hold) = the sum of its open holds
+--
+-- For every hold:
+-- - hold - release - settle of its own rows = its amount while it is open, and otherwise zero
+-- - a presumed cost equals the amount that was held
+-- - a dispatched hold is never EXPIRED; it is presumed spent instead
+--
+-- No charge is corrected to less than zero.
 create or replace function devart_private.audit_budgets()
 returns table (
     scope devart.budget_scope, scope_id uuid, window_id uuid, problem text, recorded_usd numeric,

@@ -1,4 +1,4 @@
--- Correcting what was charged wrongly: an adjustment in the windows of the charge.
+-- Corrects a wrong charge with an adjustment in the windows of that charge.
 
 -- Locks these windows with their limits: budgets, the service, closed windows, each by id. Returns
 -- the budgets whose window is open.
@@ -20,9 +20,9 @@ $$;
 
 drop function if exists devart_private.adjust_windows(uuid, uuid[], uuid[], numeric);
 
--- Adds p_by to what these windows have spent for a task, which are locked with their limits; and
--- lets follow what follows: void raises are taken back; alerts and suspensions when it is more;
--- when it is less, the end of a suspension, and that tasks go which wait for money.
+-- Adds p_by to a task's spending in these windows. The caller has locked them and their limits. It
+-- then takes back revoked raises. An increase can trigger alerts and suspensions. A decrease can
+-- end a suspension and resume tasks that wait for budget.
 create or replace function devart_private.adjust_windows(
     p_service_id uuid, p_budget_ids uuid[], p_window_ids uuid[], p_task_id uuid, p_by numeric
 )
@@ -47,7 +47,7 @@ begin
 end
 $$;
 
--- What a row of the ledger comes to with its corrections.
+-- The amount of a ledger row including its corrections.
 create or replace function devart_private.corrected_amount(p_charge_id uuid)
 returns numeric language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -55,7 +55,7 @@ set search_path = pg_catalog, pg_temp as $$
     where c.id = p_charge_id or c.corrects = p_charge_id
 $$;
 
--- An amount of money that people say, rounded up to a millionth. Errors: 22023.
+-- Validates an amount that a user entered, and rounds it up to a millionth. Errors: 22023.
 create or replace function devart_private.said_amount(p_field text, p_amount numeric)
 returns numeric language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -74,7 +74,7 @@ begin
 end
 $$;
 
--- The row of the ledger to correct, with its hold locked. Errors: P0002, 55000.
+-- Returns the ledger row to correct, and locks its hold. Errors: P0002, 55000.
 create or replace function devart_private.charge_to_correct(p_charge_id uuid)
 returns devart.charges language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -107,7 +107,7 @@ begin
 end
 $$;
 
--- Appends the adjustment of a charge by p_by, and its note in the audit log. Returns its id.
+-- Appends an adjustment of a charge by p_by, and an audit entry. Returns the adjustment's id.
 create or replace function devart_private.record_correction(
     p_charge devart.charges, p_before numeric, p_by numeric, p_reason text
 )
@@ -135,14 +135,14 @@ begin
 end
 $$;
 
--- Says what a charge (a row of devart.charges of kind settle or overage) really came to: the
--- difference is an adjustment in the windows of the charge, and a service that the wrong amount
--- suspended is in service again. reason: 1 to 1000 characters. What was presumed of a hold and is
--- corrected so stays as people said, also when the agent settles it after all. Said again, it
--- changes nothing.
--- Answers charge_id, before_usd, amount_usd, adjustment_id (null: nothing changed), service_id,
--- suspended, remaining_usd (of the service; null: no hard limit).
--- Errors: P0002 no such charge, 55000 not one of what was spent, 22023 an argument makes no sense,
+-- Sets the real amount of a charge (a row of devart.charges of kind settle or overage). The
+-- difference is recorded as an adjustment in the windows of the charge, and a service that the
+-- wrong amount suspended becomes active again. reason has 1 to 1000 characters. The correction of a
+-- presumed cost is final, even if the agent settles the hold later. Repeating a call changes
+-- nothing.
+-- Returns charge_id, before_usd, amount_usd, adjustment_id (null if nothing changed), service_id,
+-- suspended and remaining_usd (of the service; null without a hard limit).
+-- Errors: P0002 no such charge, 55000 the row does not record spending, 22023 invalid argument,
 -- 42501 not an admin.
 create or replace function devart.correct_charge(charge_id uuid, amount_usd numeric, reason text)
 returns jsonb language plpgsql security definer

@@ -1,10 +1,10 @@
--- A provider says when to come back (429 with Retry-After, a quota's reset): until then nobody
--- works with its service. A task that waits for that is SCHEDULED, so that no claim looks at it; it
--- gets there when it would come into its queue (pg_devart/src/tasks/runnable.rs), when a claim
--- finds it, or by maintain(), in batches.
+-- Defers a service until the time that its provider names (a 429 with Retry-After, or a quota
+-- reset). Its tasks are SCHEDULED until then, so that claims do not look at them. A task is
+-- deferred when it would enter its queue (pg_devart/src/tasks/runnable.rs), when a claim finds it,
+-- or in batches by maintain().
 
--- Sessions keep who is deferred (pg_devart/src/money/deferrals.rs). By column: charges touch none
--- of these. Always: also for what replication brings.
+-- Invalidates each session's cache of deferred services (pg_devart/src/money/deferrals.rs). The
+-- column list keeps charges from firing the trigger. "enable always" covers replicated changes too.
 create or replace trigger service_registry_forget_cached_update
     after update of deferred_until, substitute_service_id on devart.service_registry
     for each statement execute function devart_private.forget_cached();
@@ -15,7 +15,7 @@ alter table devart.service_registry
     enable always trigger service_registry_forget_cached_update,
     enable always trigger service_registry_forget_cached;
 
--- This service and those that it stands in for, however far away.
+-- This service and all services that fall back to it, directly or indirectly.
 create or replace function devart_private.services_served_by(p_service_id uuid)
 returns setof uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -29,7 +29,7 @@ set search_path = pg_catalog, pg_temp as $$
     select distinct a.id from above a
 $$;
 
--- Takes these tasks out of their queues until their services serve again. Returns how many.
+-- Removes these tasks from their queues until their services' deferrals end. Returns how many.
 create or replace function devart_private.defer_tasks(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -45,7 +45,7 @@ begin
 end
 $$;
 
--- The same of those that are still in their queues, so many at most.
+-- Calls defer_tasks for at most p_limit queued tasks of deferred services.
 create or replace function devart_private.defer_waiting_tasks(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -64,7 +64,7 @@ begin
 end
 $$;
 
--- Lets these tasks go that were put off. Returns how many.
+-- Requeues these deferred tasks. Returns how many.
 create or replace function devart_private.resume_deferred(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -78,8 +78,8 @@ begin
 end
 $$;
 
--- Lets tasks go whose deferral ended before its time, so many at most. Those that somebody has
--- locked come with the next call.
+-- Requeues at most p_limit tasks whose deferral ended early. Locked tasks are left for the next
+-- call.
 create or replace function devart_private.resume_deferred_tasks(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -101,8 +101,8 @@ begin
 end
 $$;
 
--- Forgets the moments until which nothing is put off any more. Returns how many. A deferral until
--- the same moment waits for this, with its service locked.
+-- Deletes the deferral times that have passed, or that ended early and have no task left. Returns
+-- how many. A concurrent deferral until the same time waits for this, with its service locked.
 create or replace function devart_private.forget_deferral_times()
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -122,9 +122,9 @@ begin
 end
 $$;
 
--- Whether the calling agent has a task in hand that names this service or for which money of it was
--- set aside (and may be given back by now), or money of it set aside. Never with a token for one
--- task: a sandbox puts its own task off, by retry_after, and not everybody else's.
+-- Whether the calling agent uses this service: it has an open hold on it, or a running task that
+-- names it or has reserved money on it (even if since released). Always false with a task token: a
+-- sandbox may defer its own task with retry_after, but not all other tasks.
 create or replace function devart_private.works_with_service(p_service_id uuid)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -142,7 +142,7 @@ begin
 end
 $$;
 
--- The service, locked, for whoever may say when it serves again. Errors: P0002, 42501.
+-- Locks and returns the service, if the caller may defer it. Errors: P0002, 42501.
 create or replace function devart_private.service_to_defer(p_service_id uuid, p_manages boolean)
 returns devart.service_registry language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -165,8 +165,8 @@ begin
 end
 $$;
 
--- Writes until when a service is put off (null: no more), and lets its tasks wait: so many at once,
--- the others with maintain(), which also lets them go.
+-- Sets the end of a service's deferral, or ends it if p_until is null. It defers the first 100
+-- queued tasks. maintain() defers the rest, and later requeues them all.
 create or replace function devart_private.put_service_off(
     p_service_id uuid, p_until timestamptz, p_reason text
 )
@@ -177,7 +177,7 @@ declare
     v_served uuid[] := array(
         select a from devart_private.services_served_by(p_service_id) a);
 begin
-    -- One at a time: services that stand in for the same ones write the same rows of theirs.
+    -- Serializes deferrals, because the fallbacks of one service all write that service's rows.
     perform devart_private.take_lock(hashtext('devart deferrals'));
     update devart.service_registry s
     set deferred_until = p_until,
@@ -188,22 +188,23 @@ begin
     select u.id, devart_private.service_waits_until(u.id) from unnest(v_served) as u (id)
     where devart_private.service_waits_until(u.id) is not null
     union
-    -- Also where a substitute serves: who finds it without money waits, too.
+    -- Recorded even if a fallback is available, since a task also waits if the fallback is over
+    -- budget.
     select p_service_id, p_until where p_until is not null
     on conflict (service_id, held_until) do update set has_ended = false;
-    -- Not those that maintain() may be deleting.
+    -- Skips past times, which maintain() may be deleting.
     update devart_private.deferral_times e set has_ended = true
     where e.service_id = any (v_served) and not e.has_ended and e.held_until
         > greatest(devart_private.service_waits_until(e.service_id), now())
       and (e.service_id, e.held_until) is distinct from (p_service_id, p_until);
-    -- Few, since the service is locked meanwhile.
+    -- A small batch, since the service stays locked meanwhile.
     perform devart_private.defer_waiting_tasks(100);
     return v_service;
 end
 $$;
 
--- An agent put the service off. Tells people, once, when that has gone on for an hour, with no more
--- than a quarter of one in between: its provider is more than busy, or an agent harms the others.
+-- Tracks the deferrals by agents and the gateway. Alerts once when they have continued for an hour
+-- with no gap over 15 minutes, which suggests a provider outage or an agent that blocks the others.
 create or replace function devart_private.watch_deferrals(p_service devart.service_registry)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -230,16 +231,15 @@ begin
 end
 $$;
 
--- Puts a service off until its provider serves again: until then none of its tasks is handed out
--- and no money is set aside for it, unless a substitute serves; what is under way goes on. It ends
--- by itself, and is at most max_defer_seconds away: what is later counts as that. reason: for
--- people; cut at 1000 characters. Gives the service.
--- Supervisors put off until any moment, and end it with one that is past. An agent that works with
--- the service (by a task in hand, or money set aside) only makes it longer, by at most
--- max_agent_defer_seconds from now: what would end sooner, or less than a second later, changes
--- nothing.
--- Errors: P0002 no such service, 22023 until is missing or no sensible time, 42501 neither a
--- supervisor nor such an agent.
+-- Defers a service until the given time, and returns the service. Until then its tasks cannot be
+-- claimed and no money is reserved on it, unless a fallback is available. Running work continues.
+-- The deferral ends by itself, and `until` is capped at max_defer_seconds from now. reason is shown
+-- to users, and is truncated to 1000 characters.
+-- A supervisor can set any time, and ends a deferral with a past one. An agent that uses the
+-- service (with a running task or a hold) can only extend it, to at most max_agent_defer_seconds
+-- from now. An agent's call that would extend it by less than a second changes nothing.
+-- Errors: P0002 no such service, 22023 until is missing or out of range, 42501 neither a supervisor
+-- nor such an agent.
 create or replace function devart.defer_service(
     service_id uuid, until timestamptz, reason text default null
 )
@@ -259,7 +259,7 @@ begin
     end if;
     perform devart_private.check_moment('until', defer_service.until);
     v_service := devart_private.service_to_defer(defer_service.service_id, v_manages);
-    -- One project's agent does not hold up the others.
+    -- An agent of one project must not defer a service that other projects share.
     if not v_manages and v_service.shared and not devart_private.has_one_project() then
         return devart_private.as_seen_by_project(v_service);
     end if;

@@ -1,4 +1,4 @@
--- The gate of an agent that works on a task: a refusal makes the task wait for budget.
+-- Reservations by an agent that works on a task. A refusal makes the task wait for budget.
 
 -- Makes a locked task wait after its reservation was refused, as dispatch_task describes.
 -- Returns the refusal, with task_status and approval_id if the task has left its agent.
@@ -28,7 +28,7 @@ begin
         return p_refusal || jsonb_build_object('task_status', (
             select t.status from devart.tasks t where t.id = p_task_id));
     end if;
-    -- People are asked for all of it again.
+    -- The new request covers the whole amount, so release the holds of earlier approvals.
     perform devart_private.release_grants(p_task_id);
     return p_refusal || jsonb_build_object(
         'task_status', 'AWAITING_APPROVAL',
@@ -40,18 +40,23 @@ begin
 end
 $$;
 
--- The gate before a call that costs money: reserves as reserve_charge does and answers the same.
--- When a task's reserve is refused, the task becomes AWAITING_APPROVAL, with an approval of subject
--- budget, instead of failing; the answer then has task_status and approval_id, and the caller's
--- lease is over. So it is with task_status TODO or SCHEDULED and no approval, where the agent has
--- left as many tasks to wait as it may (may_leave_another): the task is offered to others, and to
--- the agent after a while, and no retry is used up. ask false leaves the task with its agent, which
--- may shrink its request to max_affordable_units. An unknown price or a missing estimate never
--- makes a task wait, nor does what the agent has set aside for others: it is the request that must
--- change, or the agent. Nor does a stop, a pause or a service that is deferred: nobody has to be
--- asked. Nor what people sent back: the reason says what they said, and the task stays with its
--- agent. Errors: as reserve_charge.
--- (Dropped: its forms without ttl or dispatched, beside which calls would be ambiguous.)
+-- Reserves money before a paid call, with the arguments, result and errors of reserve_charge. If a
+-- task's reservation is refused, the task does not fail. It becomes AWAITING_APPROVAL with an
+-- approval of subject budget, the result has task_status and approval_id, and the lease ends.
+--
+-- If the agent has reached its limit of waiting tasks (may_leave_another), the lease also ends, but
+-- task_status is TODO or SCHEDULED and there is no approval. The task is offered to other agents,
+-- and later to this one, and uses no retry.
+--
+-- The task stays with its agent if:
+-- - ask is false. The agent may reduce its request to max_affordable_units.
+-- - the price is unknown, the estimate is missing, or the agent holds too much already. The request
+--   or the agent must change.
+-- - the work is stopped or paused, or the service is deferred. No approval would help.
+-- - an approver sent back the same request. The reason has their comment.
+--
+-- The older signatures without ttl or dispatched are dropped, since they would make calls
+-- ambiguous.
 drop function if exists
     devart.dispatch_task(uuid, numeric, jsonb, uuid, uuid, text, boolean),
     devart.dispatch_task(uuid, numeric, jsonb, uuid, uuid, text, boolean, interval);
@@ -91,9 +96,9 @@ drop function if exists
     devart_private.free_granted_holds(uuid, uuid),
     devart_private.free_granted_holds(uuid, uuid, uuid);
 
--- Gives back what people granted a task, which its agent reserves again in the same transaction, or
--- leaves as it was (pg_devart/src/money/reserve.rs). The caller has locked it. Locks all that the
--- reservation may need first, the services that could be billed as well: each by id.
+-- Releases a task's approved holds. Its agent reserves the money again in the same transaction, or
+-- else the release is undone (pg_devart/src/money/reserve.rs). The caller has locked the holds. It
+-- first locks everything that the reservation may need, including fallback services, in id order.
 create or replace function devart_private.free_granted_holds(
     p_ids uuid[], p_agent_id uuid, p_task_id uuid
 )

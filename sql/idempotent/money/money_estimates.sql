@@ -1,10 +1,11 @@
--- What calls cost lately, for those whose caller gives no estimate: kept by maintain(), never
--- reckoned while reserving.
+-- Estimates from the recent costs of calls, for reservations that give no estimate. maintain()
+-- refreshes them, so a reservation never computes one.
 
 drop function if exists devart_private.cost_kind(uuid, int);
 
--- The kinds of task whose calls tell what one for this task costs, the best first: tasks of its
--- template, then all that require the same capabilities. For no task: '', which is all calls.
+-- The kinds of task whose calls predict the cost of a call for this task, best first: tasks of its
+-- template, then tasks that require the same capabilities. Without a task it returns '', which
+-- stands for all calls.
 create or replace function devart_private.kinds_of_call(p_task_id uuid)
 returns setof text language plpgsql stable rows 2
 set search_path = pg_catalog, pg_temp as $$
@@ -21,9 +22,9 @@ begin
 end
 $$;
 
--- What a call of this service cost in the last 30 days, for each kind of task and, as '', for all
--- together: the 95th percentile and the most. (In PL/pgSQL, since a body in SQL must find all that
--- it calls when it is made, and costs/call_costs.sql comes later.)
+-- The p95 and the maximum cost of this service's calls in the last 30 days, for each kind of task
+-- and for all calls (kind ''). It is PL/pgSQL because an SQL body is resolved when it is created,
+-- and costs/call_costs.sql is installed later.
 create or replace function devart_private.recent_costs(p_service_id uuid)
 returns table (kind text, p95_usd numeric, max_usd numeric, calls int) language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -49,7 +50,7 @@ begin
 end
 $$;
 
--- Reckons again for these services. Returns how many.
+-- Recomputes the estimates of these services. Returns how many services.
 create or replace function devart_private.refresh_estimates_of(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -66,7 +67,7 @@ begin
 end
 $$;
 
--- The same for so many services for which it was last done ten minutes ago or more.
+-- Recomputes the estimates of at most p_limit services whose estimates are over ten minutes old.
 create or replace function devart_private.refresh_estimates(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$

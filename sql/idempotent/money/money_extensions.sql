@@ -1,8 +1,8 @@
--- Widening an open hold, for work that takes longer or costs more than was thought. (Who may, what
--- usage costs and what is answered is native: pg_devart/src/money/extend.rs.)
+-- Extends an open hold, for work that takes longer or costs more than estimated. Authorization,
+-- pricing and the result are in pg_devart/src/money/extend.rs.
 
--- The budgets that more money on a hold is for. Once its agent has its task no more, also those of
--- what it has in hand now: an old hold is no way around them.
+-- The budgets that apply to an extension. If the agent has left the hold's task, the budgets of its
+-- running tasks apply too, so that an old hold cannot bypass them.
 create or replace function devart_private.budgets_of_more(p_agent_id uuid, p_task_id uuid)
 returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -19,10 +19,10 @@ begin
 end
 $$;
 
--- Why a hold cannot be widened as it is: its service is out of service, or a window that admitted
--- it has ended, or a limit applies by now that it does not count in. Null when it can. What it
--- counts in is locked. While the service is deferred, a call that goes on may cost more than was
--- thought, since its provider serves it; one that did not go out yet waits, as a new one does.
+-- Returns why a hold cannot be extended, or nulls if it can: its service is disabled or suspended,
+-- a window that admitted it has ended, or a new hard limit applies. The caller has locked its
+-- limits. While the service is deferred, a dispatched call can still be extended, since the
+-- provider is serving it. A call that has not been sent must wait like a new one.
 create or replace function devart_private.extension_hindrance(
     p_hold devart.holds, out code text, out reason text
 )
@@ -58,8 +58,8 @@ begin
 end
 $$;
 
--- The limit with the least room of those that a hold counts in, and that room; infinity without a
--- hard one. is_share: it is what its agent may have set aside. They are locked.
+-- The hold's limit with the least room, and that room (infinity without a hard limit). is_share
+-- means that it is the agent's cap on held money. The caller has locked the limits.
 create or replace function devart_private.tightest_limit_of(
     p_hold devart.holds, out scope devart.budget_scope, out scope_id uuid, out room numeric,
     out is_share boolean
@@ -73,8 +73,8 @@ begin
 end
 $$;
 
--- Adds p_more to what the windows of a hold hold. All are locked; that of a budget which was
--- deleted is among the closed ones.
+-- Adds p_more to held_usd in the hold's windows, which the caller has locked. The window of a
+-- deleted budget is in budget_windows.
 create or replace function devart_private.hold_more(p_hold devart.holds, p_more numeric)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -88,8 +88,8 @@ begin
 end
 $$;
 
--- Locks what an open hold counts in, in the order of locks, and opens the windows of this moment.
--- Whether a window that admitted it is closed.
+-- Locks an open hold's limits in the lock order, and opens their current windows. Returns whether a
+-- budget window that admitted the hold is closed.
 create or replace function devart_private.lock_limits_of(p_hold devart.holds)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -103,8 +103,8 @@ begin
 end
 $$;
 
--- Locks what an open hold counts in, and says what stands in the way of p_more US dollars: code and
--- reason, both null when nothing does, and the tightest limit.
+-- Locks an open hold's limits and checks whether it can grow by p_more US dollars. Returns code and
+-- reason, both null if it can, and the tightest limit.
 create or replace function devart_private.judge_extension(
     p_hold devart.holds, p_more numeric,
     out code text, out reason text, out scope devart.budget_scope, out scope_id uuid,
@@ -126,8 +126,8 @@ begin
     if code is not null then
         return;
     end if;
-    -- Who has closed windows locked takes no others: those of the holds that would be given back.
-    -- So that is left to maintain() then.
+    -- Expiring other holds would lock their windows, which is out of order once closed windows are
+    -- locked. In that case maintain() expires them.
     if p_more > room and not v_has_closed then
         perform devart_private.expire_holds_of(
             array[p_hold.service_id], p_hold.budget_ids, p_hold.id);
@@ -149,7 +149,7 @@ begin
 end
 $$;
 
--- Writes down that a hold was widened by p_more.
+-- Records the extension of a hold by p_more in the ledger.
 create or replace function devart_private.record_extension(
     p_hold devart.holds, p_more numeric, p_usage jsonb
 )
@@ -168,9 +168,9 @@ begin
 end
 $$;
 
--- The most that the call of a hold can come to once that is widened by p_more US dollars, which can
--- come to p_most; null: no more than is held. A claim's hold that knows of no call yet has
--- nothing for p_most to come on top of.
+-- The upper bound of a hold's cost after an extension by p_more US dollars, whose own upper bound
+-- is p_most. Null means no more than the held amount. For a claim's hold that has no call yet,
+-- p_most is the whole bound.
 create or replace function devart_private.most_when_widened(
     p_hold devart.holds, p_more numeric, p_most numeric
 )
@@ -187,11 +187,11 @@ $$;
 
 drop function if exists devart_private.extend_hold(uuid, numeric, jsonb, jsonb, int);
 
--- Widens a hold that the caller has locked by p_more US dollars (p_most: that, or what the call can
--- come to by it; p_usage: for which usage, null: not told; p_all_usage: all that the hold is for
--- then), and lets it last for at least p_ttl_seconds from now. Answers code and reason (null: it is
--- done), the limit that decided, what is left of it (null: no hard limit), and the hold as it is
--- now. Refused, it stays as it was.
+-- Extends a hold that the caller has locked by p_more US dollars, and makes it last at least
+-- p_ttl_seconds from now, up to max_hold_seconds. p_most is the upper bound of the added cost,
+-- p_usage the added usage (null if not given), and p_all_usage the hold's new total usage. Returns
+-- code and reason (null on success), the deciding limit, its remainder (null without a hard limit),
+-- and the hold's current values. A refusal leaves the hold unchanged.
 create or replace function devart_private.extend_hold(
     p_hold_id uuid, p_more numeric, p_most numeric, p_usage jsonb, p_all_usage jsonb,
     p_ttl_seconds int,
@@ -214,7 +214,7 @@ begin
     expires_at := v_hold.expires_at;
     if v_is_alive and p_more > 0 then
         select * into v_judged from devart_private.judge_extension(v_hold, p_more);
-        -- Its time may have run out while others were waited for.
+        -- The hold may have expired while this waited for locks.
         v_is_alive := devart_private.hold_is_alive(v_hold);
     end if;
     if not v_is_alive then

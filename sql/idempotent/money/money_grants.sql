@@ -1,9 +1,10 @@
--- What people granted a task (approvals/approval_budget.sql) is taken back: its holds, and what limits
--- were raised by (money_raises.sql).
+-- Revokes a task's approved budget increase (approvals/approval_budget.sql): its holds, and the
+-- raises of its limits (money_raises.sql).
 
 drop function if exists devart_private.void_grants(uuid);
 
--- The holds of claims and grants of these tasks that no call has used and no lease keeps, locked.
+-- Locks and returns these tasks' claim holds and approved holds that no call has used and no lease
+-- keeps alive.
 create or replace function devart_private.lock_unused_holds(p_task_ids uuid[])
 returns setof devart.holds language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -13,7 +14,7 @@ set search_path = pg_catalog, pg_temp as $$
     order by h.id for no key update
 $$;
 
--- Gives back what people granted a task and no claim has taken up. Limits stay as they are.
+-- Releases a task's approved holds that no claim has taken over. The limits stay raised.
 create or replace function devart_private.release_grants(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -29,8 +30,8 @@ begin
 end
 $$;
 
--- Takes back all that people granted these tasks and no call has used, also the hold of a claim
--- that is over.
+-- Revokes the unused part of these tasks' approved increases, and releases the holds of ended
+-- claims.
 create or replace function devart_private.void_grants(p_task_ids uuid[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -53,8 +54,8 @@ begin
 end
 $$;
 
--- For all tasks of a transaction at once: who retries or deletes many locks their limits in order,
--- and for a moment only.
+-- Marks a task's raises to be revoked at commit. A transaction that retries or deletes many tasks
+-- then locks their limits once, in order, and only briefly.
 create or replace function devart_private.void_grants_at_commit(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -65,7 +66,8 @@ begin
 end
 $$;
 
--- Also before the commit, when the transaction spends (pg_devart/src/money/retried.rs).
+-- Revokes the marked raises. It runs at commit, or earlier if the transaction spends money
+-- (pg_devart/src/money/retried.rs).
 create or replace function devart_private.void_due_grants()
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -73,7 +75,7 @@ set search_path = pg_catalog, pg_temp as $$
         select r.task_id from devart_private.granted_raises r where r.is_due))
 $$;
 
--- What was granted was for the life that the task had then, however it gets another.
+-- Every kind of retry revokes the task's approved budget increase.
 create or replace function devart_private.retried_tasks_after_insert()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

@@ -1,9 +1,8 @@
--- Giving held money back: when it is released, and when it expires. And presuming it spent, where
--- the call may have gone out and nobody says what it cost. (Reserving and settling are native:
--- pg_devart/src/money.)
+-- Releases and expires holds. An expired hold whose call may have been sent is presumed spent
+-- instead. Reserving and settling are native: pg_devart/src/money.
 
--- Whether a hold can still be used or widened: open, and its time is not up. That of a claim lasts
--- as long as the lease.
+-- Whether a hold can still be used or extended: it is open and has not expired. A claim's hold
+-- lasts as long as the lease.
 create or replace function devart_private.hold_is_alive(p_hold devart.holds)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -14,8 +13,8 @@ begin
 end
 $$;
 
--- Locks what admitted these holds: budgets, services and closed windows, each by id. The caller has
--- locked the holds.
+-- Locks the limits of these holds: budgets, services and closed windows, each in id order. The
+-- caller has locked the holds.
 create or replace function devart_private.lock_scopes_of_holds(p_ids uuid[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -34,8 +33,8 @@ begin
 end
 $$;
 
--- Closes holds that the caller has locked and that are still HELD, and gives their money back to
--- the windows that admitted them. Lets waiting tasks go that can now be paid. Returns how many.
+-- Closes holds that the caller has locked and that are still HELD, and releases their money in the
+-- windows that admitted them. Resumes the waiting tasks that now fit. Returns the number of holds.
 create or replace function devart_private.release_holds(p_ids uuid[], p_status devart.hold_status)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -69,11 +68,11 @@ begin
 end
 $$;
 
--- Settles holds that the caller has locked and that are still HELD at the most that their calls can
--- have cost, as nobody has said what it was: an agent that died after its call has spent the money.
--- That is what they hold, or more, where their callers said so; it is held first, as a provider
--- that served it did not ask for room. Whoever settles one later says what it was, and the
--- difference is adjusted. Returns how many.
+-- Settles holds at the upper bound of their cost, because no cost was reported: an agent that
+-- crashed after its call has still spent the money. The caller has locked the holds, which are
+-- HELD. The bound is the held amount, or most_usd if that is higher. The difference is first
+-- recorded as held, without a budget check, since the provider has already served the call. A late
+-- settlement adjusts the cost. Returns the number of holds.
 create or replace function devart_private.presume_holds(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -81,7 +80,7 @@ declare
     v_count int;
 begin
     perform devart_private.lock_scopes_of_holds(p_ids);
-    -- A guess must not stop other projects (excess_reports.sql).
+    -- A presumed cost must not block other projects (excess_reports.sql).
     update devart.holds h set most_usd = h.amount_usd + nullif(greatest(r.usd, 0), 0)
     from (
         select o.id, devart_private.room_to_report(o.project_id) + o.most_usd - o.amount_usd
@@ -121,9 +120,9 @@ $$;
 
 drop function if exists devart_private.tell_of_windows(uuid[]);
 
--- What follows from spending in these windows, those that are still open: alerts and suspensions.
--- The limits are locked. Budgets first. p_hold_ids: the holds that were presumed spent, if any; the
--- agent of the dearest one is named.
+-- Triggers the alerts and suspensions that are due after spending in these windows, if they are
+-- still open. Budgets come before services, and the caller has locked both. p_hold_ids are the
+-- holds that were presumed spent, if any. A service's alert names the agent of the largest one.
 create or replace function devart_private.tell_of_windows(
     p_window_ids uuid[], p_hold_ids uuid[] default '{}'
 )
@@ -143,9 +142,8 @@ $$;
 
 drop function if exists devart_private.unhold(uuid[]);
 
--- Subtracts the amounts of these holds from what the windows that admitted them hold, open or
--- closed, and adds the most that their calls can have cost to what is spent if they are (p_spent).
--- All are locked.
+-- Subtracts these holds from held_usd in their windows, open or closed. If p_spent, it also adds
+-- the upper bound of their cost to spent_usd. The caller has locked all of the rows.
 create or replace function devart_private.unhold(p_ids uuid[], p_spent boolean)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -176,10 +174,11 @@ $$;
 
 drop function if exists devart_private.expire_holds_of(uuid[], uuid[]);
 
--- Releases due holds of these services and budgets because somebody needs the money now: those
--- whose call did not go out, since no other gives money back. Takes only what it can lock without
--- waiting; the rest is maintain()'s. One that meets an error is put off: whoever needs the money
--- has nothing to do with it. Not p_except, which the caller is about to widen.
+-- Releases the expired holds of these services and budgets, because a reservation needs the money
+-- now. It considers only holds that were not dispatched, since the others free no money. It never
+-- waits for a lock, and leaves the rest to maintain(). A hold that causes an error is postponed, so
+-- that it does not fail the unrelated reservation. It skips p_except, which the caller is about to
+-- extend.
 create or replace function devart_private.expire_holds_of(
     p_service_ids uuid[], p_budget_ids uuid[], p_except uuid default null
 )
@@ -220,8 +219,8 @@ $$;
 
 drop function if exists devart_private.keep_holds_of_live_leases(int);
 
--- Until when a lease can keep a hold: max_hold_seconds after the claim, which comes after the hold
--- where people granted it.
+-- The latest time until which a lease can keep a hold alive: max_hold_seconds after the hold was
+-- made, or after the claim if that is later, as it is for an approved hold.
 create or replace function devart_private.longest_end_of(
     p_hold devart.holds, p_claimed_at timestamptz
 )
@@ -233,8 +232,8 @@ begin
 end
 $$;
 
--- The hold of a claim lasts as long as its worker has the task, but no longer than any hold: the
--- lease is what expires then.
+-- Whether a live lease keeps a claim's hold alive. It does so while the attempt runs, up to
+-- longest_end_of.
 create or replace function devart_private.lease_keeps_hold(p_hold devart.holds)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -247,7 +246,7 @@ begin
 end
 $$;
 
--- Puts the time of these holds off until after their leases, as far as holds last.
+-- Moves the expiry of these holds to a minute after their leases, up to longest_end_of.
 create or replace function devart_private.keep_holds(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -265,7 +264,7 @@ begin
 end
 $$;
 
--- Puts off what living leases keep, so that it is not looked at again and again.
+-- Extends the expired holds that a live lease keeps, so that expiry does not scan them repeatedly.
 create or replace function devart_private.keep_holds_of_live_leases(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -281,8 +280,8 @@ begin
 end
 $$;
 
--- Ends these holds, whose time is up: what cannot have been spent is given back, what can have been
--- is presumed spent. Budgets, services and windows of all are locked first, in their order.
+-- Closes these expired holds. Dispatched ones are presumed spent, and the others are released. It
+-- first locks the budgets, services and windows of all of them, in the lock order.
 create or replace function devart_private.expire_these_holds(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -304,7 +303,7 @@ begin
 end
 $$;
 
--- The holds whose time is up, up to p_limit of them, locked as far as nobody else has them.
+-- Locks and returns up to p_limit expired holds, skipping those that are already locked.
 create or replace function devart_private.due_holds(p_dispatched boolean, p_limit int)
 returns uuid[] language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -320,8 +319,7 @@ begin
 end
 $$;
 
--- Ends holds whose time is up: up to p_limit of those whose call went out, and as many of the
--- others.
+-- Closes up to p_limit expired holds that were dispatched, and up to p_limit that were not.
 create or replace function devart_private.expire_holds(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -333,7 +331,7 @@ begin
 end
 $$;
 
--- Makes these holds due.
+-- Sets the expiry of these holds to now.
 create or replace function devart_private.end_holds(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -346,10 +344,10 @@ begin
 end
 $$;
 
--- Makes holds due that are for no call any more, of an agent that was taken out of service or a
--- task that left its worker: whoever ended those could not see a hold that was just being made. Of
--- those that would not be due soon anyway; and neither what people granted to a task, which has no
--- attempt, nor what an operator holds for one that nobody works on. Returns how many.
+-- Sets the expiry of orphaned holds to now: those of a deactivated agent, or of an attempt that has
+-- ended. The transaction that ended the agent or the attempt could not see a hold that was being
+-- made concurrently. It skips holds that expire within ten minutes anyway, approved holds (which
+-- have no attempt), and an operator's holds for a task without an agent. Returns how many.
 create or replace function devart_private.end_orphaned_holds(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -371,11 +369,11 @@ begin
 end
 $$;
 
--- The hold of a task that left its worker is over at once; expire_holds, and for whoever needs its
--- money reserve_charge, do what follows. Not done here: a completion would have to lock the
--- service's row, which others charge. What somebody has locked is left to them, since the caller
--- may have services locked: it is being settled, or ends in its time. A model call outlives its
--- worker: the gateway settles it.
+-- Sets the expiry of a task's holds to now when the task leaves its worker. expire_holds, or a
+-- reserve_charge that needs the money, closes them later. Closing them here would make each
+-- completion lock the service's row, which is contended. Locked holds are skipped, since the caller
+-- may have services locked; they are being settled, or will expire normally. The holds of the
+-- gateway are skipped too: its calls outlive their worker, and it settles them.
 create or replace function devart_private.end_holds_of_task(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off

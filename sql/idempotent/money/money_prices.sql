@@ -1,11 +1,11 @@
--- Prices: an admin sets one from a moment on, which ends the one before; ends one; or corrects one
--- that is wrong, its start as well. What was charged at a wrong price, correct_charge corrects.
+-- Setting, ending and correcting prices. A new price ends the previous one. Charges made at a wrong
+-- price are corrected separately, with correct_charge.
 
 drop function if exists devart_private.check_price(numeric);
 
--- Refuses what is no price: none or no number, too much, or more than nothing and yet rounded to
--- nothing, since what costs something is never free; and a threshold that is none, or makes large
--- calls cheaper. Errors: 22023.
+-- Validates a price. It rejects one that is missing, not a number, negative or too large, or that
+-- is positive but rounds to zero, since paid usage must never be free. It also rejects a threshold
+-- that is incomplete or negative, or that makes large calls cheaper. Errors: 22023.
 create or replace function devart_private.check_price(
     p_price numeric, p_above_units numeric, p_price_above numeric
 )
@@ -38,8 +38,8 @@ $$;
 drop function if exists devart_private.keep_prices_of_holds(uuid, text);
 drop function if exists devart_private.price_json(numeric, numeric, numeric);
 
--- What one of a unit costs, as devart_core::price::Prices reads it. No search_path of its own, so
--- that it becomes part of the statements that call it, of which one is part of each reservation.
+-- The price of one unit, in the format that devart_core::price::Prices reads. It sets no
+-- search_path, so that Postgres inlines it: every reservation runs a statement that calls it.
 create or replace function devart_private.price_json(
     p_usd numeric, p_above_units numeric, p_usd_above numeric, p_total_input boolean
 )
@@ -54,10 +54,10 @@ returns jsonb language sql stable as $$
     end
 $$;
 
--- Keeps what a price was until now, whoever changes it and however: whatever was set aside
--- meanwhile settles at that, however late (pg_devart/src/money/prices_then.sql). So a correction
--- has to find no hold: not one that was given back or presumed spent, nor what people granted and
--- no claim has taken up, nor one that a claim is just making.
+-- Archives the old version of a price on every update or delete. A hold settles at the price from
+-- when it was made, however late (pg_devart/src/money/prices_then.sql). A correction therefore does
+-- not have to find the affected holds, which may be released, presumed spent, approved but
+-- unclaimed, or not yet committed.
 create or replace function devart_private.service_prices_after_change()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -107,15 +107,16 @@ begin
 end
 $$;
 
--- Sets what a unit of a service costs from effective_from (US dollars, at most twelve decimals;
--- null: now) until further notice. Holds that are already made keep the price that they were made
--- with. above_units, usd_per_unit_above: in a call (one hold or settlement) that uses more than so
--- many, each of them costs that, which is not less; both or neither. For a model, above_units is
--- compared with the call's total input tokens, as providers do.
--- Errors: P0002 no such service, 22023 effective_from is no sensible time or not after the price
--- before it, unit or price is missing, or a price or threshold is no sensible number, one of the
--- two is missing or not dearer, 23514 the unit's name, 42501 not an admin.
--- (Dropped: its form without a threshold, beside which calls would be ambiguous.)
+-- Sets the price of a service's unit (US dollars, at most twelve decimals) from effective_from
+-- (default: now) until further notice. Existing holds keep the price that they were made with.
+-- above_units and usd_per_unit_above go together: in a call (one hold or settlement) that uses more
+-- than above_units, every unit costs usd_per_unit_above, which must not be lower. For a model,
+-- above_units is compared with the call's total input tokens, as providers do.
+-- Errors: P0002 no such service; 22023 effective_from is out of range or not after the previous
+-- price, the unit is missing, or the price or threshold is missing or invalid; 23514 invalid unit
+-- name; 42501 not an admin.
+--
+-- The older signature without a threshold is dropped, since it would make calls ambiguous.
 drop function if exists devart.set_service_price(uuid, text, numeric, timestamptz);
 create or replace function devart.set_service_price(
     service_id uuid, unit text, usd_per_unit numeric, effective_from timestamptz default null,
@@ -156,7 +157,7 @@ begin
 end
 $$;
 
--- The price, with its service locked against other changes of prices. Errors: P0002.
+-- Locks and returns the price, and locks its service against other price changes. Errors: P0002.
 create or replace function devart_private.price_to_change(p_price_id uuid)
 returns devart.service_prices language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -175,11 +176,11 @@ begin
 end
 $$;
 
--- Ends a price at effective_to (null: now), after which its unit has none and is refused until
--- another is set. One that would end before it begins is taken back: the price before it goes on
--- as if it had never been set. Gives the price that was ended or taken back.
--- Errors: P0002 no such price, 22023 effective_to is no sensible time, or later than its end, 42501
--- not an admin.
+-- Ends a price at effective_to (default: now). After that, its unit is refused until another price
+-- is set. A price that would end before it begins is deleted, and the previous price continues in
+-- its place. Returns the price that was ended or deleted.
+-- Errors: P0002 no such price, 22023 effective_to is out of range or later than the price's end,
+-- 42501 not an admin.
 create or replace function devart.end_service_price(
     price_id uuid, effective_to timestamptz default null
 )
@@ -209,12 +210,13 @@ begin
 end
 $$;
 
--- Corrects a price that was set wrongly: what a unit costs, from when on, and the threshold above
--- which it costs more (null: as it is; one that costs the same above is none). The price before it
--- ends when it begins. Holds that are already made keep the price that they were made with.
--- Errors: P0002 no such price, 22023 nothing to correct, no sensible price, threshold or time, or a
--- start that is not between those of its neighbours, 42501 not an admin.
--- (Dropped: its form without a threshold, beside which calls would be ambiguous.)
+-- Corrects a price's amount, start time or threshold. Null arguments keep their values. To
+-- neutralize a threshold, give both prices the same value. The previous price is adjusted to end at
+-- the new start. Existing holds keep the price that they were made with.
+-- Errors: P0002 no such price; 22023 nothing to correct, an invalid price, threshold or time, or a
+-- start that is not between the previous price's start and this price's end; 42501 not an admin.
+--
+-- The older signature without a threshold is dropped, since it would make calls ambiguous.
 drop function if exists devart.correct_service_price(uuid, numeric, timestamptz);
 create or replace function devart.correct_service_price(
     price_id uuid, usd_per_unit numeric default null, effective_from timestamptz default null,

@@ -1,11 +1,11 @@
--- Limits are raised for single tasks (approvals/approval_budget.sql). When that is void
--- (money_grants.sql) they come down again by what the task has not used: at once as far as
--- money is free, and by the rest when more is. The callers have locked the limits.
+-- Temporary raises of limits for single tasks (approvals/approval_budget.sql). When a raise is
+-- revoked (money_grants.sql), the limit drops by the part that the task has not used: at once as
+-- far as money is free, and by the rest as more becomes free. The callers have locked the limits.
 
 drop function if exists devart_private.take_back_raises(uuid[]);
 drop function if exists devart_private.used_by_task(uuid, uuid, timestamptz);
 
--- How a service or a budgets row stands; nulls for one that was deleted.
+-- The window, raised amount and free amount of a service or a budgets row. Nulls if it was deleted.
 create or replace function devart_private.standing_of_limit(
     p_id uuid, out window_id uuid, out raised_usd numeric, out free_usd numeric
 )
@@ -18,13 +18,14 @@ set search_path = pg_catalog, pg_temp as $$
     from devart.service_registry s where s.id = p_id
 $$;
 
--- What calls have spent or hold in the window of a raise that its task began while it had it.
+-- The amount spent or held in a raise's window by the calls that its task began while the raise was
+-- in force.
 create or replace function devart_private.used_of_raise(p_raise devart_private.granted_raises)
 returns numeric language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select greatest(0, sum(u.usd)) from (
         select sum(case c.kind when 'release' then -c.amount_usd else c.amount_usd end)
-            -- What is settled out of a hold is counted with that.
+            -- A settlement of a hold is already counted through the hold's row.
             filter (where c.kind <> 'settle' or c.hold_id is null) as usd
         from devart.charges c
         where c.task_id = p_raise.task_id
@@ -34,8 +35,9 @@ set search_path = pg_catalog, pg_temp as $$
            and min(c.created_at) < coalesce(p_raise.voided_at, 'infinity')) u
 $$;
 
--- Notes that a grant counts on what earlier ones have left unused: that is not taken back while it
--- stands. Not of tasks that are done, which get no other life.
+-- Records that this raise relies on the unused part of earlier raises, which is then not taken back
+-- while this one is in force. Raises of DONE tasks are skipped, since those tasks cannot be
+-- retried.
 create or replace function devart_private.lend_to(p_raise devart_private.granted_raises)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -49,7 +51,8 @@ set search_path = pg_catalog, pg_temp as $$
     select u.id, p_raise.id, u.usd from unused u where u.usd > 0
 $$;
 
--- Raises a limit by p_missing_usd, if anything is missing, so that a task has p_granted_usd.
+-- Records that a task was approved p_granted_usd, and raises the limit by p_missing_usd if that is
+-- positive.
 create or replace function devart_private.raise_for_task(
     p_limit_id uuid, p_task_id uuid, p_missing_usd numeric, p_granted_usd numeric
 )
@@ -72,8 +75,8 @@ begin
 end
 $$;
 
--- What is to be taken back of the void raises in a window. The limit has p_raised_usd of all
--- raises, the newest: older ones ended when somebody set it.
+-- The amount to take back for each revoked raise in a window. Only the newest raises, up to a total
+-- of p_raised_usd, are still part of the limit. Older ones ended when a user set the budget.
 create or replace function devart_private.void_raises(p_window_id uuid, p_raised_usd numeric)
 returns table (id bigint, usd numeric) language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -87,8 +90,8 @@ set search_path = pg_catalog, pg_temp as $$
     where r.voided_at is not null
 $$;
 
--- Lowers a limit by its void raises, as far as money is free. p_task_ids: whose calls have just
--- ended or were corrected.
+-- Lowers a limit by its revoked raises, as far as money is free. p_task_ids are the tasks whose
+-- calls have just ended or been corrected.
 create or replace function devart_private.take_back_void_raises(p_limit_id uuid, p_task_ids uuid[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -127,7 +130,7 @@ begin
 end
 $$;
 
--- Voids what these limits were raised by for these tasks, and takes back what is free of it.
+-- Revokes these tasks' raises of these limits, and takes back the part that is free.
 create or replace function devart_private.void_raises_of(p_task_ids uuid[], p_limit_ids uuid[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -140,7 +143,8 @@ begin
     update devart_private.granted_raises r
     set voided_at = clock_timestamp(), is_due = false, used_usd = devart_private.used_of_raise(r)
     where r.task_id = any (p_task_ids) and r.voided_at is null;
-    -- So a transaction that cannot see this fails with 40001 when it gives money back.
+    -- These no-op updates make a transaction whose snapshot misses the revocation fail with 40001
+    -- when it releases money.
     update devart.budgets b set held_usd = b.held_usd where b.id = any (p_limit_ids);
     update devart.service_registry s set held_usd = s.held_usd where s.id = any (p_limit_ids);
     perform devart_private.take_back_void_raises(l.id, '{}') from unnest(p_limit_ids) l (id);

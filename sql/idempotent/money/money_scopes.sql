@@ -1,8 +1,8 @@
 -- Which limits apply to a charge, and locking them. Lock order: ARCHITECTURE.md.
 
--- Notes from whom these tasks descend (devart_private.task_lines). Called by the history
--- (pg_devart/src/tasks/history.rs) for new tasks that have a parent. Ancestors whose own line is
--- missing get it first.
+-- Records the ancestors of these tasks in devart_private.task_lines. Called by the history
+-- (pg_devart/src/tasks/history.rs) for new tasks that have a parent. Ancestors without a row get
+-- theirs first.
 create or replace function devart_private.begin_task_lines(p_task_ids uuid[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp
@@ -43,7 +43,7 @@ begin
 end
 $$;
 
--- Of these tasks and what they descend from, those whose line is missing.
+-- The tasks among these and their ancestors that lack a row in task_lines.
 create or replace function devart_private.tasks_without_line(p_task_ids uuid[])
 returns uuid[] language sql stable
 set search_path = pg_catalog, pg_temp
@@ -61,7 +61,7 @@ set max_parallel_workers_per_gather = 0 as $$
       and not exists (select from devart_private.task_lines l where l.task_id = t.id)
 $$;
 
--- The set with one more member, unless that is null or in it already.
+-- Appends a member to a set, unless it is null or already present.
 create or replace function devart_private.with_member(p_set uuid[], p_member uuid)
 returns uuid[] language sql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
@@ -69,7 +69,7 @@ set search_path = pg_catalog, pg_temp as $$
                 else p_set || p_member end
 $$;
 
--- Tasks that are older than the table of lines.
+-- Backfills task_lines for the tasks that predate the table.
 select devart_private.begin_task_lines(array(
     select t.id from devart.tasks t where t.parent_task_id is not null))
 where not exists (select from devart_private.task_lines);
@@ -107,10 +107,10 @@ begin
 end
 $$;
 
--- The budgets of a task, its run and its creator, and of all tasks that it descends from, so that
--- nobody escapes a limit by creating children. An agent that names no task works on those that it
--- has in hand: the budgets of all of them apply, so that nobody escapes a limit by naming nothing.
--- The task's customer counts too. For a gateway key, p_task_id is the scope_id of a customer.
+-- The budgets of a task, its run, its creator and its customer. Those of its ancestors apply too,
+-- so that creating children cannot bypass a limit. If an agent names no task, the budgets of all of
+-- its running tasks apply, so that omitting the task cannot bypass one either. For a gateway key,
+-- p_task_id is the scope_id of a customer.
 create or replace function devart_private.budgets_of_tasks(
     p_project_id uuid, p_agent_id uuid, p_task_id uuid
 )
@@ -202,8 +202,8 @@ begin
 end
 $$;
 
--- Locks budgets in id order, opens their windows where the last one ended, and gives them.
--- p_patient false: only those that nobody has locked.
+-- Locks budgets in id order, opens a new window where the last one has ended, and returns them. If
+-- p_patient is false, it skips budgets that are already locked.
 create or replace function devart_private.lock_budgets(p_ids uuid[], p_patient boolean)
 returns setof devart.budgets language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -226,7 +226,7 @@ begin
 end
 $$;
 
--- The same for services.
+-- Like lock_budgets, for services. Returns their ids.
 create or replace function devart_private.lock_services(p_ids uuid[], p_patient boolean)
 returns setof uuid language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -249,8 +249,8 @@ begin
 end
 $$;
 
--- A service and its substitutes, in the order in which they are tried. (Not in SQL: that would be
--- planned again for each call that is paid for.)
+-- A service and its fallbacks, in the order in which they are tried. It is PL/pgSQL because an SQL
+-- function would be planned again for each paid call.
 create or replace function devart_private.substitute_chain(p_service_id uuid)
 returns table (id uuid, "position" int) language plpgsql stable rows 5
 set search_path = pg_catalog, pg_temp as $$
@@ -266,7 +266,8 @@ begin
 end
 $$;
 
--- What is left of a limit; infinity where there is none. All of it as soon as its window has ended.
+-- The remainder of a limit, or infinity without a hard limit. Once the window has ended, it is the
+-- whole budget.
 create or replace function devart_private.limit_room(p_limit devart_private.money_limit)
 returns numeric language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -278,8 +279,8 @@ begin
 end
 $$;
 
--- What is left of each limit that a call of this service counts in: the service's own, that of each
--- of these budgets, and what the agent may have set aside (is_share). Infinity where there is none.
+-- The remainder of each limit that applies to a call: the service's budget, each of these budgets,
+-- and the agent's cap on held money (is_share). It is infinity without a hard limit.
 create or replace function devart_private.rooms_for_call(
     p_service_id uuid, p_agent_id uuid, p_budget_ids uuid[]
 )
@@ -301,8 +302,8 @@ begin
 end
 $$;
 
--- What is left for what this agent spends on the service for this task: of the tightest hard limit
--- that applies; null without one. Locks nothing.
+-- The remainder of the tightest hard limit on this agent's use of the service for this task, or
+-- null if there is none. Takes no locks.
 create or replace function devart_private.money_left(
     p_service_id uuid, p_agent_id uuid, p_task_id uuid
 )
@@ -331,11 +332,10 @@ $$;
 
 drop function if exists devart_private.service_room(uuid);
 
--- The most that one request could take of a service or one of its substitutes at this moment; null
--- when none is in service. A suspended one counts again as soon as its window has ended. Not
--- substitutes that are paused or deferred, which the gate passes over: a task that waits for money
--- would go, be refused and ask people again and again. p_usage: nor those that have no price
--- for it.
+-- The most that one request could reserve now on a service or one of its fallbacks, or null if none
+-- is active. A suspended service counts again once its window has ended. It ignores fallbacks that
+-- are paused, deferred or have no price for p_usage, as a reservation does. Otherwise a waiting
+-- task would resume, be refused and request approval in a loop.
 create or replace function devart_private.service_room(
     p_service_id uuid, p_usage jsonb default null
 )

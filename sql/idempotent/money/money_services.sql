@@ -1,7 +1,7 @@
--- Rules of money and of the service registry that a constraint cannot say.
+-- Rules for amounts and for the service registry that constraints cannot express.
 
--- An amount of money rounded up to a millionth: what costs something is never free. Strict, so that
--- the many tasks without an estimate do not pay for it.
+-- Rounds an amount up to a millionth, so that paid usage is never free. It is strict, so that the
+-- many tasks without an estimate skip the call.
 create or replace function devart.round_up_usd(amount numeric)
 returns numeric language plpgsql immutable strict parallel safe
 set search_path = pg_catalog, pg_temp as $$
@@ -10,8 +10,8 @@ begin
 end
 $$;
 
--- A service stays as long as the ledger tells of it. Not a foreign key of the ledger, which each
--- charge would pay for. Errors: 23503.
+-- Prevents the deletion of a service that has ledger rows. A foreign key would slow down every
+-- charge. Errors: 23503.
 create or replace function devart_private.service_registry_before_delete()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -26,7 +26,7 @@ $$;
 create or replace trigger service_registry_before_delete before delete on devart.service_registry
     for each row execute function devart_private.service_registry_before_delete();
 
--- How many services lead to this one as a substitute of a substitute.
+-- The length of the longest fallback chain that leads to this service.
 create or replace function devart_private.services_above(p_service_id uuid)
 returns int language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -40,8 +40,8 @@ set search_path = pg_catalog, pg_temp as $$
     select max(a.depth) from above a
 $$;
 
--- Refuses a substitute that leads back to the service itself, or a chain of more than five.
--- One writer at a time: two could each write half of a circle.
+-- Rejects a fallback that forms a cycle or a chain of more than five. Writers are serialized, since
+-- two of them could each add half of a cycle.
 create or replace function devart_private.service_registry_before_write()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -57,12 +57,12 @@ begin
         where s.id = v_next
           and (devart_private.serves(s, new.project_id) or s.shared and new.shared)
     ) then
-        -- As the foreign key would, which does not tell projects apart.
+        -- Raises the error of the foreign key, which does not check projects itself.
         raise exception 'No service has the id %.', v_next using errcode = '23503',
             table = 'service_registry', constraint = 'service_registry_substitute_service_id_fkey';
     end if;
     perform devart_private.take_lock(hashtext('devart substitutes'));
-    -- Locked: who sees the services as they were before another writer fails with 40001.
+    -- The row locks make a writer with an outdated snapshot of the chain fail with 40001.
     perform s.id from devart.service_registry s
     where s.id in (select c.id from devart_private.substitute_chain(v_next) c)
     order by s.id for share;
@@ -84,15 +84,16 @@ $$;
 create or replace trigger service_registry_before_write
     before insert on devart.service_registry
     for each row execute function devart_private.service_registry_before_write();
--- Not when it is only named: the service is locked by now, and others may come before it.
+-- Fires only if the value changes. The service is already locked at this point, so locking its
+-- chain could break the id order.
 create or replace trigger service_registry_before_new_substitute
     before update of id, substitute_service_id on devart.service_registry
     for each row when (
         (new.id, new.substitute_service_id) is distinct from (old.id, old.substitute_service_id))
     execute function devart_private.service_registry_before_write();
 
--- The least that is held for a call is never rounded to nothing, whoever writes it and however. (Of
--- what a task is thought to cost the native triggers see to it.)
+-- Rounds the minimum hold up on every write, so that it never rounds to zero. The native triggers
+-- do the same for a task's estimate.
 create or replace function devart_private.service_registry_round_floor()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

@@ -1,6 +1,6 @@
--- How much one agent may have set aside at once, so that none blocks a service for the others.
+-- Caps the money that one agent may hold at once, so that it cannot block a service for the others.
 
--- Over all services; null: as much as it wants, which the largest value of the setting means.
+-- An agent's cap over all services. Null means no cap, which the setting's maximum value selects.
 create or replace function devart_private.most_held_usd()
 returns numeric language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -9,7 +9,7 @@ begin
 end
 $$;
 
--- Of this service; null: all that there is, as for an agent that is the only one in service.
+-- An agent's cap on this service. Null means no cap, for example if it is the only active agent.
 create or replace function devart_private.most_held_of(p_service devart.service_registry)
 returns numeric language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -28,8 +28,8 @@ begin
 end
 $$;
 
--- Locks what this agent may have set aside over all services, where that is limited: before budgets
--- and services. False when another request of its has it locked and p_patient is false.
+-- Takes the lock for this agent's cap over all services, if there is a cap. It comes before budgets
+-- and services in the lock order. Returns false if another request holds it and p_patient is false.
 create or replace function devart_private.lock_share_of_agent(p_agent_id uuid, p_patient boolean)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -47,10 +47,10 @@ begin
 end
 $$;
 
--- The most that this agent may have set aside of a service, and how much more it may; both null: as
--- much as there is. With its token for one task a program may have a quarter of that set aside for
--- the task, and leaves the rest to the agent. Who takes money has the service locked, and what the
--- agent may have over all services, so that requests at the same moment stay within both.
+-- The most that this agent may hold on a service, and how much more it may reserve. Both are null
+-- without a cap. With a task token, a program may hold a quarter of the cap for its task, which
+-- leaves the rest to the agent. A reservation locks the service and the agent's share, so that
+-- concurrent requests stay within both caps.
 create or replace function devart_private.share_of_agent(
     p_service_id uuid, p_agent_id uuid, out most_usd numeric, out room_usd numeric
 )
@@ -84,7 +84,7 @@ begin
     into room_usd
     from devart.holds h
     where h.agent_id = p_agent_id and h.status = 'HELD'
-      -- What is due back is set aside no more, whoever gives it back.
+      -- An expired hold that will be released does not count, even before it is closed.
       and (h.dispatched or h.follows_lease or h.expires_at > clock_timestamp());
 end
 $$;

@@ -1,9 +1,9 @@
--- A task whose money was refused waits for money or for a person, outside of the queue; it does not
--- fail. It goes on by itself when the budget has room again, or with a decision on its approval
--- (approvals/approval_budget.sql).
+-- A task that is over budget does not fail, but waits outside the queue. It resumes by itself when
+-- the budget has room again, or after a decision on its approval (approvals/approval_budget.sql).
 
--- What has no room for p_needed_usd of a task: the service or budgets row that refused or, where a
--- substitute of that service could pay, a budget which keeps it from doing so. Null: there is room.
+-- Returns the limit that has no room for p_needed_usd, or null if all have room. This is p_scope_id
+-- (the service or budgets row that refused), or, if that or one of its fallbacks has room, another
+-- of the task's budgets.
 create or replace function devart_private.scope_without_room(
     p_scope_id uuid, p_agent_id uuid, p_task_id uuid, p_needed_usd numeric, p_usage jsonb
 )
@@ -21,11 +21,11 @@ begin
 end
 $$;
 
--- Lets a task wait, and asks people. p_verdict: service_id, scope_id, needed_usd, reason,
--- remaining_usd, as the gate answered, and usage, if the call was told in units. p_never_started: a
--- claim found out before handing it out, so the attempt does not count. Otherwise a call was
--- refused, and the task starts over: it needs what its claim sets aside as well. Returns the
--- approval's id.
+-- Suspends a task and requests a budget approval. Returns the approval's id. p_verdict is the
+-- refusal, with service_id, scope_id, needed_usd, reason, remaining_usd, and usage if the call was
+-- given in units. p_never_started means that the claim itself was refused, so the attempt does not
+-- count. Otherwise a call was refused and the task will start over, so it also needs the hold of
+-- its claim.
 create or replace function devart_private.park_task(
     p_task_id uuid, p_agent_id uuid, p_verdict jsonb, p_never_started boolean
 )
@@ -55,8 +55,8 @@ begin
     v_has_foreign_room := p_verdict ->> 'scope' = 'service' and exists (
         select from devart_private.substitute_chain(v_service_id) c
         where not devart_private.service_usable(c.id, v_project_id));
-    -- With room everywhere, others gave money back just now; or the caller has a token for one
-    -- task, and asked for more than such may have (share_of_agent): that, people must grant.
+    -- If every limit has room, either money was just released, or the caller has a task token and
+    -- exceeded its share (share_of_agent). The latter always needs an approval.
     insert into devart_private.budget_waits as w (
         task_id, scope_id, service_id, needed_usd, call_usd, agent_id, only_people, usage
     )
@@ -70,7 +70,8 @@ begin
             agent_id = excluded.agent_id, only_people = excluded.only_people,
             usage = excluded.usage
     returning w.* into v_wait;
-    -- After what it waits for, without which it would ask people about the task itself.
+    -- This must follow the insert of the wait. Without a wait, the status change would request
+    -- approval of the task itself.
     update devart.tasks t
     set status = 'AWAITING_APPROVAL', agent_id = null, lease_token = null, lease_expires_at = null,
         attempt = t.attempt - p_never_started::int,
@@ -85,10 +86,11 @@ begin
 end
 $$;
 
--- Called by the history (pg_devart/src/tasks/history.rs) for each task that leaves
--- AWAITING_APPROVAL, however, and by resume_task for one that stays for another reason: nothing is
--- asked any more. An approval that somebody decides just now is left to them; one that is only
--- referred to, as by the bridge that tells of it, is not.
+-- Ends a task's budget wait and expires its pending budget approval. The history
+-- (pg_devart/src/tasks/history.rs) calls it for every task that leaves AWAITING_APPROVAL, and
+-- resume_task calls it for one that stays for another reason. An approval that is locked for a vote
+-- is skipped. One that is only referenced by a foreign key, as by a bridge that announces it, is
+-- not.
 create or replace function devart_private.end_budget_wait(p_task_id uuid)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -116,7 +118,7 @@ begin
     delete from devart.budgets b where b.id = (
         select o.id from devart.budgets o
         where o.scope = 'task' and o.scope_id = old.id and o.with_task for update skip locked);
-    -- Unless the lines of others go on there.
+    -- The row stays if the ancestry of other tasks continues at it.
     delete from devart_private.task_lines l
     where l.task_id = old.id
       and not exists (select from devart_private.task_lines o where o.continues_at = old.id);
@@ -127,9 +129,9 @@ $$;
 create or replace trigger tasks_after_delete after delete on devart.tasks
     for each row execute function devart_private.tasks_after_delete();
 
--- Lets a waiting task go. A task that somebody has locked is left alone: they decide about it.
--- Returns whether it went: one that waits for people, too, stays (pg_devart/src/tasks/runnable.rs),
--- and from then on only for them. They are asked again, as somebody who voted for it has left.
+-- Requeues a waiting task, and returns whether it did. A locked task is left to the lock's holder.
+-- A task that also needs approval stays (pg_devart/src/tasks/runnable.rs) and then waits only for
+-- that. Approval is requested again, since one of its voters has lost their role.
 create or replace function devart_private.resume_task(p_task_id uuid)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -151,8 +153,8 @@ begin
 end
 $$;
 
--- An edit of what a task costs voids what people granted it, which was for another service or
--- amount, and makes the question of a waiting one moot: it tries again, and asks again if need be.
+-- Changing a task's service or estimate revokes its approved increase, which was for the old
+-- values. A task that waits for budget is resumed, and requests approval again if necessary.
 create or replace function devart_private.tasks_after_cost_edit()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -174,7 +176,7 @@ create or replace trigger tasks_after_cost_edit after update of service_id, esti
     )
     execute function devart_private.tasks_after_cost_edit();
 
--- Lets these tasks go that wait for money. Returns how many went.
+-- Resumes these tasks, which wait for budget. Returns how many were requeued.
 create or replace function devart_private.resume_tasks(p_ids uuid[])
 returns int language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -182,11 +184,10 @@ set search_path = pg_catalog, pg_temp as $$
     from unnest(p_ids) as u (id)
 $$;
 
--- Of the tasks that wait for p_scope_id (a service or a budgets row), lets those go whose money is
--- there: by priority, then by waiting time, each that still fits. Looks at a hundred at most of
--- those that fit by themselves. One that meets an error is put off: whoever brought the money has
--- nothing to do with it.
--- Returns how many went.
+-- Resumes the tasks that wait for p_scope_id (a service or a budgets row) and fit in p_room_usd, by
+-- priority and then by waiting time. It considers at most 100 tasks that would each fit alone. A
+-- task that causes an error is postponed, so that it does not fail the unrelated transaction that
+-- freed the money. Returns how many were requeued.
 create or replace function devart_private.wake_waiting_for(p_scope_id uuid, p_room_usd numeric)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -213,8 +214,8 @@ begin
 end
 $$;
 
--- Money came back to p_scope_id, a service or a budgets row. Tasks may wait for it itself or, when
--- it is a service, for one that it stands in for.
+-- Call this when money becomes available in p_scope_id, a service or a budgets row. It resumes the
+-- tasks that wait for that limit, or for a service that falls back to it.
 create or replace function devart_private.wake_waiting(p_scope_id uuid)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -244,22 +245,22 @@ $$;
 
 drop function if exists devart_private.room_of(uuid);
 
--- What is left of a service (with its substitutes, see service_room) or of a budgets row; infinity
--- without a limit, null when nothing can pay.
+-- The remainder of a service (with its fallbacks, see service_room) or of a budgets row. It is
+-- infinity without a limit, and null if no service is available.
 create or replace function devart_private.room_of(p_scope_id uuid, p_usage jsonb default null)
 returns numeric language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case
         when exists (select from devart.service_registry s where s.id = p_scope_id)
             then devart_private.service_room(p_scope_id, p_usage)
-        -- A budget that was deleted refuses nothing any more.
+        -- A deleted budget limits nothing.
         else coalesce((select devart_private.limit_room(devart_private.limit_of(b))
                        from devart.budgets b where b.id = p_scope_id), 'infinity') end
 $$;
 
 drop function if exists devart_private.budget_room(uuid);
 
--- Opens the windows of these budgets that have ended. Returns how many were looked at.
+-- Opens new windows for these budgets where the last one has ended. Returns the number of ids.
 create or replace function devart_private.open_budget_windows(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -269,7 +270,7 @@ begin
 end
 $$;
 
--- The same of these services.
+-- Like open_budget_windows, for services.
 create or replace function devart_private.open_service_windows(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -279,7 +280,7 @@ begin
 end
 $$;
 
--- Lets go what waits for these services and budgets and can be paid. Returns how many went.
+-- Resumes the tasks that wait for these services and budgets and now fit. Returns how many.
 create or replace function devart_private.resume_waiting_for(p_scope_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -294,9 +295,10 @@ begin
 end
 $$;
 
--- Opens windows that have ended where somebody waits for that, and lets go what can be paid: what
--- no call did, because the one that brought the money back could not see the task that was just
--- beginning to wait. A hundred limits at a time, by lot: those that cannot pay hide no other.
+-- The maintenance step for budget waits. It opens new windows for limits with waiting tasks and for
+-- suspended services, and resumes the tasks that fit. This catches a task that began to wait while
+-- a concurrent transaction released money. It picks 100 limits at random, so that exhausted ones
+-- cannot starve the others.
 create or replace function devart_private.resume_waiting_tasks()
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -321,8 +323,8 @@ begin
 end
 $$;
 
--- At the end of the transaction that changed a limit, when it is known what else it did with the
--- money.
+-- Takes back revoked raises and resumes waiting tasks after a limit has changed. It runs at commit,
+-- when the transaction's other uses of the money are known.
 create or replace function devart_private.wake_after_change()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

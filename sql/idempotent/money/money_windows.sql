@@ -1,10 +1,10 @@
--- Budget windows: from when to when, opened when the first charge after the last one's end comes,
--- and what people hear about them. Each rule stands once, for a limit of any scope (money_limit):
--- a service carries its own limit, the others are rows of devart.budgets. Whether a window has
--- ended is asked where limits are locked (money_scopes.sql). Lock order: ARCHITECTURE.md.
+-- Budget windows and their alerts. A new window is opened by the first charge after the last one
+-- has ended. Each rule is written once for the type money_limit, which represents both a service's
+-- own limit and a row of devart.budgets. The functions that lock limits check for ended windows
+-- (money_scopes.sql). Lock order: ARCHITECTURE.md.
 
--- A time zone's name for `at time zone`, which without the colon takes CET for the abbreviation,
--- and that has no summer.
+-- A time zone's name for `at time zone`. Without the colon, Postgres reads a name such as CET as an
+-- abbreviation, which has no daylight saving time.
 create or replace function devart_private.zone(p_time_zone text)
 returns text language plpgsql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
@@ -31,7 +31,7 @@ begin
         window_end := 'infinity';
         return;
     end if;
-    -- Midnight that comes twice counts the second time: until then it is the day before.
+    -- If midnight occurs twice, the second one begins the day.
     if v_local at time zone v_zone > p_at then
         v_local := v_local - v_step;
     end if;
@@ -40,8 +40,8 @@ begin
 end
 $$;
 
--- Refuses what names no time zone. Postgres reads a file for each zone to list them (0.1 s): the
--- default is known. Errors: 22023.
+-- Rejects an unknown time zone. UTC skips the lookup, because Postgres reads one file per zone to
+-- list them (0.1 s). Errors: 22023.
 create or replace function devart_private.check_time_zone(p_time_zone text)
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -54,8 +54,8 @@ begin
 end
 $$;
 
--- The limit that a service carries. (In PL/pgSQL, as all that is asked of limits, since that keeps
--- its plans: SQL that cannot become part of the query that calls it is planned at each call.)
+-- A service's limit. The functions on limits are PL/pgSQL because it caches plans, whereas an SQL
+-- function that cannot be inlined is planned on each call.
 create or replace function devart_private.limit_of(p_service devart.service_registry)
 returns devart_private.money_limit language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -70,7 +70,7 @@ begin
 end
 $$;
 
--- The limit of another scope.
+-- The limit of a budgets row.
 create or replace function devart_private.limit_of(p_budget devart.budgets)
 returns devart_private.money_limit language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -116,7 +116,7 @@ begin
 end
 $$;
 
--- Whether nothing may be spent any more.
+-- Whether the spending has reached a hard limit.
 create or replace function devart_private.is_exhausted(p_limit devart_private.money_limit)
 returns boolean language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -125,8 +125,8 @@ begin
 end
 $$;
 
--- The spent_usd at which people must be told next: of a threshold of which no alert was
--- written in this window, or of the limit when reaching it suspends.
+-- The value of spent_usd that triggers the next alert: the lowest threshold not yet alerted in this
+-- window, or the limit itself if reaching it suspends the service.
 create or replace function devart_private.next_alert(p_limit devart_private.money_limit)
 returns numeric language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -151,9 +151,9 @@ $$;
 
 drop function if exists devart_private.alert_limit(devart_private.money_limit, int, boolean);
 
--- Tells people that spending crossed a threshold (p_percent) or suspended a service. One row for
--- both: what is crossed at once is told at once. Of a service it names the agent whose cost did it,
--- if that is known: a wrong number is corrected sooner when people know whose it is.
+-- Alerts that spending crossed a threshold (p_percent) or suspended a service. If both happen at
+-- once, there is one alert. For a service it names the agent whose charge caused it, if known,
+-- which helps to find a wrong charge.
 create or replace function devart_private.alert_limit(
     p_limit devart_private.money_limit, p_percent int, p_suspended boolean, p_agent_id uuid
 )
@@ -185,9 +185,9 @@ $$;
 
 drop function if exists devart_private.limit_reached(devart_private.money_limit);
 
--- What follows from spending up to next_alert_usd: the alert, and the suspension of a service at a
--- hard limit. (A budget of another scope refuses at its limit and suspends nobody.) The row is
--- locked.
+-- Handles spending that has reached next_alert_usd: sends the alert, and suspends a service at a
+-- hard limit. Budgets of other scopes refuse at their limit, but are never suspended. The caller
+-- has locked the row.
 create or replace function devart_private.limit_reached(
     p_limit devart_private.money_limit, p_agent_id uuid default null
 )
@@ -210,9 +210,8 @@ begin
 end
 $$;
 
--- What follows when less was spent than was thought: the suspension of a service ends when its
--- limit is not reached any more. What people were told in this window they are not told
--- again. The row is locked.
+-- Ends a service's suspension if its spending has dropped below the limit. Alerts already sent in
+-- this window are not repeated. The caller has locked the row.
 create or replace function devart_private.limit_relieved(p_limit devart_private.money_limit)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -225,7 +224,7 @@ begin
 end
 $$;
 
--- The same by id, for late settlements (pg_devart/src/money/settle.rs).
+-- Calls limit_relieved for a service id, for late settlements (pg_devart/src/money/settle.rs).
 create or replace function devart_private.service_relieved(p_service_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -235,7 +234,7 @@ begin
 end
 $$;
 
--- What limit_reached does, by id, for charges (pg_devart/src/money/gate.rs).
+-- Calls limit_reached for a service id, for charges (pg_devart/src/money/gate.rs).
 create or replace function devart_private.service_reached(p_service_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -245,7 +244,7 @@ begin
 end
 $$;
 
--- The same by id, for charges (pg_devart/src/money/budgets.rs).
+-- Calls limit_reached for a budget id, for charges (pg_devart/src/money/budgets.rs).
 create or replace function devart_private.budget_reached(p_budget_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -255,7 +254,7 @@ begin
 end
 $$;
 
--- Puts the open window into the archive.
+-- Copies the open window to devart.budget_windows, and deletes its revoked raises.
 create or replace function devart_private.archive_window(p_limit devart_private.money_limit)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -270,7 +269,7 @@ set search_path = pg_catalog, pg_temp as $$
     )
 $$;
 
--- The limit in a window of its own of this moment: nothing is spent, nothing was told.
+-- Returns the limit in a new window for the current time, with no spending, holds or alerts.
 create or replace function devart_private.in_new_window(p_limit devart_private.money_limit)
 returns devart_private.money_limit language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -293,8 +292,8 @@ begin
 end
 $$;
 
--- Opens the window of this moment, the last one having ended. It ends a suspension. The row is
--- locked.
+-- Archives the ended window and opens the current one, which also ends a suspension. The caller has
+-- locked the row.
 create or replace function devart_private.open_window(p_limit devart_private.money_limit)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -323,7 +322,7 @@ begin
 end
 $$;
 
--- What people raised a limit by for single tasks was for the window that is over.
+-- Removes a limit's temporary raises when their window has ended.
 create or replace function devart_private.end_raise(p_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -335,9 +334,9 @@ begin
 end
 $$;
 
--- Keeps window, alerts and status in step with what an admin or supervisor decides about a limit,
--- of a service or of a budget: another calendar begins a new window; enough money ends a
--- suspension, too little begins one.
+-- Keeps the window, alerts and status consistent when the limit of a service or a budget is
+-- written. A new period or time zone begins a new window. A sufficient budget ends a suspension,
+-- and an insufficient one begins it.
 create or replace function devart_private.limit_before_write()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -348,7 +347,7 @@ declare
     v_new_limit boolean := v_new_calendar or tg_op = 'UPDATE'
         and (new.budget_usd, new.hard_limit) is distinct from (old.budget_usd, old.hard_limit);
 begin
-    -- Whoever sets a limit says what it is from now on, also in the next window.
+    -- A budget that is set explicitly is permanent, so none of it counts as a temporary raise.
     if tg_op = 'UPDATE' and new.budget_usd is distinct from old.budget_usd
        and new.raised_usd = old.raised_usd then
         new.raised_usd := 0;
@@ -385,7 +384,7 @@ begin
 end
 $$;
 
--- By column: charges touch none of these.
+-- The column list keeps charges from firing the trigger.
 create or replace trigger service_registry_budget
     before insert or update of budget_usd, hard_limit, alert_thresholds, period, time_zone
     on devart.service_registry
@@ -395,8 +394,8 @@ create or replace trigger budgets_before_write
     on devart.budgets
     for each row execute function devart_private.limit_before_write();
 
--- A budget that is deleted leaves its window behind: holds still settle into it, and the ledger
--- still adds up.
+-- Archives the window of a deleted budget, so that its holds can still settle and the ledger still
+-- balances.
 create or replace function devart_private.budgets_before_delete()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -409,7 +408,7 @@ $$;
 create or replace trigger budgets_before_delete before delete on devart.budgets
     for each row execute function devart_private.budgets_before_delete();
 
--- What stood here for each table.
+-- Drops the older per-table versions of these functions.
 drop function if exists
     devart_private.next_alert(numeric, int[], int, boolean),
     devart_private.reached_threshold(numeric, int[], int, numeric),

@@ -10,7 +10,8 @@ begin
 end
 $$;
 
--- Without a search_path of its own, so that Postgres inlines it into each charge.
+-- Whether a project can use the service. It sets no search_path, so that Postgres inlines it into
+-- each charge.
 create or replace function devart_private.serves(
     p_service devart.service_registry, p_project_id uuid
 )
@@ -41,8 +42,9 @@ begin
 end
 $$;
 
--- Call it after checking the caller's role, which suffices while there is only one project.
--- Errors: P0002 no such service in the caller's project, 42501 it is shared.
+-- Requires that the caller may manage the service. Call it after checking the caller's role, which
+-- suffices while there is only one project.
+-- Errors: P0002 no such service in the caller's project, 42501 the service is shared.
 create or replace function devart_private.require_service_manager(p_service_id uuid)
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -120,7 +122,8 @@ begin
         select from devart.charges c
         where c.service_id = service_id and c.project_id <> devart.default_project()
     ) then
-        -- Its row would show their spending to the members of "default".
+        -- Unsharing would show other projects' spending to the members of "default", so the service
+        -- stays shared with that project only.
         shared := true;
         projects := '{default}';
     end if;

@@ -1,8 +1,9 @@
 -- Counts calls against their rate limits. A single call is a batch of one. A limit takes all calls
 -- of a batch or none, and those that it does not take are decided one by one.
 
--- What each call counts against each of its limits. least_output counts even if the reply is
--- shorter: Azure OpenAI does not refund the unused part of a cap, but Anthropic's providers do.
+-- The tokens that each call counts against each of its limits. least_output counts even if the
+-- reply is shorter: Azure OpenAI does not refund the unused part of a cap, but Anthropic's
+-- providers do.
 drop function if exists devart_private.planned_usage(devart_private.planned_call[]);
 create function devart_private.planned_usage(p_plans devart_private.planned_call[])
 returns table (
@@ -44,8 +45,8 @@ begin
 end
 $$;
 
--- Locks the limits and counts calls that have their holds.
--- Errors: DV429 if concurrent calls have taken the room.
+-- Locks the limits and counts the calls, whose money is already held.
+-- Errors: DV429 concurrent calls have used up the capacity.
 create or replace function devart_private.count_planned_calls(
     p_plans devart_private.planned_call[]
 )

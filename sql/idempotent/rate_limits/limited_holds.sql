@@ -82,8 +82,8 @@ begin
 end
 $$;
 
--- hold_model_call, or a refusal of rate_refusal. A call that loses a race for the last room gets a
--- verdict to ask again.
+-- Calls hold_model_call, unless rate_refusal refuses the call. A call that loses a race for the
+-- remaining capacity gets the verdict wait_for_holds, so the gateway retries it.
 drop function if exists devart_private.hold_within_limits(
     devart.model_calls, devart.models, boolean, jsonb, text, bigint, int, int, int, float8, bigint);
 create or replace function devart_private.hold_within_limits(
@@ -124,8 +124,9 @@ begin
         end if;
         return v_answer;
     exception when sqlstate 'DV429' then
-        -- A session that waited for the undone locks may wait for this whole transaction, ahead of
-        -- it in the row's queue. Holding again here, for another deployment, could deadlock.
+        -- A session that waited for the rolled-back locks may now wait for this whole transaction,
+        -- and be ahead of it in the row's queue. Reserving again here, for another deployment,
+        -- could deadlock.
         return '{"verdict": "wait_for_holds", "rate_limit": null}';
     end;
 end
@@ -143,7 +144,7 @@ begin
 end
 $$;
 
--- hold_tool_call, or a refusal of rate_refusal.
+-- Calls hold_tool_call, unless rate_refusal refuses the call.
 create or replace function devart_private.hold_within_server_limit(
     p_call devart.tool_calls, p_server_id uuid, p_hold_seconds float8
 )
@@ -198,7 +199,7 @@ create or replace function devart_private.refuse_over_limit(
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    -- Also for a call that waits, since its client may time out.
+    -- Recorded even if the call waits, since its client may time out.
     if p_refusal ->> 'code' = 'rate_limited' then
         perform devart_private.note_rate_limited(
             p_call.task_id, p_call.attempt, p_call.request_digest, p_refusal);

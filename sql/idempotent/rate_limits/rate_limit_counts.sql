@@ -1,9 +1,10 @@
 -- Counting calls against rate limits. The counts of a limit change only while its row is locked.
 --
--- p_tokens is what a call counts for its caller, and p_sent_tokens what it counts for a deployment.
--- They differ when the gateway adds an output cap.
+-- p_tokens is a call's token count for its caller's limits, and p_sent_tokens is its count for a
+-- deployment's limit. They differ when the gateway adds an output cap.
 
--- The holds of a killed gateway expire, so its calls stop counting without any cleanup.
+-- Counts the calls with an unexpired hold. The holds of a killed gateway expire, so its calls stop
+-- counting without any cleanup.
 create or replace function devart_private.count_in_flight(p_limit_id uuid)
 returns bigint language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -17,7 +18,7 @@ begin
 end
 $$;
 
--- Why one limit refuses p_calls calls with p_tokens in all, or null.
+-- Returns one limit's refusal of p_calls calls with p_tokens tokens in total, or null if they fit.
 create or replace function devart_private.refusal_by_limit(
     p_limit devart_private.rate_limits, p_tokens bigint, p_calls bigint default 1
 )
@@ -50,7 +51,8 @@ begin
            or w.tokens + p_tokens > p_limit.tokens_per_minute
         order by w.counted_until desc limit 1;
         if v_measure = 'tokens_per_minute' then
-            -- If only guessed output is in the way, there may be room as soon as those calls end.
+            -- If only estimated output blocks the call, it may fit as soon as the running calls
+            -- end.
             select case when sum(u.tokens) + p_tokens <= p_limit.tokens_per_minute + (
                     select sum(c.likely_output) from devart_private.rate_limit_calls c
                     where c.limit_id = p_limit.id and c.counted_until > v_now)
@@ -106,8 +108,8 @@ begin
 end
 $$;
 
--- Adds to the current second of a locked limit, and returns when that stops counting. The window
--- is at least a second longer than a minute, since a provider sees each call a little later.
+-- Adds usage to the current second of a locked limit, and returns when it stops counting. The
+-- window is at least a second longer than a minute, since a provider sees each call a little later.
 create or replace function devart_private.add_rate_usage(
     p_limit_id uuid, p_requests bigint, p_tokens bigint
 )
@@ -138,9 +140,9 @@ drop function if exists
     devart_private.count_limited_call(uuid[], uuid, bigint, bigint, bigint),
     devart_private.count_limited_call(uuid[], uuid, bigint, bigint, bigint, bigint);
 
--- Replaces each call's estimate by its usage, which is null if the provider served nothing. A
--- caller gets the request back if the provider was at fault, so that a failover counts once. The
--- arguments are those of finish_model_calls.
+-- Replaces each call's estimate by its usage, which is null if the provider served nothing. If the
+-- provider was at fault, the request is refunded to the caller's limits, so that a failover counts
+-- once. The arguments are those of finish_model_calls.
 create or replace function devart_private.end_limited_calls(
     p_ids uuid[], p_usages jsonb[], p_results jsonb[] default null
 )

@@ -1,7 +1,7 @@
--- Tasks that meet a rate limit. The attempt keeps its lease, so that its client can retry. If it
+-- Tasks that hit a rate limit. The attempt keeps its lease, so that its client can retry. If it
 -- reports a failure instead, the task is requeued and uses no retry. Callers have locked the task.
 
--- Does nothing for a call without a task.
+-- Records that a task's request was rate-limited. Does nothing for a call without a task.
 create or replace function devart_private.note_rate_limited(
     p_task_id uuid, p_attempt int, p_digest uuid, p_refusal jsonb
 )

@@ -93,8 +93,9 @@ begin
 end
 $$;
 
--- Deployments and tool servers are listed even without a limit. Their usage is that of all
--- projects, so it is shown only to callers who may read shared costs.
+-- Lists the rate limits and their usage. Deployments and tool servers are listed even without a
+-- limit. Their usage is that of all projects, so it is shown only to callers who may read shared
+-- costs.
 create or replace function devart.rate_limits()
 returns table (
     scope text, scope_id uuid, name text, requests_per_minute bigint, tokens_per_minute bigint,
