@@ -1,4 +1,5 @@
-//! `include_dir!` does not tell cargo which files it read; without this an edit under sql/ would not rebuild the program.
+//! `include_dir!` does not tell cargo which files it read. Without this, an edit under sql/ would
+//! not rebuild the program.
 
 fn main() {
     println!("cargo:rerun-if-changed=build.rs");

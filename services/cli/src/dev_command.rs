@@ -1,4 +1,5 @@
-//! The commands that `devart-dev` runs in a clone. `devart` parses them too, for help and completion.
+//! The commands that `devart-dev` runs in a clone. `devart` parses them too, for help and
+//! completion.
 
 use std::ffi::OsString;
 
@@ -77,7 +78,7 @@ pub enum DevCommand {
     },
 }
 
-/// Which logs there are, for the command's help.
+/// The help text that lists the available logs.
 fn about_logs() -> String {
     let bridges = BRIDGES.iter().map(|bridge| bridge.part);
     let parts: Vec<&str> = [

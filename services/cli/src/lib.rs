@@ -1,4 +1,4 @@
-//! What `devart` shares with the development program, `devart-dev`.
+//! Code that `devart` shares with the development program, `devart-dev`.
 
 mod dev_command;
 
@@ -12,8 +12,8 @@ pub use dev_command::DevCommand;
 
 /// Runs a command, prints its error, and returns the exit code.
 pub fn main(command: impl FnOnce() -> Result<()>) -> ExitCode {
-    // What is private has a mode of its own. The rest must be readable for the servers' users, also
-    // when a narrow umask would close it.
+    // Private files get an explicit mode. All others must be readable by the servers' users, even
+    // if the caller's umask is stricter.
     umask(Mode::S_IWGRP | Mode::S_IWOTH);
     match command() {
         Ok(()) if output::failure().is_some() => {
@@ -23,7 +23,7 @@ pub fn main(command: impl FnOnce() -> Result<()>) -> ExitCode {
         }
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            // The causes in one sentence; a backtrace would help nobody here.
+            // Prints the chain of causes on one line, without a backtrace.
             warn!("devart: {error:#}");
             ExitCode::FAILURE
         }

@@ -14,7 +14,8 @@ use devart_operator::project;
 use crate::Command;
 
 /// Selects the project. A command for the whole installation says that it is one, and refuses to
-/// make a change under the option. `DEVART_PROJECT` is set for a whole shell, so it refuses nothing.
+/// make a change under the option. `DEVART_PROJECT` is set for a whole shell, so it refuses
+/// nothing.
 pub fn enter(command: &Command, name: Option<&str>, is_option: bool) -> Result<()> {
     if let Some(name) = name.filter(|it| !matches!(*it, "" | project::DEFAULT)) {
         let fact =

@@ -14,8 +14,9 @@ const LARGEST_BATCH: usize = 64;
 /// A batch that takes longer may be waiting for a lock, so the next one starts beside it.
 const SLOW_BATCH: Duration = Duration::from_millis(100);
 
-/// Each call in flight beyond this number lengthens the pause after a batch that is not full. So
-/// many calls are long ones, and would each take a transaction of their own without the pause.
+/// Each call in flight beyond this number lengthens the pause after a batch that is not full. With
+/// that many in flight, calls are long-running, and without the pause each would take its own
+/// transaction.
 const CALLS_WITHOUT_PAUSE: usize = 500;
 const PAUSE_PER_CALL: Duration = Duration::from_micros(100);
 pub const LONGEST_PAUSE: Duration = Duration::from_millis(100);
@@ -46,7 +47,7 @@ enum Outcome<S: Statement> {
 
 struct Queued<S: Statement> {
     call: S::Call,
-    /// It ends the pause before its batch.
+    /// An urgent call ends the pause before its batch.
     is_urgent: bool,
     outcome: oneshot::Sender<Outcome<S>>,
 }
@@ -105,7 +106,7 @@ async fn next_batch<S: Statement>(
     let mut batch = Vec::new();
     let mut added = queued.recv_many(&mut batch, LARGEST_BATCH).await;
     while added > 0 && Instant::now() < pause_end && !batch.iter().any(|it| it.is_urgent) {
-        // Without room, nothing is added.
+        // If the batch is full, this adds nothing.
         let room = LARGEST_BATCH - batch.len();
         let more = tokio::time::timeout_at(pause_end, queued.recv_many(&mut batch, room));
         added = more.await.unwrap_or(0);

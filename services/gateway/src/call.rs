@@ -21,7 +21,7 @@ use crate::store::{Replay, Verdict};
 use crate::unsent::Ticket;
 use crate::{observe, tags, wire};
 
-/// Between two requests for admission, doubling from the first to the last.
+/// The pause between two requests for admission. It doubles from the first value to the longest.
 const FIRST_PAUSE: Duration = Duration::from_millis(20);
 const LONGEST_PAUSE: Duration = Duration::from_millis(500);
 
@@ -90,7 +90,8 @@ impl Call {
             && gateway.store.is_customers_task(task_id).await
     }
 
-    /// Asks the database until it decides. A verdict to wait is returned only if the client has left.
+    /// Asks the database until it decides. A verdict to wait is returned only if the client has
+    /// left.
     async fn admit(
         &self,
         gateway: &Gateway,

@@ -66,7 +66,8 @@ pub fn digest(value: &Value) -> Option<Uuid> {
     Some(digest::short(Sha256::new_with_prefix(text)))
 }
 
-/// Only texts and ids count: between turns, clients move `cache_control` and turn strings into blocks.
+/// Only texts and ids count: between turns, clients move `cache_control` and turn strings into
+/// blocks.
 fn add_text(hash: &mut Sha256, part: &Value) {
     match part {
         Value::String(text) => hash.update(text),

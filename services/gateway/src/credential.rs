@@ -1,4 +1,5 @@
-//! The key that a client presents: a gateway key, an agent key or a task token. The database checks it.
+//! The key that a client presents: a gateway key, an agent key or a task token. The database checks
+//! it.
 
 use axum::http::{HeaderMap, Uri, header};
 use devart_core::api_key::{self, Holder};
@@ -28,7 +29,8 @@ impl Credential {
         Self::read(headers, key)
     }
 
-    /// A client may send several keys, some left over from its environment; a task token comes first.
+    /// A client may send several keys, some left over from its environment; a task token comes
+    /// first.
     fn read(headers: &HeaderMap, in_query: Option<&str>) -> Result<Self, GatewayError> {
         let text = |name: &str| Some(headers.get(name)?.to_str().ok()?.trim());
         let bearer = text(header::AUTHORIZATION.as_str())

@@ -1,4 +1,4 @@
-//! How a call ended, as the database and the metrics are told.
+//! The outcome of a call, as reported to the database and the metrics.
 
 use devart_core::status::ModelCallOutcome;
 use rust_decimal::Decimal;
@@ -42,7 +42,7 @@ pub struct Ending {
     /// The seconds that the provider asked to wait, whatever the status.
     pub retry_after: Option<f64>,
     pub pin: Option<Uuid>,
-    /// Of the id that a later request can give as `previous_response_id`.
+    /// The digest of the id that a later request can give as `previous_response_id`.
     pub response_digest: Option<Uuid>,
     /// The objects that the provider has stored.
     pub objects: Vec<Uuid>,

@@ -18,7 +18,7 @@ pub enum Endpoint {
 }
 
 impl Endpoint {
-    /// Those with a fixed path. Gemini's have the model in theirs.
+    /// The endpoints with a fixed path. Gemini's paths contain the model.
     pub const FIXED: [Self; 8] = [
         Self::Chat,
         Self::Responses,

@@ -98,7 +98,7 @@ impl GatewayError {
         Self::transient(StatusCode::BAD_GATEWAY, "provider_unreachable", message)
     }
 
-    /// Logs the error; the database's own words are not for clients.
+    /// Logs the error, and does not pass the database's message on to the client.
     pub fn database(error: &sqlx::Error) -> Self {
         tracing::warn!(%error, "a database query failed: {error}");
         let message = "devart's database is unavailable. The provider was not called.";

@@ -19,16 +19,16 @@ const MOST_GUESSED_PAGES: usize = 100;
 /// 32 tokens per second at 64 kbit/s.
 const AUDIO_BYTES_PER_TOKEN: usize = 250;
 
-/// What precedes an inline image or file.
+/// The text that precedes an inline image or file.
 const ATTACHMENT_MARKS: [&str; 2] = [";base64,", "data\""];
 
-/// What precedes the address of an image that the provider fetches.
+/// The text that precedes the URL of an image that the provider fetches.
 const LINK_MARKS: [&str; 2] = ["url\":\"http", "url\": \"http"];
 
 /// Shorter base64 is counted as text.
 const SHORTEST_ATTACHMENT: usize = 4096;
 
-/// The tokens in so many bytes of text.
+/// Estimates the tokens in `bytes` bytes of text.
 pub fn tokens(bytes: usize) -> u64 {
     bytes.div_ceil(BYTES_PER_TOKEN) as u64
 }
@@ -69,7 +69,8 @@ pub fn with_framing(tokens: u64, has_tools: bool) -> u64 {
     (tokens + 32).max(80) + if has_tools { 600 } else { 0 }
 }
 
-/// The base64 at the start of a JSON string, without escapes and padding, and its length as written.
+/// The base64 at the start of a JSON string, without escapes and padding, and its length as
+/// written.
 fn read_base64(json: &[u8]) -> (Vec<u8>, usize) {
     let (mut base64, mut at) = (Vec::new(), 0);
     loop {

@@ -1,4 +1,4 @@
-//! A call as it arrived, and the way back to its client.
+//! An incoming call, and the channel for its response.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -73,7 +73,7 @@ pub async fn list(State(gateway): State<Arc<Gateway>>, uri: Uri, headers: Header
     Json(list).into_response()
 }
 
-/// With the members of both OpenAI's and Anthropic's.
+/// A list entry with the members of both OpenAI's and Anthropic's formats.
 fn entry(model: &Model) -> Value {
     json!({
         "id": model.name, "object": "model", "created": model.created_at.unix_timestamp(),

@@ -140,7 +140,7 @@ impl Providers {
         }
     }
 
-    /// What users may know of each provider: neither its URL nor its key.
+    /// The details of each provider that users may see, which exclude its URL and key.
     pub(crate) fn summary(&self) -> Value {
         let summary = |it: &Provider| {
             let kind = format!("{:?}", it.kind).to_lowercase();
@@ -159,8 +159,8 @@ impl Providers {
     }
 }
 
-/// Spells out the providers that a vendor's own variables give. A vendor's key goes to the vendor's
-/// base URL variable, if that is set, and never to a URL that was configured separately.
+/// Adds the providers that are configured by a vendor's own variables. A vendor's key goes to the
+/// vendor's base URL variable, if that is set, and never to a URL that was configured separately.
 fn add_vendors(environment: &mut Environment) {
     for (name, key_variable, url_variable, default_url) in VENDORS {
         let (key, url) = (format!("{PREFIX}{name}_KEY"), format!("{PREFIX}{name}_URL"));
@@ -264,7 +264,7 @@ impl Provider {
             .insert(upstream.to_owned());
     }
 
-    /// What to tell a client when this provider responds 401.
+    /// The message for a client when this provider responds with 401.
     pub fn key_problem(&self) -> String {
         let (name, upper) = (&self.name, self.name.to_uppercase());
         if let Some(file) = &self.key_file {
@@ -286,7 +286,8 @@ impl Provider {
         )
     }
 
-    /// The headers with this provider's own and its key. The error says why its key file gives none.
+    /// Adds this provider's fixed headers and its key. Fails with the reason if its key file is
+    /// unusable.
     pub async fn authorize(
         &self,
         route: Endpoint,
@@ -356,7 +357,8 @@ impl Provider {
             .collect();
         keys.extend(self.headers.secrets());
         keys.retain(|it| it.len() >= SHORTEST_SECRET);
-        // A file that was read while it was written gave the beginning of a longer key.
+        // Longest first, because a key file that was read during a write yields a prefix of the
+        // real key.
         keys.sort_by_key(|it| std::cmp::Reverse(it.len()));
         keys.into_iter()
             .fold(text.to_owned(), |text, key| text.replace(key, "[redacted]"))

@@ -1,4 +1,4 @@
-//! A refusal as `begin_model_call` answers it.
+//! A refusal as `begin_model_call` returns it.
 
 use rust_decimal::Decimal;
 use serde::Deserialize;
@@ -13,7 +13,7 @@ pub struct Refusal {
     pub scope: String,
     /// The budget that refused, in words, where its scope alone does not identify it.
     pub budget: Option<String>,
-    /// What the caller can do about that budget.
+    /// Advice for the caller about that budget.
     pub advice: Option<String>,
     pub period: Option<String>,
     pub limit_usd: Option<Decimal>,

@@ -21,7 +21,7 @@ use crate::{estimate, gemini, usage, wire};
 /// A call is refused if it cannot afford this many output tokens.
 const LEAST_OUTPUT: u32 = 1024;
 
-/// As long as a service's name can be.
+/// The maximum length of a service's name.
 const LONGEST_MODEL: usize = 200;
 
 /// Members in which two requests may differ and still be identical for a replay.
@@ -39,7 +39,7 @@ const NOT_IDENTIFYING: [&str; 8] = [
 /// Members that are large and rarely change between the calls of a conversation.
 const STABLE: [&str; 4] = ["tools", "system", "instructions", "systemInstruction"];
 
-/// What a later attempt's request is compared with.
+/// The values with which a later attempt's request is compared.
 pub struct Identity {
     /// Equal for requests that are equal as JSON, apart from [`NOT_IDENTIFYING`].
     pub digest: Uuid,
@@ -300,7 +300,8 @@ pub fn read<T: DeserializeOwned>(json: &str) -> Option<T> {
         .ok()
 }
 
-/// The body with this `model` in place of its own, for routes with it in the path. Invalid JSON stays as it is.
+/// The body with this `model` in place of its own, for routes with it in the path. Invalid JSON
+/// stays as it is.
 pub fn with_model(body: Vec<u8>, model: &str) -> Vec<u8> {
     let Ok(members) = serde_json::from_slice::<BTreeMap<String, &RawValue>>(&body) else {
         return body;
@@ -361,7 +362,7 @@ fn push_member(members: &mut String, name: &str, raw: &str) {
     members.push_str(raw);
 }
 
-/// To what a Postgres `int` holds.
+/// Clamps a count to the range of a Postgres `int`.
 fn clamp(count: u64) -> u32 {
     u32::try_from(count)
         .unwrap_or(u32::MAX)

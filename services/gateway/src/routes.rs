@@ -203,7 +203,7 @@ async fn no_such_route(method: Method, uri: Uri, headers: HeaderMap) -> Response
     GatewayError::new(StatusCode::NOT_FOUND, "unknown_route", message).respond(format)
 }
 
-/// For a client that finds no free connection.
+/// The response for a client that exceeds the connection limit.
 pub fn too_many_connections() -> Response {
     let (status, message) = (StatusCode::SERVICE_UNAVAILABLE, "Too many connections.");
     GatewayError::transient(status, "too_many_connections", message).respond(Endpoint::Chat)

@@ -1,4 +1,4 @@
-//! The end of a call that was sent: what it is billed for, and telling the database.
+//! Finishes a call that was sent: computes its billed usage and reports it to the database.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -118,8 +118,8 @@ impl Held {
         }
     }
 
-    /// Settles and records the call. Returns its cost, unless the database is away: then it is
-    /// retried in the background, and the client does not wait.
+    /// Settles and records the call, and returns its cost. If the database is unavailable, returns
+    /// `None` and retries in the background, so that the client does not wait.
     pub async fn finish(self, mut ending: Ending) -> Option<Decimal> {
         let milliseconds = |time: Duration| time.as_millis().min(i32::MAX as u128) as u32;
         ending.dropped_thinking = self.dropped_thinking;
@@ -176,7 +176,7 @@ impl Held {
     }
 }
 
-/// Whether the database is away or read-only, as opposed to refusing this call.
+/// Whether the database is unavailable or read-only, as opposed to refusing this call.
 fn is_outage(error: &sqlx::Error) -> bool {
     let code = error.as_database_error().and_then(|it| it.code());
     matches!(error, sqlx::Error::PoolTimedOut)

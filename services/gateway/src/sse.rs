@@ -30,7 +30,7 @@ impl Splitter {
         Some(self.buffer.split_to(end? + 1).freeze())
     }
 
-    /// What is left at the end of the stream: an event without its blank line, or nothing.
+    /// The remainder at the end of the stream: an event without its blank line, or nothing.
     pub fn rest(&mut self) -> Bytes {
         self.searched = 0;
         self.buffer.split().freeze()

@@ -10,7 +10,7 @@ use crate::providers::Providers;
 use crate::store::Store;
 use crate::unsent::Ticket;
 
-/// What all calls share.
+/// The state that all calls share.
 pub struct Gateway {
     pub store: Store,
     pub providers: Providers,

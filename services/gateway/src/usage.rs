@@ -36,7 +36,7 @@ const CACHED: [&str; 5] = [
 /// A stated cost of this much is not in dollars.
 const IMPLAUSIBLE_USD: u32 = 10_000;
 
-/// What a call used.
+/// The usage of a call.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Usage {
     pub units: BTreeMap<&'static str, u64>,
@@ -46,7 +46,7 @@ pub struct Usage {
     pub other_models: Vec<OtherModel>,
 }
 
-/// What an advisor or a server-side fallback used.
+/// The usage of an advisor or a server-side fallback.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct OtherModel {
     model: String,
@@ -54,7 +54,7 @@ pub struct OtherModel {
 }
 
 impl Usage {
-    /// What a non-streamed response reports; `None` if it reports no tokens.
+    /// The usage that a non-streamed response reports, or `None` if it reports no tokens.
     pub fn reported(route: Endpoint, response: &Value) -> Option<Self> {
         let reported = match &response["usage"] {
             Value::Null => &response["x_groq"]["usage"],
@@ -246,7 +246,7 @@ pub fn count(value: &Value) -> u64 {
     value.as_f64().unwrap_or_default() as u64
 }
 
-/// The items of an array; none of anything else.
+/// The items of an array. Any other value has none.
 pub fn items(value: &Value) -> impl Iterator<Item = &Value> {
     value.as_array().into_iter().flatten()
 }

@@ -1,4 +1,4 @@
-//! Tells other systems what happened: webhooks, Slack and traces. The three share a process and a
+//! Sends events to other systems: webhooks, Slack and traces. The three share a process and a
 //! connection pool. Each has its own queue, so an outage of one does not delay the others.
 
 pub mod config;

@@ -1,4 +1,4 @@
-//! Who calls `/mcp`, as far as it decides which tools are listed.
+//! Identifies the caller of `/mcp`, to decide which tools are listed.
 
 use axum::extract::FromRequestParts;
 use axum::http::HeaderValue;

@@ -1,4 +1,4 @@
-//! The tools of `tools.json`: who is offered which, and with which arguments.
+//! The tools of `tools.json`, with their audiences and arguments.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};

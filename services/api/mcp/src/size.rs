@@ -4,7 +4,8 @@ use serde_json::{Value, json};
 
 use crate::loopback::{Arguments, Outcome};
 
-/// Of JSON. Claude Code refuses more than 25,000 tokens, and ids take one for every two bytes.
+/// The size limit of a result as JSON. Claude Code rejects more than 25,000 tokens, and ids take
+/// one token for every two bytes.
 const MAX_BYTES: usize = 40_000;
 /// Room for a note or for the members around a part.
 const MARGIN: usize = 400;
@@ -99,7 +100,7 @@ fn without_middle(text: &str, budget: usize) -> String {
     format!("{start} [{cut} characters were cut] {end}")
 }
 
-/// How many of the characters fit into so many bytes of a JSON string.
+/// How many of the characters fit into `budget` bytes of a JSON string.
 fn fitting(characters: impl Iterator<Item = char>, budget: usize) -> usize {
     let mut size = 0;
     let fits = |character: &char| {

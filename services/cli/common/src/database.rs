@@ -1,4 +1,4 @@
-//! Connecting to the database that a URL names, written in any way that libpq reads.
+//! Connects to a database by a URL in any form that libpq accepts.
 
 use std::str::FromStr;
 
@@ -7,39 +7,39 @@ use devart_core::libpq_url;
 use sqlx::postgres::{PgConnectOptions, PgDatabaseError};
 use sqlx::{Connection, PgConnection};
 
-/// What a URL says about how to connect.
+/// Parses a URL into connection options.
 ///
 /// # Errors
-/// When it is not a Postgres URL, or asks for something that we cannot do. Shows no part of it that
-/// may be secret.
+/// When it is not a Postgres URL, or uses an unsupported option. The error never contains secrets.
 pub fn options(url: &str) -> Result<PgConnectOptions> {
     let rewritten = libpq_url::rewrite(url).context("this is not a valid Postgres URL")?;
     PgConnectOptions::from_str(&rewritten).context("reading the database URL")
 }
 
-/// Connects.
 pub async fn connect(url: &str) -> Result<PgConnection> {
     let options = options(url)?;
     Ok(PgConnection::connect_with(&options).await?)
 }
 
-/// Why a statement failed, in words for people: constraints have names that mean nothing outside.
+/// Converts a database error to a user-facing message. Constraint names are omitted, because they
+/// mean nothing to users.
 pub fn explain(error: sqlx::Error) -> Error {
     let refusal = error.as_database_error();
     let code = refusal.and_then(|it| it.code());
     let detail = refusal.and_then(|it| it.try_downcast_ref::<PgDatabaseError>()?.detail());
     match code.as_deref() {
-        // devart's own words: with them comes an object for programs.
+        // devart's own errors have a JSON object as their detail, and their messages are shown as
+        // is.
         _ if detail.is_some_and(|it| it.starts_with('{')) => {
             anyhow!("{}", refusal.map(|it| it.message()).unwrap_or_default())
         }
-        // These come without a constraint.
+        // A duplicate error that a devart function raised has no constraint name.
         Some("23505") if refusal.is_some_and(|it| it.constraint().is_none()) => {
             anyhow!("{}", refusal.map(|it| it.message()).unwrap_or_default())
         }
         Some("23505") => anyhow!("it already exists"),
         Some(code) if code.starts_with("23") => anyhow!("a value is out of range"),
-        // devart's own words.
+        // devart's own "not found" message.
         Some("P0002") => anyhow!("{}", refusal.map(|it| it.message()).unwrap_or_default()),
         _ => error.into(),
     }

@@ -8,7 +8,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result, bail};
 
-/// Reads a file; a file that is not there is empty.
+/// Reads a file. A missing file is treated as empty.
 pub fn read(path: &Path) -> Result<BTreeMap<String, String>> {
     match std::fs::read_to_string(path) {
         Ok(text) => Ok(parse(&text)),
@@ -17,11 +17,11 @@ pub fn read(path: &Path) -> Result<BTreeMap<String, String>> {
     }
 }
 
-/// Writes a file in one step, so that a reader or a crash never meets half of it.
+/// Writes a file atomically, so that neither a reader nor a crash can see a partial file.
 pub fn write(path: &Path, comment: &str, entries: &[(String, String)], mode: u32) -> Result<()> {
     require_lines(entries)?;
     let temporary = path.with_extension("new");
-    // A leftover would keep its old mode.
+    // A leftover temporary file would keep its old mode.
     let _ = std::fs::remove_file(&temporary);
     let mut file = OpenOptions::new()
         .write(true)
@@ -35,7 +35,7 @@ pub fn write(path: &Path, comment: &str, entries: &[(String, String)], mode: u32
     std::fs::rename(&temporary, path).with_context(|| format!("replacing {}", path.display()))
 }
 
-/// Refuses what no line can hold. To be asked before anything is done with the values.
+/// Rejects values that cannot be stored on one line. Call it before using the values.
 pub fn require_lines(entries: &[(String, String)]) -> Result<()> {
     for (name, value) in entries {
         if value.contains(['\n', '\r', '\0']) {
@@ -63,7 +63,7 @@ fn is_provider_key(name: &str) -> bool {
         && (name.ends_with("_KEY") || name.ends_with("_HEADERS")))
 }
 
-/// Single quotes, which the shell leaves alone entirely.
+/// Quotes a value with single quotes, in which the shell expands nothing.
 pub fn quote(value: &str) -> String {
     format!("'{}'", value.replace('\'', r"'\''"))
 }

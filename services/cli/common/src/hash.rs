@@ -1,4 +1,4 @@
-//! Fingerprints of files and directories, to know whether something changed since it was last built.
+//! Fingerprints of files and directories, to detect changes since the last build.
 
 use std::path::{Path, PathBuf};
 
@@ -16,7 +16,8 @@ pub fn text_sha256(text: &str) -> String {
     hex::encode(Sha256::digest(text.as_bytes()))
 }
 
-/// SHA-256 over all files at or under `roots`: names and contents. Build output and hidden files do not count.
+/// SHA-256 of the names and contents of all files at or under `roots`, except build output and
+/// hidden files.
 pub fn tree_sha256(roots: &[PathBuf]) -> Result<String> {
     let mut files = Vec::new();
     for root in roots {

@@ -1,4 +1,4 @@
-//! What an installation has recorded about itself, for commands that talk to its servers.
+//! The recorded settings of an installation, for commands that connect to its servers.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -19,8 +19,8 @@ pub struct Installation {
 }
 
 impl Installation {
-    /// Reads the record. An address in the environment does not count: it may belong to another
-    /// installation. Nor does the record of a clone of which this one is a copy.
+    /// Reads `.devart/env`. Addresses in the environment are ignored, because they may belong to
+    /// another installation. Fails if the file was copied from another clone.
     pub fn open(layout: &Layout) -> Result<Self> {
         layout.refuse_state_of_another()?;
         let values = env_file::read(&layout.env_file())?;
@@ -69,7 +69,7 @@ impl Installation {
     }
 }
 
-/// The other clone that a record is about: this one is a copy of it.
+/// If `record` was copied from another clone, returns the path of that clone.
 pub fn copied_from<'a>(record: &'a BTreeMap<String, String>, layout: &Layout) -> Option<&'a Path> {
     let clone = Path::new(record.get(INSTALLATION)?);
     (!ownership::is_ours(clone, &layout.repo)).then_some(clone)

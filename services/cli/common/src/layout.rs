@@ -1,7 +1,8 @@
-//! Where everything of an installation lives.
+//! The file locations of an installation.
 //!
-//! Paths under `.devart` of the clone are ours alone. What the servers touch is under `.devart/state`, which is a
-//! link to `/var/lib/devart/...` when the servers' users cannot enter the clone (root's home is closed to them).
+//! Paths under the clone's `.devart` are private to devart. Files that the servers use are under
+//! `.devart/state`. That is a link to `/var/lib/devart/...` if the servers' users cannot enter the
+//! clone, for example in root's home directory.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -16,13 +17,14 @@ use crate::random;
 use crate::run_as::ServerUser;
 use crate::{ownership, sourced};
 
-/// The longest directory in which a Unix socket of Postgres still fits (107 bytes with `/.s.PGSQL.65535.lock`).
+/// The longest directory path that still fits a Postgres Unix socket (107 bytes including
+/// `/.s.PGSQL.65535.lock`).
 const LONGEST_SOCKET_DIR: usize = 80;
 
 /// Where state goes when the servers cannot enter the clone.
 pub const OUTSIDE: &str = "/var/lib/devart";
 
-/// How the note in such a place begins and ends; between is the path of the clone whose state it is.
+/// The text before and after the clone's path in the README of such a state directory.
 const NOTE: (&str, &str) = ("State of the devart clone in ", ".\n");
 
 /// The directories of one installation.
@@ -86,12 +88,12 @@ impl Layout {
         self.home().join("venv")
     }
 
-    /// Where Node.js and npm are: a link.
+    /// A link to the directory with Node.js and npm.
     pub fn node_dir(&self) -> PathBuf {
         self.home().join("node")
     }
 
-    /// What the servers read and write.
+    /// The directory that the servers read and write.
     pub fn state_dir(&self) -> PathBuf {
         self.home().join("state")
     }
@@ -120,12 +122,12 @@ impl Layout {
         std::env::temp_dir().join(format!("devart-{}", self.id()))
     }
 
-    /// Through the link, if it is one: the servers may be unable to walk to the link itself.
+    /// The state directory with links resolved, because the servers may have no access to the link.
     pub fn resolved_state(&self) -> PathBuf {
         std::fs::canonicalize(self.state_dir()).unwrap_or_else(|_| self.state_dir())
     }
 
-    /// The other clone whose state `.devart/state` leads to: this one is a copy of it.
+    /// Returns the other clone if `.devart/state` links to its state, as it does in a copied clone.
     pub fn state_of_another(&self) -> Option<PathBuf> {
         let owner = self.state_owner()?;
         let leads_there = |clone: &Path| {
@@ -135,7 +137,7 @@ impl Layout {
         (!ownership::is_same(&owner, &self.repo) && leads_there(&owner)).then_some(owner)
     }
 
-    /// What the note in a state outside of the clone says.
+    /// The clone named in the README of an external state directory.
     fn state_owner(&self) -> Option<PathBuf> {
         if !self.state_dir().is_symlink() {
             return None;
@@ -150,14 +152,14 @@ impl Layout {
         hex::encode(&Sha256::digest(self.repo.as_os_str().as_encoded_bytes())[..6])
     }
 
-    /// The file `.env` of the clone: settings that people wrote down. Empty values do not count.
+    /// The user's settings in the clone's `.env`. Empty values are ignored.
     pub fn env_overrides(&self) -> Result<BTreeMap<String, String>> {
         let mut values = dotenv::read(&self.repo.join(".env"))?;
         values.retain(|_, value| !value.is_empty());
         Ok(values)
     }
 
-    /// The settings people gave: the file `.env` of the clone, overridden by the environment.
+    /// The user's settings: the clone's `.env`, overridden by the environment.
     pub fn settings(&self, is_recorded: sourced::IsRecorded) -> Result<BTreeMap<String, String>> {
         let mut settings = self.env_overrides()?;
         let environment = environment()
@@ -183,19 +185,20 @@ impl Layout {
         sourced::other(&environment(), &self.repo)
     }
 
-    /// Makes `.devart` with its private directories.
+    /// Creates `.devart` with its private directories.
     pub fn create(&self) -> Result<()> {
         make_dir(&self.home(), 0o755)?;
         make_dir(&self.log_dir(), 0o700)?;
         make_dir(&self.run_dir(), 0o700)
     }
 
-    /// Makes the state directory where the servers can reach it. Needs the servers' users, so the packages come first.
+    /// Creates the state directory where the servers can reach it. The packages must be installed
+    /// first, because they create the servers' users.
     pub fn create_state(&self) -> Result<()> {
         self.refuse_state_of_another()?;
         let state = self.state_dir();
         if !state.exists() {
-            // A link whose target is gone would make the directory below fail.
+            // A dangling link would make creating the directory fail.
             let _ = std::fs::remove_file(&state);
             make_dir(&state, 0o755)?;
         }
@@ -236,7 +239,7 @@ impl Layout {
         Ok(())
     }
 
-    /// So that people need not know where the state is.
+    /// Links `.devart/bin`, so that users need not know where the state is.
     fn link_bin_dir(&self) -> Result<()> {
         let shortcut = self.home().join("bin");
         if shortcut.exists() {
@@ -249,7 +252,8 @@ impl Layout {
     fn move_state_outside(&self) -> Result<()> {
         let mut outside = PathBuf::from(OUTSIDE).join(self.id());
         if outside.exists() {
-            // Left by an earlier clone at the same path. It may hold somebody's data, and its passwords are gone.
+            // An earlier clone at the same path left this directory. It may hold data, and its
+            // passwords are lost, so use a new one.
             outside = PathBuf::from(OUTSIDE).join(format!("{}-{}", self.id(), random::word(6)));
         }
         make_dir(Path::new(OUTSIDE), 0o755)?;
@@ -266,7 +270,7 @@ impl Layout {
     }
 }
 
-/// What of the environment is text: a variable that is not can be none of ours.
+/// The environment variables that are valid UTF-8. The others cannot be devart settings.
 fn environment() -> BTreeMap<String, String> {
     let text = |(name, value): (OsString, OsString)| {
         Some((name.into_string().ok()?, value.into_string().ok()?))
@@ -289,7 +293,7 @@ pub fn cache_dir() -> Result<PathBuf> {
     Ok(base.join("devart"))
 }
 
-/// Where cargo puts what it builds.
+/// Cargo's target directory.
 pub fn target_dir() -> Result<PathBuf> {
     match std::env::var_os("CARGO_TARGET_DIR").filter(|value| !value.is_empty()) {
         Some(dir) => Ok(PathBuf::from(dir)),

@@ -1,10 +1,10 @@
-//! What every part of the `devart` command needs: printing, connecting to a database, and the files
+//! Code that all parts of the `devart` command share: printing, database connections, and the files
 //! of an installation.
 
-// They panic when nobody reads, or the disk is full; `output` does not.
+// The print macros panic on a closed pipe or a full disk; `output` does not.
 #![deny(clippy::print_stdout, clippy::print_stderr)]
 
-// First, for its macros.
+// Declared first, so that the other modules can use its macros.
 #[macro_use]
 pub mod output;
 

@@ -1,8 +1,8 @@
-//! Printing that never panics, as `println!` does when nobody reads any more or a disk is full.
+//! Printing that never panics. `println!` panics on a closed pipe or a full disk.
 //!
-//! A reader that went away (`devart schema | head`) wanted no more: what follows is dropped, and the
-//! command goes on, since it may be half-way through an installation. Any other trouble is kept for
-//! the end, when [`failure`] tells it.
+//! After a closed pipe (`devart schema | head`), further output is dropped and the command
+//! continues, because it may be halfway through an installation. Any other error is saved, and
+//! [`failure`] returns it at the end.
 
 use std::fmt::Arguments;
 use std::fs::File;
@@ -26,13 +26,14 @@ macro_rules! warn {
     ($($text:tt)*) => { $crate::output::warning(format_args!($($text)*)) };
 }
 
-/// What [`say!`](crate::say) calls. No line commands the terminal, whoever wrote what is in it.
+/// Implements [`say!`](crate::say). Escapes control characters, so that no text can control the
+/// terminal.
 pub fn line(text: Arguments) {
-    // In one piece, so that lines of two threads or processes do not mix.
+    // A single write, so that lines from two threads or processes do not interleave.
     print(&format!("{}\n", shown(&text.to_string())));
 }
 
-/// Text as it is but for what a terminal obeys or does not show, which is named.
+/// Escapes control and invisible characters, except line breaks.
 pub fn shown(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     for character in text.chars() {
@@ -44,12 +45,13 @@ pub fn shown(text: &str) -> String {
     shown
 }
 
-/// As [`shown`], for a part of a line: it cannot begin one that looks like devart's own.
+/// As [`shown`], but also replaces line breaks, so that the text cannot fake a line of devart's own
+/// output.
 pub fn one_line(text: &str) -> String {
     shown(&text.replace('\n', " "))
 }
 
-/// JSON for people, which programs read as what it was.
+/// Pretty-printed JSON. Invisible characters become JSON escapes, so the value is unchanged.
 pub fn json(value: &serde_json::Value) -> String {
     json_text(&format!("{value:#}"))
 }
@@ -71,12 +73,12 @@ pub fn json_text(text: &str) -> String {
     shown
 }
 
-/// What commands a terminal or does not show, but for what emoji are joined with.
+/// Whether a character is a control or invisible one. The joiners used in emoji are exempt.
 fn is_hidden(character: char) -> bool {
     is_invisible(character) && !is_joiner(character)
 }
 
-/// Prints without a line's end, at once, and as it is: for what devart itself tells the terminal.
+/// Prints immediately, without a line break or escaping. Use it for devart's own terminal codes.
 pub fn print(text: &str) {
     match diverted().as_mut() {
         Some(file) => note(file.write_all(text.as_bytes())),
@@ -89,7 +91,7 @@ pub fn divert(file: Option<File>) {
     *diverted() = file;
 }
 
-/// Prints a line that reaches the terminal also while output is diverted.
+/// Prints a line, and also shows it on the terminal while output is diverted.
 pub fn headline(text: &str) {
     line(format_args!("{text}"));
     if diverted().is_some() {
@@ -107,7 +109,7 @@ fn to_terminal(text: &str) {
     note(printed.and_then(|()| output.flush()));
 }
 
-/// What [`warn!`](crate::warn) calls.
+/// Implements [`warn!`](crate::warn).
 pub fn warning(text: Arguments) {
     let _ = std::io::stderr()
         .lock()
@@ -123,7 +125,7 @@ fn note(printed: Result<(), Error>) {
     }
 }
 
-/// Why something could not be printed, if so.
+/// The error that prevented printing, if any.
 pub fn failure() -> Option<&'static str> {
     FAILURE.get().map(String::as_str)
 }

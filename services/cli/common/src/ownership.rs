@@ -1,17 +1,18 @@
-//! Whose servers and data a record is about. A clone may have been copied with its `.devart`, or
-//! moved; so each record names the clone that it was made for.
+//! Determines which clone owns recorded servers and data. A clone may be moved, or copied with its
+//! `.devart`, so each record names the clone that it was created for.
 
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
-/// Whether a record of the clone at `recorded` is about the one at `here`: it is the same, or it
-/// was moved here, for nothing is set up at the old place.
+/// Whether a record created for the clone at `recorded` belongs to the one at `here`. It does if
+/// they are the same directory, or if `recorded` has no `.devart`, which means that the clone was
+/// moved.
 pub fn is_ours(recorded: &Path, here: &Path) -> bool {
-    // A place that may not be looked into is no empty one.
+    // An unreadable directory is not treated as empty.
     is_same(recorded, here) || matches!(recorded.join(".devart").try_exists(), Ok(false))
 }
 
-/// Whether both are one directory, by whatever path.
+/// Whether two paths refer to the same directory.
 pub fn is_same(one: &Path, other: &Path) -> bool {
     let identity = |path: &Path| std::fs::metadata(path).map(|it| (it.dev(), it.ino())).ok();
     one == other || identity(one).is_some_and(|it| Some(it) == identity(other))

@@ -1,4 +1,4 @@
-//! One line per stage: its name, how long it took, what happened.
+//! Prints one line per stage, with its name, duration and outcome.
 
 use std::cell::Cell;
 use std::io::IsTerminal;
@@ -11,10 +11,10 @@ use anyhow::{Context, Result};
 
 use crate::output;
 
-/// How often a line tells how far a stage is, where no line counts the seconds.
+/// How often progress is printed when there is no live timer line.
 const BETWEEN_LINES: Duration = Duration::from_secs(15);
 
-/// A stage that is running. On a terminal its line counts the seconds.
+/// A running stage. On a terminal, its line shows a live timer.
 pub struct Stage {
     name: &'static str,
     started: Instant,
@@ -37,7 +37,7 @@ impl Stage {
         stage
     }
 
-    /// Begins a stage that runs at the same time as others, so no line counts its seconds.
+    /// Begins a stage that runs concurrently with others, and so has no live timer.
     pub fn begin_beside_others(name: &'static str) -> Self {
         let started = Instant::now();
         Self {
@@ -48,15 +48,14 @@ impl Stage {
         }
     }
 
-    /// Says what a long stage is about to do, where no line counts the seconds (in a CI log).
+    /// Announces the next step of a long stage when there is no live timer, as in a CI log.
     pub fn note(&self, text: &str) {
         if self.ticker.is_none() {
             say!("  {:<15}          {text} ...", self.name);
         }
     }
 
-    /// Says how far the stage is: in the line that counts the seconds, or now and then in one of
-    /// its own.
+    /// Reports progress, in the timer's line or else periodically on a separate line.
     pub fn progress(&self, text: String) {
         if let Some(ticker) = &self.ticker {
             *ticker.doing.lock().unwrap_or_else(PoisonError::into_inner) = text;
@@ -66,7 +65,7 @@ impl Stage {
         }
     }
 
-    /// Ends the stage; gives its value on, or its error with the stage's name.
+    /// Ends the stage. Returns its value, or its error with the stage's name added.
     pub fn end<T>(self, result: Result<(T, String)>) -> Result<T> {
         let elapsed = self.started.elapsed();
         if let Some(ticker) = self.ticker {

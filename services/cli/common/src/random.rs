@@ -4,7 +4,8 @@ use rand::RngExt;
 
 const ALPHABET: &[u8] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 
-/// `length` random letters and digits from the operating system's generator; safe in URLs, shells and SQL.
+/// Returns `length` cryptographically random letters and digits, which are safe in URLs, shells and
+/// SQL.
 pub fn word(length: usize) -> String {
     let mut random = rand::rng();
     (0..length)

@@ -1,10 +1,11 @@
-//! Which operating system user a server runs as, and starting programs as that user.
+//! Chooses the operating system user for a server, and starts programs as that user.
 //!
-//! Postgres refuses to run as root. So as root each server runs as the user its Debian package made; as an
-//! ordinary user the servers simply run as that user.
+//! Postgres refuses to run as root. When devart runs as root, each server runs as the user that its
+//! Debian package created. Otherwise the servers run as the current user.
 //!
-//! A server's user can replace whatever lies in its own directories, by a link too. So root neither
-//! writes nor reads there: it lets that user do it, who reaches nothing else than before.
+//! A server's user can replace any file in its directories with a symlink. Root therefore never
+//! reads or writes there itself, but does so as that user, so that a symlink grants no extra
+//! access.
 
 use std::fs::{File, OpenOptions};
 use std::io::Write;
@@ -19,14 +20,14 @@ use nix::unistd::{User, geteuid};
 /// The user that a server runs as.
 #[derive(Debug, Clone)]
 pub enum ServerUser {
-    /// Whoever runs us: we are not root.
+    /// The current user, when devart does not run as root.
     Current,
-    /// Another account: we are root.
+    /// Another account, when devart runs as root.
     Other(User),
 }
 
 impl ServerUser {
-    /// `account` when we are root, else ourselves.
+    /// Returns `account` when running as root, otherwise the current user.
     pub fn for_server(account: &str) -> Result<Self> {
         if !geteuid().is_root() {
             return Ok(Self::Current);
@@ -39,8 +40,8 @@ impl ServerUser {
         }
     }
 
-    /// A command that will run as this user, in a directory every user can enter, and without our
-    /// environment, which may hold secrets that this user is not to read in `/proc`.
+    /// A command that runs as this user, in a directory that every user can enter. The environment
+    /// is cleared, because this user could otherwise read its secrets in `/proc`.
     pub fn command(&self, program: impl AsRef<std::ffi::OsStr>) -> Command {
         let mut command = Command::new(program);
         command
@@ -70,9 +71,9 @@ impl ServerUser {
         std::fs::metadata(format!("/proc/{pid}")).is_ok_and(|it| it.uid() == self.uid())
     }
 
-    /// Makes a directory that belongs to this user, with the given mode, in one that belongs to us
-    /// or where nobody can replace what is ours (`/tmp`). An existing one is only given over, unless
-    /// it is somebody else's or a link.
+    /// Creates a directory with the given mode, owned by this user. Its parent must be ours or have
+    /// the sticky bit, like `/tmp`. An existing directory only changes owner and mode, and is
+    /// rejected if it is a link or belongs to a third user.
     pub fn make_dir(&self, path: &Path, mode: u32) -> Result<()> {
         if let Some(parent) = path.parent() {
             std::fs::create_dir_all(parent)
@@ -103,7 +104,7 @@ impl ServerUser {
             .with_context(|| format!("setting the mode of {}", path.display()))
     }
 
-    /// Makes directories in one of this user's own, closed to others.
+    /// Creates private directories inside a directory that this user owns.
     pub fn make_dirs_inside(&self, dir: &Path, names: &[&str]) -> Result<()> {
         const SCRIPT: &str = r#"cd -- "$1" && shift && mkdir -p -- "$@" && chmod 700 -- "$@""#;
         let output = self
@@ -115,7 +116,7 @@ impl ServerUser {
         judge(&output).with_context(|| format!("creating directories in {}", dir.display()))
     }
 
-    /// Puts a file in place, in a directory of this user's own: in one step, closed to others.
+    /// Atomically writes a private file in a directory that this user owns.
     pub fn write(&self, path: &Path, text: &str) -> Result<()> {
         const SCRIPT: &str = r#"rm -f -- "$1.new" && cat > "$1.new" && mv -fT -- "$1.new" "$1""#;
         let what = || format!("writing {}", path.display());
@@ -134,14 +135,13 @@ impl ServerUser {
         sent.with_context(what)
     }
 
-    /// The text of a file, read with the rights of this user.
+    /// Reads a file with this user's permissions.
     pub fn read(&self, path: &Path) -> Result<String> {
-        // Whoever owns the directory may have put a pipe there, which nobody ever writes into.
+        // The directory's owner could have put a FIFO there, which would block the read forever.
         run(&mut self.script("test -f \"$1\" && exec cat -- \"$1\"", path))
     }
 
-    /// A script of the shell that gets a path as its first argument; what it makes is closed to
-    /// others.
+    /// A shell script that takes `path` as its first argument and runs with a private umask.
     fn script(&self, script: &str, path: &Path) -> Command {
         let mut command = self.command("/bin/sh");
         command
@@ -152,7 +152,8 @@ impl ServerUser {
         command
     }
 
-    /// Whether this user can enter `path`. Asked of the kernel, as that user, so that every parent directory and ACL counts.
+    /// Whether this user can enter `path`. Tested as that user, so that every parent directory and
+    /// ACL is taken into account.
     pub fn can_enter(&self, path: &Path) -> bool {
         self.command("/usr/bin/test")
             .arg("-x")
@@ -164,7 +165,7 @@ impl ServerUser {
     }
 }
 
-/// A directory itself, never what a link of its name leads to.
+/// Opens a directory without following a symlink.
 fn open_dir(path: &Path) -> Result<File> {
     OpenOptions::new()
         .read(true)
@@ -186,7 +187,7 @@ fn judge(output: &Output) -> Result<()> {
     bail!("{} ({})", said.trim(), output.status)
 }
 
-/// Runs a command to its end and gives its output; a failure becomes a sentence with what it wrote to stderr.
+/// Runs a command and returns its output. On failure, the error includes its stderr.
 pub fn run(command: &mut Command) -> Result<String> {
     let name = command.get_program().to_string_lossy().into_owned();
     let output = command

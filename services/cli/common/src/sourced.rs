@@ -1,6 +1,6 @@
-//! Settings of the environment, without those that a `.devart/env` put there: sourced in one
-//! terminal, that of another installation would lend its secrets to whatever is set up next, and an
-//! old one would bring back what was changed since.
+//! Filters out environment variables that came from a sourced `.devart/env`. Otherwise another
+//! installation's file would leak its secrets into the next setup, and an outdated file would
+//! revert later changes.
 
 use std::collections::{BTreeMap, HashSet};
 use std::path::{Path, PathBuf};
@@ -12,7 +12,7 @@ use crate::{env_file, ownership};
 /// The variable of `.devart/env` that names the clone that it belongs to.
 pub const INSTALLATION: &str = "DEVART_INSTALLATION";
 
-/// The variable of `.devart/env` by which its other lines are known again.
+/// The variable of `.devart/env` that holds hashes of its other lines, to recognize them later.
 pub const SOURCED: &str = "DEVART_SOURCED";
 
 /// Whether a `.devart/env` may have a line of this name.
@@ -29,7 +29,7 @@ pub fn mark(lines: &[(String, String)]) -> String {
     marks.join(" ")
 }
 
-/// Long enough that no value given by hand is taken for a sourced one.
+/// The hash is long enough that a value set by the user is never mistaken for a sourced one.
 fn mark_of(name: &str, value: &str) -> String {
     hex::encode(&Sha256::digest(format!("{name}={value}"))[..8])
 }
@@ -40,7 +40,7 @@ pub fn other(environment: &Settings, here: &Path) -> Option<PathBuf> {
     (!ownership::is_same(sourced, here)).then(|| sourced.to_owned())
 }
 
-/// Leaves what people chose.
+/// Returns only the variables that the user set.
 pub fn chosen(mut environment: Settings, here: &Path, is_recorded: IsRecorded) -> Settings {
     let Some(marks) = environment.get(SOURCED) else {
         return without_others(environment, here, is_recorded);
@@ -50,8 +50,8 @@ pub fn chosen(mut environment: Settings, here: &Path, is_recorded: IsRecorded) -
     environment
 }
 
-/// The same with the record of an earlier version. A value that the other installation has not
-/// recorded was given by hand.
+/// As [`chosen`], for a file from an earlier version, which has no hashes. A value that the other
+/// installation has not recorded was set by the user.
 fn without_others(mut environment: Settings, here: &Path, is_recorded: IsRecorded) -> Settings {
     let Some(other) = other(&environment, here) else {
         return environment;
@@ -60,7 +60,7 @@ fn without_others(mut environment: Settings, here: &Path, is_recorded: IsRecorde
         Ok(theirs) if !theirs.is_empty() => {
             environment.retain(|name, value| theirs.get(name) != Some(value));
         }
-        // Which values are theirs cannot be told.
+        // Their values are unknown, so drop every variable that they may have set.
         _ => environment.retain(|name, _| !is_recorded(name)),
     }
     environment

@@ -1,15 +1,15 @@
-//! The bridges of an installation, one line for each.
+//! The table of an installation's bridges.
 //!
-//! Whatever lists bridges reads this table: supervisor, ports, secrets, health, `devart up`,
-//! `doctor`, `logs`, `stand-in`. So a new bridge is its crate, with a program `devart-<name>`, its
-//! login and topics in `sql/`, and a line here. A bridge answers `/readyz`
-//! (`devart_kit::endpoint`), which is its health.
+//! All code that lists bridges reads this table: the supervisor, ports, secrets, health checks,
+//! `devart up`, `doctor`, `logs` and the mocks. A new bridge needs a crate with a program
+//! `devart-<name>`, a login and topics in `sql/`, and an entry here. A bridge reports its health at
+//! `/readyz` (`devart_kit::endpoint`).
 
 use std::collections::BTreeSet;
 
 use crate::sandboxes;
 
-/// All of them, in the order in which they start.
+/// All bridges, in the order in which they start.
 pub static BRIDGES: [Bridge; 6] = [
     Bridge {
         name: "rabbitmq",
@@ -44,7 +44,7 @@ pub static BRIDGES: [Bridge; 6] = [
         outside: "OpenAI",
         port: 8094,
         topics: &["openai.embedding"],
-        // Without a key it embeds by itself.
+        // Without a key, it computes embeddings locally.
         needs: &[],
         suffices: Some("OPENAI_BASE_URL"),
         takes: &[
@@ -111,7 +111,7 @@ pub static BRIDGES: [Bridge; 6] = [
         part: "notify",
         outside: "webhooks, Slack and traces",
         port: 8102,
-        // Each is enabled only when it has a receiver.
+        // Its topics are enabled only when they have a receiver.
         topics: &[],
         needs: &[],
         suffices: None,
@@ -133,39 +133,39 @@ pub static BRIDGES: [Bridge; 6] = [
     },
 ];
 
-/// A line of the table.
+/// An entry of the table.
 pub struct Bridge {
     /// Its name in topics, roles and settings: `telegram.alert`, `devart_bridge_telegram`,
-    /// `TELEGRAM_...`. Settings with its name are its own: no other process is given them.
+    /// `TELEGRAM_...`. Settings with this prefix are passed to no other process.
     pub name: &'static str,
-    /// Its name among the parts of an installation, and its log's.
+    /// Its name in the list of an installation's parts, and the name of its log.
     pub part: &'static str,
-    /// What people call the system outside.
+    /// The display name of the external system.
     pub outside: &'static str,
-    /// Where its health and metrics are, or the next free port above.
+    /// The port for health checks and metrics. If it is taken, the next free one is used.
     pub port: u16,
-    /// What it delivers; written from the first `devart up` on.
+    /// The outbox topics that it delivers. `devart up` enables them.
     pub topics: &'static [&'static str],
-    /// Settings without which it cannot do its work. Chosen by people, then kept as secrets are.
+    /// Required settings. The user provides them, and they are stored like secrets.
     pub needs: &'static [&'static str],
-    /// A setting that does instead of all those.
+    /// A setting that replaces all of `needs`.
     pub suffices: Option<&'static str>,
-    /// Settings that it can do without; kept in the same way.
+    /// Optional settings, which are stored in the same way.
     pub takes: &'static [&'static str],
-    /// What does its work on this machine as long as nobody has chosen the outside system.
+    /// The local replacement that runs unless the external system is configured.
     pub at_home: Option<AtHome>,
 }
 
-/// Another program of a bridge, which needs no system outside.
+/// An alternative program for a bridge, which needs no external system.
 pub struct AtHome {
     /// The program.
     pub program: &'static str,
-    /// The setting that chooses the outside system; none where there is no program for one.
+    /// The setting that selects the external system. `None` if there is no program for one.
     pub unless: Option<&'static str>,
 }
 
 impl Bridge {
-    /// Its program with these settings.
+    /// The program to run with these settings.
     pub fn program(&self, is_set: impl Fn(&str) -> bool) -> String {
         let at_home = self.at_home.as_ref();
         match at_home.filter(|it| !it.unless.is_some_and(is_set)) {
@@ -174,7 +174,7 @@ impl Bridge {
         }
     }
 
-    /// All programs that it can have.
+    /// All programs that the bridge may run.
     pub fn programs(&self) -> BTreeSet<String> {
         [false, true].map(|is_set| self.program(|_| is_set)).into()
     }
@@ -184,7 +184,7 @@ impl Bridge {
         format!("devart_bridge_{}", self.name)
     }
 
-    /// What the names of its own settings begin with.
+    /// The prefix of its settings.
     pub fn prefix(&self) -> String {
         format!("{}_", self.name.to_uppercase())
     }
@@ -194,22 +194,22 @@ impl Bridge {
         format!("{}BRIDGE_DATABASE_URL", self.prefix())
     }
 
-    /// The setting with the address of its health.
+    /// The setting with the address of its health endpoint.
     pub fn bind(&self) -> String {
         format!("{}BRIDGE_BIND", self.prefix())
     }
 
-    /// What people may choose about it.
+    /// All of its user settings, required and optional.
     pub fn settings(&self) -> impl Iterator<Item = &'static str> {
         self.needs.iter().chain(self.takes).copied()
     }
 
-    /// Whether a setting is its own.
+    /// Whether a setting belongs to this bridge.
     pub fn owns(&self, setting: &str) -> bool {
         setting.starts_with(&self.prefix()) || self.settings().any(|it| it == setting)
     }
 
-    /// What it needs and does not have.
+    /// The required settings that are not set.
     pub fn missing(&self, is_set: impl Fn(&str) -> bool) -> Vec<&'static str> {
         if self.suffices.is_some_and(&is_set) {
             return Vec::new();

@@ -2,7 +2,7 @@
 
 use anyhow::{Result, bail};
 
-/// One thing that was looked at.
+/// A check and its result.
 pub struct Check {
     pub what: &'static str,
     pub finding: Finding,

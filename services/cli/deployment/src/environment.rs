@@ -109,7 +109,7 @@ impl Secrets {
     }
 }
 
-/// All that goes into the files.
+/// The inputs for the environment files.
 pub struct Environment<'a> {
     pub addresses: &'a Addresses,
     pub server: &'a Server,

@@ -106,7 +106,7 @@ fn with_password(assignment: &str, password: &str) -> Option<String> {
     Some(format!("{start}://{user}:{password}{server}"))
 }
 
-/// The folder.
+/// The folder of environment files.
 pub struct Files(pub PathBuf);
 
 impl Files {

@@ -1,6 +1,6 @@
 //! The model gateway's names and settings.
 
-/// Its name among the parts, and its log's.
+/// Its name in the list of an installation's parts, and the name of its log.
 pub const PART: &str = "gateway";
 
 /// Its program.

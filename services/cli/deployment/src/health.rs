@@ -47,7 +47,7 @@ pub async fn all(target: &Target) -> Result<Vec<PartHealth>> {
         .collect())
 }
 
-/// Nothing for an optional service that does not run, or that this user has no file of.
+/// Returns `None` for an optional service that is not running, or whose file this user cannot read.
 async fn on_this_machine(files: &Files, service: &str, bind: &str) -> Result<Option<String>> {
     let values = files.read(service).unwrap_or_default();
     let Some(address) = values.get(bind) else {

@@ -1,7 +1,7 @@
 //! A deployment outside a clone: a database of the operator's own, and one environment file for
 //! each service.
 
-// They panic when the reader has gone or the disk is full; `output` does not.
+// The print macros panic on a closed pipe or a full disk; `output` does not.
 #![deny(clippy::print_stdout, clippy::print_stderr)]
 
 #[macro_use]

@@ -24,7 +24,7 @@ pub const SCALER_ROLE: &str = "devart_scaler";
 /// The variable with a bridge's database URL.
 pub const BRIDGE_URL: &str = "BRIDGE_DATABASE_URL";
 
-/// Grafana takes its password apart from the address.
+/// The variable with Grafana's database password, which Grafana takes separately from the address.
 pub const GRAFANA_PASSWORD: &str = "GRAFANA_POSTGRES_PASSWORD";
 
 /// Where the services reach the database.

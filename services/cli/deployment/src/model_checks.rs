@@ -1,4 +1,4 @@
-//! What `devart doctor` checks about models.
+//! The model checks of `devart doctor`.
 
 use devart_common::{env_file, output};
 use sqlx::PgConnection;

@@ -7,10 +7,10 @@ use devart_common::database;
 use devart_kit::http_client;
 use sqlx::{Connection, PgConnection};
 
-/// How long one question may take.
+/// The timeout of one probe.
 const PATIENCE: Duration = Duration::from_secs(3);
 
-/// A server that has another password than `.devart/env`. `devart up` mends it.
+/// The server's password differs from the one in `.devart/env`. `devart up` fixes this.
 #[derive(Debug)]
 pub struct WrongPassword;
 
@@ -22,12 +22,12 @@ impl std::fmt::Display for WrongPassword {
 
 impl std::error::Error for WrongPassword {}
 
-/// One part and how it is.
+/// The health of one part of an installation.
 #[derive(Debug)]
 pub struct PartHealth {
-    /// The part.
+    /// The part's name.
     pub name: &'static str,
-    /// What it said, or why it is not well.
+    /// Its status text, or the reason why it is unhealthy.
     pub outcome: Result<String>,
 }
 
@@ -42,7 +42,7 @@ pub async fn postgres(database_url: &str) -> Result<String> {
     Ok(format!("PostgreSQL {version}"))
 }
 
-/// Connects, unless the database takes too long.
+/// Connects with a timeout.
 pub async fn connect(database_url: &str) -> Result<PgConnection> {
     const INVALID_PASSWORD: &str = "28P01";
     let connected = tokio::time::timeout(PATIENCE, database::connect(database_url)).await;
@@ -67,12 +67,12 @@ pub async fn migrations(database_url: &str) -> Result<String> {
     }
 }
 
-/// Where one of our services answers whether it is ready.
+/// The base URL of a service on this machine.
 pub fn local_url(port: u16) -> String {
     format!("http://127.0.0.1:{port}")
 }
 
-/// Whether a service does its work: what it needs is there, and the database migrated.
+/// Checks a service's `/readyz`: its dependencies are available and the database is migrated.
 pub async fn ready(url: &str) -> Result<String> {
     let client = http_client::toward(url)?
         .timeout(PATIENCE)

@@ -1,6 +1,6 @@
 //! The realtime service's names and settings.
 
-/// Its name among the parts, and its log's.
+/// Its name in the list of an installation's parts, and the name of its log.
 pub const PART: &str = "realtime";
 
 /// Its program.
@@ -9,7 +9,7 @@ pub const PROGRAM: &str = "devart-realtime";
 /// The role that it logs in as.
 pub const ROLE: &str = "devart_realtime";
 
-/// What the names of its settings begin with.
+/// The prefix of its settings.
 pub const PREFIX: &str = "REALTIME_";
 
 /// The setting with the connection string of its role.

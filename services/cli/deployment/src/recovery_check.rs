@@ -1,4 +1,4 @@
-//! What `devart doctor` checks after a restore.
+//! The check of `devart doctor` for a restored database.
 
 use devart_operator::commands::recovery::Status;
 use sqlx::PgConnection;

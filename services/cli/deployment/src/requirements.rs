@@ -1,4 +1,4 @@
-//! What devart needs of a Postgres server.
+//! devart's requirements for a Postgres server.
 
 use anyhow::{Context, Result};
 use sqlx::{PgConnection, Row};
@@ -10,7 +10,7 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 pub const CREATE_DATABASE: &str =
     "create it with `createdb --encoding UTF8 --locale C.UTF-8 --template template0 NAME`";
 
-/// `pg_settings` leaves out what the user may not read, so `is_preloaded` can be null.
+/// `pg_settings` omits settings that the user may not read, so `is_preloaded` can be null.
 const FACTS: &str = "
     select current_setting('server_version_num')::int / 10000 as major,
         pg_is_in_recovery() as is_standby,
@@ -26,9 +26,9 @@ const FACTS: &str = "
 pub struct Problem {
     /// Whether devart cannot run at all.
     pub is_fatal: bool,
-    /// What is wrong.
+    /// A description of the problem.
     pub what: String,
-    /// What the operator can do.
+    /// How the operator can fix it.
     pub fix: String,
 }
 

@@ -1,8 +1,8 @@
-//! What makes sandboxes, as a part of an installation: the line `kubernetes` of `bridges.rs`, whose
-//! program is `devart-sandbox` where there is no cluster. The API asks it for commands, logs and
-//! files, with a secret that both know.
+//! The sandbox runner's names and settings. It is the `kubernetes` entry of `bridges.rs`, whose
+//! program is `devart-sandbox` when there is no cluster. The API calls it for commands, logs and
+//! files, using a shared secret.
 
-/// Its name among the parts, and its log's.
+/// Its name in the list of an installation's parts, and the name of its log.
 pub const PART: &str = "sandboxes";
 
 /// The API's setting with its address.

@@ -1,6 +1,6 @@
--- A fingerprint of all that idempotent files make and grant, so that what was changed by hand since
--- is noticed. Raw columns, since the functions that show them nicely take locks. Not the parts of
--- tables: they come and go by themselves (sql/idempotent/retention/months.sql).
+-- A fingerprint of everything that the idempotent files create and grant, to detect manual changes.
+-- It reads raw catalog columns, because the functions that format them take locks. It excludes
+-- partitions, which are created and dropped automatically (sql/idempotent/retention/months.sql).
 with ours as (
     select n.oid from pg_catalog.pg_namespace n
     where n.nspname in ('devart', 'devart_private', 'auth')
@@ -44,7 +44,7 @@ from (
     select format('role %s %s', r.oid, r.rolname)
     from pg_catalog.pg_roles r where r.rolname ^@ 'devart_'
     union all
-    -- The names: what people set to another value stays.
+    -- Only the names, so that a value changed by an operator is kept.
     select format('setting of %s: %s', r.rolname, split_part(c, '=', 1))
     from pg_catalog.pg_roles r, unnest(r.rolconfig) c where r.rolname ^@ 'devart_'
     union all

@@ -1,17 +1,17 @@
-//! One migrate at a time on one database.
+//! Allows only one migration at a time on a database.
 //!
-//! What is taken is a name, by a type that is made and never committed: a second one waits for the
-//! first, and only owners can make one. An advisory lock could be held for ever by any role, and a
-//! lock on a table would be in the way of what the files do with it.
+//! The lock is a type that is created but never committed. A second `create type` with that name
+//! waits for the first, and only owners can run it. An advisory lock could be held forever by any
+//! role, and a table lock would block the migration's own statements.
 
 use anyhow::{Context, Result};
 use sqlx::{Connection, PgConnection};
 
-/// While this value lives no other migrate has its turn.
+/// Blocks other migrations for as long as it exists.
 pub(super) struct MigrationLock(PgConnection);
 
 impl MigrationLock {
-    /// Waits for all that are before us, however long they take.
+    /// Waits for all earlier migrations, without a timeout.
     pub(super) async fn wait(mut connection: PgConnection) -> Result<Self> {
         sqlx::raw_sql(
             "begin;
@@ -26,7 +26,7 @@ impl MigrationLock {
         Ok(Self(connection))
     }
 
-    /// Lets the next one go on.
+    /// Releases the lock.
     pub(super) async fn end(self) -> Result<()> {
         self.0.close().await.context("closing the connection")
     }

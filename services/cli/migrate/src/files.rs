@@ -11,7 +11,8 @@ use crate::order::Order;
 static SQL: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../../sql");
 const ORDER: &str = include_str!("../../../../sql/idempotent/order.txt");
 
-/// What comes before the first file: where a database keeps what it was given, for one.
+/// The script that runs before the first file. Among other things, it creates the table that
+/// records applied files.
 pub(super) const PREPARATION: &str = include_str!("../../../../sql/prepare.sql");
 
 /// One file of `sql/`.
@@ -63,7 +64,8 @@ fn files(directory: &str) -> Result<Vec<SqlFile>> {
     Ok(files)
 }
 
-/// The released files: name to SHA-256. Fails without the list: every file would be free to change.
+/// The released files, as a map from name to SHA-256. Fails if the list is missing, because any
+/// file could then change unnoticed.
 pub(super) fn frozen() -> Result<BTreeMap<&'static str, &'static str>> {
     frozen_of(&SQL)
 }
@@ -91,7 +93,7 @@ fn parse_frozen(text: &str) -> Result<BTreeMap<&str, &str>> {
         .collect()
 }
 
-/// Refuses a released file that was changed or removed, and one that came among them later.
+/// Fails if a released file was changed or removed, or a new file sorts before a released one.
 pub(super) fn require_frozen(files: &[SqlFile], frozen: &BTreeMap<&str, &str>) -> Result<()> {
     for (name, sha256) in frozen {
         match files.iter().find(|file| file.name == *name) {
@@ -141,7 +143,8 @@ pub fn script() -> Result<String> {
     Ok(script)
 }
 
-/// One file in its own transaction: some take the owner's role until its end.
+/// Wraps a file in its own transaction, because some files switch to the owner's role until the
+/// transaction ends.
 fn section(directory: &str, file: &SqlFile, record: &str) -> String {
     format!(
         "\n-- ---- sql/{directory}/{} ----\n\nbegin;\n{}\nreset role;\n{record}commit;\n",

@@ -1,5 +1,5 @@
-//! The idempotent files. One that the database has been given is not run again as long as neither
-//! it nor what such files make has changed: policies and triggers need whole tables for themselves.
+//! Applies the idempotent files. A file is skipped if neither it nor the objects that these files
+//! create have changed, because creating policies and triggers locks whole tables.
 
 use std::collections::BTreeMap;
 
@@ -10,11 +10,12 @@ use super::files::SqlFile;
 use super::order::Order;
 use super::{explain_missing_function, locks, reset_role};
 
-/// The row of the record that has the fingerprint of the catalog.
+/// The name of the row that records the catalog's fingerprint.
 const CATALOG: &str = "catalog";
 
-/// Runs what is needed in one transaction, so that nobody ever sees half of the functions or
-/// policies; gives how many files that were. After incremental files, `all`, that is all of them.
+/// Runs the necessary files in one transaction, so that no session sees a partial set of functions
+/// or policies. Returns their number. With `all`, which is set after incremental files, every file
+/// runs.
 pub(super) async fn apply(
     connection: &mut PgConnection,
     order: &Order,
@@ -46,7 +47,7 @@ async fn needed<'a>(
     Ok(order.to_run(|file| all || recorded.get(file.name) != Some(&file.sha256())))
 }
 
-/// How many files the database does not have in this form.
+/// How many files are missing from the database or have changed.
 pub(super) fn outstanding(files: &[SqlFile], recorded: &BTreeMap<String, String>) -> usize {
     let is_stale = |file: &&SqlFile| recorded.get(file.name) != Some(&file.sha256());
     files.iter().filter(is_stale).count()
@@ -62,7 +63,7 @@ pub(super) async fn recorded(connection: &mut PgConnection) -> Result<BTreeMap<S
     Ok(rows.into_iter().collect())
 }
 
-/// Whether the file makes triggers or policies, which want whole tables.
+/// Whether the file creates triggers or policies, which lock whole tables.
 fn wants_tables(file: &SqlFile) -> bool {
     ["create or replace trigger", "create policy"]
         .iter()
@@ -104,7 +105,7 @@ async fn record(connection: &mut PgConnection, files: &[SqlFile]) -> Result<()> 
 }
 
 async fn catalog(connection: &mut PgConnection) -> Result<String> {
-    // Names of types and functions are shown as the search path has it.
+    // The printed names of types and functions depend on the search path.
     sqlx::raw_sql("set local search_path = pg_catalog, pg_temp")
         .execute(&mut *connection)
         .await

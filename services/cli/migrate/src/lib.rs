@@ -1,10 +1,11 @@
-//! Bringing a database to the current schema: extension, incremental files once, idempotent files whenever one of them
-//! or what they made has changed.
+//! Migrates a database to the current schema: the extension, each incremental file once, and the
+//! idempotent files whenever they or their objects have changed.
 //!
-//! `sql/` is compiled into the program, so `devart migrate` needs no checkout. Released incremental files never change:
-//! `sql/frozen.txt` holds their SHA-256, and `devart_private.migrations` what each database was given.
+//! `sql/` is compiled into the program, so `devart migrate` needs no checkout. Released incremental
+//! files never change: `sql/frozen.txt` holds their SHA-256, and `devart_private.migrations`
+//! records the files applied to each database.
 
-// They panic when nobody reads, or the disk is full; `output` does not.
+// The print macros panic on a closed pipe or a full disk; `output` does not.
 #![deny(clippy::print_stdout, clippy::print_stderr)]
 
 #[macro_use]
@@ -31,19 +32,19 @@ use files::{PREPARATION, frozen, require_frozen};
 pub use files::{SqlFile, script};
 use order::Order;
 
-/// What one migrate did.
+/// The result of a migration.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Report {
     /// Version of the extension afterwards.
     pub extension: String,
-    /// Incremental files that were applied now.
+    /// The incremental files that this migration applied.
     pub applied: Vec<String>,
-    /// How many idempotent files ran. Those that the database has are not run again.
+    /// How many idempotent files ran. Unchanged files are skipped.
     pub idempotent: usize,
 }
 
-/// Migrates the database behind `database_url`, which must name an owner or superuser. Two at once
-/// are safe: the second waits, then finds nothing to do. Requests go on meanwhile.
+/// Migrates the database at `database_url`, which must log in as an owner or superuser. Concurrent
+/// migrations are safe: the second waits, then finds nothing to do. Requests are served meanwhile.
 pub async fn migrate(database_url: &str) -> Result<Report> {
     let incremental = files::incremental()?;
     require_frozen(&incremental, &frozen()?)?;
@@ -53,7 +54,7 @@ pub async fn migrate(database_url: &str) -> Result<Report> {
     prepare(&mut connection).await?;
     let turn = MigrationLock::wait(connect(database_url).await?).await?;
     let report = migrate_in_turn(&mut connection, &incremental, &order).await;
-    // Closing the session ends the turn, also after a failure.
+    // Closing the connection releases the lock, also after a failure.
     turn.end().await?;
     connection.close().await.context("closing the connection")?;
     report
@@ -69,18 +70,18 @@ async fn connect(database_url: &str) -> Result<PgConnection> {
         .context("connecting to the database to migrate")
 }
 
-/// What must be there before anything can be recorded: the extension, which brings schemas devart
-/// and devart_private (naming one here would demand that it exists), and the record.
+/// Creates the extension and the table that records applied files. The extension creates the
+/// schemas devart and devart_private. Naming a schema here would require it to exist already.
 async fn prepare(connection: &mut PgConnection) -> Result<()> {
     const ATTEMPTS: u32 = 10;
     let script = format!("create extension if not exists pg_devart; {PREPARATION}");
     for number in 1.. {
-        // Several statements at once are one transaction.
+        // Statements that are sent together run in one transaction.
         let prepared = sqlx::raw_sql(AssertSqlSafe(script.clone()))
             .execute(&mut *connection)
             .await;
         match prepared {
-            // Another migrate was faster; now it is there.
+            // A concurrent migration created the objects first.
             Err(error) if is_already_there(&error) && number < ATTEMPTS => {
                 tokio::time::sleep(Duration::from_millis(100)).await;
             }
@@ -121,7 +122,7 @@ async fn migrate_in_turn(
     })
 }
 
-/// Updates the extension to the installed version; gives that version.
+/// Updates the extension to the installed version, and returns that version.
 async fn update_extension(connection: &mut PgConnection) -> Result<String> {
     let what = "updating the extension pg_devart";
     locks::in_transaction(connection, what, async |connection| {
@@ -137,7 +138,7 @@ async fn update_extension(connection: &mut PgConnection) -> Result<String> {
     .await
 }
 
-/// What this database was given: file name to SHA-256.
+/// The applied incremental files, as a map from name to SHA-256.
 async fn recorded(connection: &mut PgConnection) -> Result<BTreeMap<String, String>> {
     let rows: Vec<(String, String)> =
         sqlx::query_as("select name, sha256 from devart_private.migrations")
@@ -147,7 +148,8 @@ async fn recorded(connection: &mut PgConnection) -> Result<BTreeMap<String, Stri
     Ok(rows.into_iter().collect())
 }
 
-/// The files that the database does not have yet. Refuses a database that has others than ours.
+/// Returns the files that are not applied yet. Fails if the database has unknown or different
+/// files.
 fn pending<'a>(
     files: &'a [SqlFile],
     recorded: &BTreeMap<String, String>,
@@ -177,7 +179,7 @@ fn pending<'a>(
         .collect())
 }
 
-/// One incremental file and its record in one transaction.
+/// Applies and records one incremental file, in one transaction.
 async fn apply(connection: &mut PgConnection, file: &SqlFile) -> Result<()> {
     let what = format!("applying sql/incremental/{}", file.name);
     locks::in_transaction(connection, &what, async |connection| {
@@ -198,8 +200,8 @@ async fn apply(connection: &mut PgConnection, file: &SqlFile) -> Result<()> {
     .await
 }
 
-/// Views that others have made of our tables stand in the way of some changes. Which ones, only the
-/// error's detail says.
+/// Users' views on devart's tables block some changes. Adds their names, which only the error's
+/// detail has, to the message.
 fn name_what_depends(error: sqlx::Error) -> anyhow::Error {
     const FEATURE_NOT_SUPPORTED: &str = "0A000";
     const DEPENDENT_OBJECTS_STILL_EXIST: &str = "2BP01";
@@ -208,7 +210,7 @@ fn name_what_depends(error: sqlx::Error) -> anyhow::Error {
         .and_then(|it| it.try_downcast_ref::<PgDatabaseError>());
     let detail = refusal
         .filter(|it| [FEATURE_NOT_SUPPORTED, DEPENDENT_OBJECTS_STILL_EXIST].contains(&it.code()))
-        // An extension that is not installed has the first code, too, and Postgres' own advice.
+        // A missing extension also raises 0A000, and Postgres' own hint is the right one then.
         .filter(|it| it.routine() != Some("parse_extension_control_file"))
         .and_then(PgDatabaseError::detail)
         .map(|it| it.replace('\n', ", "));
@@ -221,7 +223,8 @@ fn name_what_depends(error: sqlx::Error) -> anyhow::Error {
     }
 }
 
-/// Before the first release the extension changes without a new version, so `alter extension update` has nothing to do.
+/// Before the first release the extension changes without a new version, so `alter extension
+/// update` has nothing to do.
 fn explain_missing_function(error: sqlx::Error) -> anyhow::Error {
     const UNDEFINED_FUNCTION: &str = "42883";
     let code = error.as_database_error().and_then(|error| error.code());
@@ -235,7 +238,7 @@ fn explain_missing_function(error: sqlx::Error) -> anyhow::Error {
     )
 }
 
-/// A file may take the owner's role for itself; what follows is ours again.
+/// Resets the role, because a file may have switched to the owner's.
 async fn reset_role(connection: &mut PgConnection) -> Result<()> {
     sqlx::raw_sql("reset role")
         .execute(connection)
@@ -244,7 +247,7 @@ async fn reset_role(connection: &mut PgConnection) -> Result<()> {
     Ok(())
 }
 
-/// How many files the database still lacks, or has in another form. For `devart status`.
+/// How many files are not applied yet or have changed, for `devart status`.
 pub async fn outstanding(database_url: &str) -> Result<usize> {
     let mut connection = connect(database_url).await?;
     let incremental = if exists(&mut connection, "devart_private.migrations").await? {

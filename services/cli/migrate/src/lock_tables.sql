@@ -1,6 +1,6 @@
--- Takes devart's tables, always in the same order. A statement that wants more of a table than this
--- transaction has already would end whoever reads the table and writes it next with a deadlock, at
--- once: nobody could give way.
+-- Locks all of devart's tables up front, always in the same order. Upgrading a lock later in the
+-- transaction would immediately deadlock with a session that has read the table and writes it next,
+-- and that session would be aborted.
 do $$
 declare
     v_table regclass;

@@ -1,24 +1,24 @@
-//! Changing tables beside traffic.
+//! Changes tables while the database serves traffic.
 //!
-//! A statement that needs a table for itself waits behind everybody who reads it, and everybody who
-//! comes later waits behind the statement. So it waits for a moment only; then the transaction gives
-//! its locks back, lets the others go on, and begins again. Deadlocks with them end the same way.
+//! A statement that needs an exclusive lock waits behind all readers, and blocks all later queries
+//! while it waits. It therefore uses a short lock timeout. On a timeout or a deadlock, the
+//! transaction rolls back, pauses to let other queries run, and retries.
 
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Error, Result};
 use sqlx::{Connection, PgConnection};
 
-/// How long others may have to stand behind us.
+/// Limits how long other queries can queue behind the migration.
 const WAIT: &str = "set local lock_timeout = '250ms'";
 
-/// How long they go on before the next attempt.
+/// The pause between attempts.
 const PAUSE: Duration = Duration::from_millis(750);
 
-/// How long all attempts may take.
+/// The timeout for all attempts together.
 const PATIENCE: Duration = Duration::from_secs(600);
 
-/// Runs `work` in a transaction, and again until it gets its locks.
+/// Runs `work` in a transaction, and retries until it gets its locks.
 pub(super) async fn in_transaction<T>(
     connection: &mut PgConnection,
     what: &str,
@@ -61,14 +61,14 @@ async fn attempt<T>(
             Ok(value)
         }
         Err(error) => {
-            // If this fails, the connection is lost, which the error says already.
+            // A rollback fails only if the connection is lost, which `error` already reports.
             let _ = transaction.rollback().await;
             Err(error)
         }
     }
 }
 
-/// A lock that did not come in time, or a deadlock.
+/// Whether the error is a lock timeout or a deadlock.
 fn is_in_the_way(error: &Error) -> bool {
     let code = error.chain().find_map(|cause| {
         cause
@@ -79,7 +79,7 @@ fn is_in_the_way(error: &Error) -> bool {
     matches!(code.as_deref(), Some("55P03" | "40P01"))
 }
 
-/// Who has held one of our tables for longest, as the end of a sentence.
+/// Describes the session that has held a lock on a devart table the longest, as a message suffix.
 async fn oldest_holder(connection: &mut PgConnection) -> Result<String> {
     let holder: Option<String> = sqlx::query_scalar(include_str!("oldest_holder.sql"))
         .fetch_optional(connection)

@@ -1,9 +1,9 @@
--- Who has held one of our tables for longest, as the end of a sentence.
+-- Describes the session that has held a lock on a devart table the longest, as a message suffix.
 select format(': session %s of %s (%s) has held a table since %s; '
               'to end it: select pg_terminate_backend(%s)',
               a.pid, a.usename, a.application_name, a.xact_start, a.pid)
 from pg_catalog.pg_stat_activity a
--- The tables of a copy of this database have the same numbers.
+-- A copy of this database has tables with the same OIDs.
 where a.datname = pg_catalog.current_database() and a.pid <> pg_catalog.pg_backend_pid()
   and exists (
     select from pg_catalog.pg_locks l

@@ -1,5 +1,5 @@
--- Records the idempotent files that the database was given, names ($1) and hashes ($2), and forgets
--- all others.
+-- Records the names ($1) and hashes ($2) of the applied idempotent files, and deletes all other
+-- rows.
 with gone as (
     delete from devart_private.idempotent_files f where f.name <> all ($1)
 )

@@ -1,4 +1,4 @@
-//! The HTTP API, for those commands that it answers and not the database.
+//! A client of the HTTP API, for commands that use it instead of the database.
 
 use std::time::Duration;
 
@@ -7,16 +7,16 @@ use devart_kit::http_client;
 use reqwest::{Client, Method, RequestBuilder, Response};
 use serde_json::Value;
 
-/// How long it may take to answer all that it says at once.
+/// The timeout for a response that is not streamed.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// The API as somebody.
+/// An API client with a credential.
 #[derive(Clone)]
 pub struct Api {
     client: Client,
-    /// Where it answers.
+    /// The API's base URL.
     pub url: String,
-    /// A header that says who calls.
+    /// The name and value of the authentication header.
     credential: (&'static str, String),
     /// Sent with every request.
     pub idempotency_key: Option<String>,
@@ -25,7 +25,7 @@ pub struct Api {
 }
 
 impl Api {
-    /// Speaks to the API at `url` with a person's token.
+    /// Creates a client for the API at `url` with a user's token.
     pub fn new(url: &str, token: &str) -> Result<Self> {
         let client = http_client::toward(url)?;
         let client = client.build().context("creating an HTTP client")?;
@@ -38,7 +38,7 @@ impl Api {
         })
     }
 
-    /// The same API as another person.
+    /// The same client with another user's token.
     pub fn with_token(&self, token: &str) -> Self {
         Self {
             credential: bearer(token),
@@ -46,7 +46,7 @@ impl Api {
         }
     }
 
-    /// The same API as an agent.
+    /// The same client with an agent's API key.
     pub fn with_key(&self, key: &str) -> Self {
         Self {
             credential: ("X-Agent-Key", key.to_owned()),
@@ -54,27 +54,27 @@ impl Api {
         }
     }
 
-    /// GET; any refusal is an error.
+    /// Sends a GET, and fails on an error status.
     pub async fn get(&self, path: &str) -> Result<Value> {
         success(path, self.send(Method::GET, path, None).await?)
     }
 
-    /// POST; any refusal is an error.
+    /// Sends a POST, and fails on an error status.
     pub async fn post(&self, path: &str, body: &Value) -> Result<Value> {
         success(path, self.ask(path, body).await?)
     }
 
-    /// PUT; any refusal is an error.
+    /// Sends a PUT, and fails on an error status.
     pub async fn put(&self, path: &str, body: &Value) -> Result<Value> {
         success(path, self.send(Method::PUT, path, Some(body)).await?)
     }
 
-    /// DELETE; any refusal is an error.
+    /// Sends a DELETE, and fails on an error status.
     pub async fn delete(&self, path: &str) -> Result<()> {
         success(path, self.send(Method::DELETE, path, None).await?).map(drop)
     }
 
-    /// The first item of a list for which this holds, on whatever page it is.
+    /// Returns the first item of a list that matches `is_it`, searching all pages.
     pub async fn find(&self, list: &str, is_it: impl Fn(&Value) -> bool) -> Result<Option<Value>> {
         let joint = if list.contains('?') { '&' } else { '?' };
         let first = format!("{list}{joint}limit=200");
@@ -93,13 +93,13 @@ impl Api {
         }
     }
 
-    /// POST whose refusal is an answer, too. Gives status and body.
+    /// Sends a POST. Returns the status and the body, even for an error status.
     pub async fn ask(&self, path: &str, body: &Value) -> Result<(u16, Value)> {
         self.send(Method::POST, path, Some(body)).await
     }
 
-    /// An answer that comes for as long as it takes, such as what a command writes. A refusal is an
-    /// error in its own words.
+    /// Sends a request without a timeout, for a streamed response such as a command's output. An
+    /// error status fails with the API's message.
     pub async fn follow(
         &self,
         method: Method,
@@ -121,7 +121,7 @@ impl Api {
         }
     }
 
-    /// POST as nobody whom it knows, with these headers.
+    /// Sends a POST with these headers and without the credential.
     pub async fn post_from_outside(
         &self,
         path: &str,
@@ -135,7 +135,7 @@ impl Api {
         success(path, answer(request).await?)
     }
 
-    /// GET of a text file. Returns the status and the body, also of a refusal.
+    /// Downloads a text file. Returns the status and the body, even for an error status.
     pub async fn download(&self, path: &str) -> Result<(u16, String)> {
         let request = self.request(Method::GET, path, None).timeout(PATIENCE);
         let response = request.send().await.map_err(no_response)?;
@@ -144,12 +144,12 @@ impl Api {
         Ok((status, body.context("the response was interrupted")?))
     }
 
-    /// POST of a file. Returns the status and the body, also of a refusal.
+    /// Uploads a file. Returns the status and the body, even for an error status.
     pub async fn upload(&self, path: &str, content: Vec<u8>) -> Result<(u16, Value)> {
         answer(self.request(Method::POST, path, None).body(content)).await
     }
 
-    /// Any request. Returns the status and the body, also of a refusal.
+    /// Sends any request. Returns the status and the body, even for an error status.
     pub async fn send(
         &self,
         method: Method,
@@ -192,7 +192,7 @@ fn bearer(token: &str) -> (&'static str, String) {
     ("Authorization", format!("Bearer {token}"))
 }
 
-/// Status and body; null where there is none.
+/// Sends the request, and returns the status and the body. An empty body is null.
 async fn answer(request: RequestBuilder) -> Result<(u16, Value)> {
     let sent = request.timeout(PATIENCE).send().await;
     let response = sent.map_err(no_response)?;
@@ -222,7 +222,7 @@ fn success(path: &str, (status, body): (u16, Value)) -> Result<Value> {
     Ok(body)
 }
 
-/// A text in an answer.
+/// Returns a string field of a response.
 pub fn text(value: &Value, field: &str) -> Result<String> {
     let found = value.get(field).and_then(Value::as_str);
     found

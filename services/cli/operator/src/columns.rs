@@ -1,7 +1,7 @@
-//! Rows in columns.
+//! Aligns rows in columns.
 
-/// Rows of equally many cells, the first on the left and the others, which are numbers, on the
-/// right.
+/// Aligns rows of equal length. The first cell is left-aligned, and the others, which are numbers,
+/// are right-aligned.
 pub fn aligned(rows: &[Vec<String>]) -> Vec<String> {
     let count = rows.first().map_or(0, Vec::len);
     let width = |column: usize| {

@@ -19,7 +19,7 @@ const EXTENSIONS: [&str; 13] = [
 ];
 /// The limit of `devart.add_knowledge`.
 const MAX_PART_BYTES: usize = 1024 * 1024;
-/// Of a text file, or the XML in a Word file.
+/// The size limit of a text file, or of the XML in a Word file.
 const MAX_TEXT_BYTES: u64 = 64 * 1024 * 1024;
 const MAX_TITLE_CHARS: usize = 480;
 
@@ -38,8 +38,8 @@ pub struct Found {
     pub skipped: Vec<(PathBuf, &'static str)>,
 }
 
-/// The documents below a folder. Links to files outside of it are skipped: whoever made the folder
-/// may have no right to read them, or to have agents read them.
+/// The documents below a folder. Links to files outside it are skipped, because the folder's author
+/// may not be allowed to read those files or to show them to agents.
 pub fn find(folder: &Path) -> Result<Found> {
     let root = std::fs::canonicalize(folder);
     let root = root.with_context(|| format!("looking for {}", folder.display()))?;
@@ -97,7 +97,7 @@ pub fn read(path: &Path) -> Result<Document> {
             from_text(extension, &std::fs::read(path).context("reading it")?)?
         }
     };
-    // Postgres stores no U+0000.
+    // Postgres cannot store U+0000.
     let content = content.replace('\0', "");
     ensure!(!content.trim().is_empty(), "the file contains no text");
     let name = path.file_stem().unwrap_or_default().to_string_lossy();

@@ -1,18 +1,18 @@
-//! Keys that somebody has given out to scripts and agents, and may know.
+//! Lists the keys that a user has issued to service accounts and agents, and so may know.
 
 use anyhow::{Context, Result};
 use sqlx::PgConnection;
 
-/// One of them.
+/// A key that the user issued.
 #[derive(Debug, serde::Deserialize, sqlx::FromRow)]
 pub struct GivenKey {
     is_agents: bool,
-    /// The name of the script or agent.
+    /// The name of the service account or agent.
     holder: String,
     key_id: String,
 }
 
-/// Those of the person with this address that still count.
+/// Returns the valid keys issued by the user with this email address.
 pub async fn of(connection: &mut PgConnection, email: &str) -> Result<Vec<GivenKey>> {
     sqlx::query_as("select * from devart_private.keys_given_out_by($1)")
         .bind(email)
@@ -21,7 +21,7 @@ pub async fn of(connection: &mut PgConnection, email: &str) -> Result<Vec<GivenK
         .with_context(|| format!("looking for the keys that {email} issued"))
 }
 
-/// Says what becomes of them now that the person may do something else.
+/// Prints the keys, and how the change to the user's account affects them.
 pub fn name(keys: &[GivenKey]) {
     let (agents, scripts): (Vec<_>, Vec<_>) = keys.iter().partition(|key| key.is_agents);
     if !scripts.is_empty() {

@@ -1,5 +1,5 @@
-//! Ids on the command line: a full id, the 8 characters that the console displays, or the name of an
-//! agent or a service.
+//! Ids on the command line: a full id, the 8 characters that the console displays, or the name of
+//! an agent or a service.
 
 use std::fmt;
 use std::str::FromStr;

@@ -1,6 +1,6 @@
-//! The commands that operate a database of devart, wherever it runs.
+//! The commands that operate any devart installation, through its database or its API.
 
-// They panic when nobody reads, or the disk is full; `output` does not.
+// The print macros panic on a closed pipe or a full disk; `output` does not.
 #![deny(clippy::print_stdout, clippy::print_stderr)]
 
 #[macro_use]

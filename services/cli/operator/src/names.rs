@@ -1,14 +1,14 @@
-//! Names that are given on a command line: one line, without what a terminal would obey.
+//! Validates names on the command line: one line, without control characters.
 
-/// How long a name may be.
+/// The maximum length of a name, in characters.
 const LONGEST: usize = 200;
 
-/// A name for clap.
+/// A clap parser for a name.
 pub fn name(text: &str) -> Result<String, String> {
     line(text, LONGEST)
 }
 
-/// A text of one line for clap, of at most so many characters.
+/// A clap parser for a single line of at most `longest` characters.
 pub fn line(text: &str, longest: usize) -> Result<String, String> {
     if text.trim().is_empty() {
         return Err("it must not be empty".to_owned());
@@ -22,7 +22,7 @@ pub fn line(text: &str, longest: usize) -> Result<String, String> {
     Ok(text.to_owned())
 }
 
-/// An address of e-mail for clap.
+/// A clap parser for an email address.
 pub fn email(text: &str) -> Result<String, String> {
     let text = name(text)?;
     let is_address = text
@@ -34,13 +34,13 @@ pub fn email(text: &str) -> Result<String, String> {
     Ok(text)
 }
 
-/// The address of a new account: one that its owner can sign in with.
+/// A clap parser for a new account's email address, which must be valid for signing in.
 pub fn new_email(text: &str) -> Result<String, String> {
     let address = devart_kit::mail::address(text);
     address.ok_or_else(|| "it must be an email address, such as name@example.org".to_owned())
 }
 
-/// Controls, and the separators of lines and paragraphs.
+/// Whether `c` is a control character, or a line or paragraph separator.
 fn is_unprintable(c: char) -> bool {
     c.is_control() || matches!(c, '\u{2028}' | '\u{2029}')
 }

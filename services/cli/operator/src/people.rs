@@ -1,4 +1,4 @@
-//! Accounts of people and their tokens.
+//! User accounts and their tokens.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -11,7 +11,7 @@ use serde::Serialize;
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-/// Refuses a password that nobody should have, or that no login would take.
+/// Rejects a password that is too short or too long.
 pub fn require_password(text: &str) -> Result<()> {
     ensure!(
         password::has_right_length(text),
@@ -41,13 +41,13 @@ impl Role {
         }
     }
 
-    /// The account that tokens without a person speak for.
+    /// The email address of the role's placeholder account, for tokens that belong to no user.
     pub fn account(self) -> String {
         format!("{}@devart.local", self.name())
     }
 }
 
-/// Makes an account, or gives an existing one this role and password, where given.
+/// Creates an account or updates an existing one, setting the role and password if they are given.
 pub async fn put(
     connection: &mut PgConnection,
     email: &str,
@@ -84,7 +84,7 @@ pub async fn account(connection: &mut PgConnection, email: &str) -> Result<Uuid>
     account.with_context(|| format!("there is no account {email}"))
 }
 
-/// The roles' own accounts that have access, although nobody can sign in to them.
+/// The placeholder accounts that have a role but no password to sign in with.
 pub async fn placeholders(connection: &mut PgConnection) -> Result<Vec<String>> {
     sqlx::query_scalar(
         "select u.email::text from auth.users u join devart.user_roles r on r.user_id = u.id
@@ -123,7 +123,7 @@ struct Claims<'a> {
     exp: u64,
 }
 
-/// A JWT that speaks for an account, as the embedded issuer would make it.
+/// Signs a JWT for an account, as the embedded issuer would.
 pub fn token(secret: &str, user: Uuid, email: &str, valid: Duration) -> Result<String> {
     let now = SystemTime::now()
         .duration_since(UNIX_EPOCH)

@@ -22,8 +22,8 @@ impl Tool {
         Ok(Self { name, major })
     }
 
-    /// The one beside the `pg_config` that `DEVART_PG` names, Debian's for the server's version, or
-    /// the one on the `PATH`.
+    /// Finds the program: next to the `pg_config` that `DEVART_PG` names, else in Debian's folder
+    /// for the server's version, else on the `PATH`.
     fn path(&self) -> PathBuf {
         let chosen = std::env::var_os("DEVART_PG")
             .map(PathBuf::from)

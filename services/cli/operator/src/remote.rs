@@ -1,4 +1,4 @@
-//! The API as the user of the command line.
+//! An API client with the credential of the command line's user.
 
 mod choice;
 mod csv;
@@ -107,12 +107,12 @@ impl Remote {
         Ok(self.api.with_token(&token))
     }
 
-    /// GET.
+    /// Sends a GET.
     pub async fn get(&self, path: &str) -> Result<Value> {
         self.send(Method::GET, path, None).await
     }
 
-    /// GET for a command that follows progress: it outlasts a restart of the API.
+    /// Sends a GET for a command that follows progress, and retries across a restart of the API.
     pub async fn poll(&self, path: &str) -> Result<Value> {
         for attempt in 1..POLL_ATTEMPTS {
             match self.get(path).await {
@@ -125,7 +125,7 @@ impl Remote {
         self.get(path).await
     }
 
-    /// POST.
+    /// Sends a POST.
     pub async fn post(&self, path: &str, body: &Value) -> Result<Value> {
         self.send(Method::POST, path, Some(body)).await
     }
@@ -136,17 +136,17 @@ impl Remote {
         self
     }
 
-    /// POST without a body.
+    /// Sends a POST without a body.
     pub async fn post_empty(&self, path: &str) -> Result<Value> {
         self.send(Method::POST, path, None).await
     }
 
-    /// PUT.
+    /// Sends a PUT.
     pub async fn put(&self, path: &str, body: &Value) -> Result<Value> {
         self.send(Method::PUT, path, Some(body)).await
     }
 
-    /// DELETE.
+    /// Sends a DELETE.
     pub async fn delete(&self, path: &str) -> Result<Value> {
         self.send(Method::DELETE, path, None).await
     }

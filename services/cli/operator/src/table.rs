@@ -1,4 +1,4 @@
-//! Prints the API's objects: as a table or fields for people, as JSON for programs.
+//! Prints the API's objects as a table, as a list of fields, or as JSON.
 
 use clap::Args;
 use devart_common::output;
@@ -92,7 +92,7 @@ fn cell(item: &Value, member: &str) -> String {
     }
 }
 
-/// A member for people. Its name tells whether it is money or a time.
+/// Formats a member for display. Its name determines whether it is money or a time.
 fn text(item: &Value, member: &str) -> String {
     let value = &item[member];
     if let Some(usd) = decimal(value).filter(|_| member.ends_with("_usd")) {

@@ -112,7 +112,7 @@ impl Target {
         Ok(connection)
     }
 
-    /// Connects.
+    /// Connects. An error names the database and how it was chosen.
     pub async fn connect(&self) -> Result<PgConnection> {
         let advice = match self.is_of_clone() {
             true => "; `devart status` shows whether it is running",

@@ -1,4 +1,4 @@
-//! YAML as JSON, with the line of each part, so that a mistake is told where it is.
+//! Converts YAML to JSON and records the line of each node, so that errors can name their line.
 //!
 //! `saphyr-parser` parses. The values are built here because `serde-saphyr` reads decimals as
 //! floats, which loses digits of amounts of money.
@@ -12,15 +12,15 @@ use anyhow::{Result, bail, ensure};
 use saphyr_parser::{Event, Parser, ScalarStyle, Tag};
 use serde_json::{Map, Number, Value};
 
-/// Parts of a document, those that aliases repeat included.
+/// The maximum number of nodes in a document, including those that aliases repeat.
 const MOST_PARTS: usize = 200_000;
 const MOST_LEVELS: usize = 64;
-/// Stands for the merge key `<<`, which a quoted "<<" is not. No YAML text contains it.
+/// Represents the merge key `<<`, as distinct from a quoted "<<". No YAML text can contain it.
 const MERGE: &str = "\0<<";
 const NEEDS_QUOTES: &str =
     "a value that starts with {{ needs quotes, as in title_template: \"{{ run.id }}\"";
 
-/// A document, and where its parts are.
+/// A document, and the line numbers of its nodes.
 #[derive(Debug)]
 pub struct Document {
     pub value: Value,
@@ -33,8 +33,8 @@ pub struct Document {
 }
 
 impl Document {
-    /// Removes the top-level keys that are no fields and exist for aliases to refer to:
-    /// `defaults: &defaults`, and as in Docker Compose those that start with `x-`.
+    /// Removes top-level keys that are not fields and exist only to hold anchors: `defaults:
+    /// &defaults` and, as in Docker Compose, those that start with `x-`.
     pub fn drop_anchor_holders(&mut self, is_field: impl Fn(&str) -> bool) {
         if let Value::Object(members) = &mut self.value {
             let is_holder = |key: &str| key.starts_with("x-") || self.anchored.contains(key);
@@ -42,7 +42,8 @@ impl Document {
         }
     }
 
-    /// The line of the key that a path names, or of the nearest key around it. Keys may contain dots.
+    /// The line of the key that a path names, or of the nearest key around it. Keys may contain
+    /// dots.
     pub fn line_of_key(&self, mut path: &str) -> Option<usize> {
         while !self.key_lines.contains_key(path) {
             path = path.rsplit_once('.')?.0;
@@ -90,10 +91,10 @@ fn numbered(items: &[Value], step: &str) -> String {
     place.map_or_else(|| step.to_owned(), |place| place.to_string())
 }
 
-/// What is being read: a list or an object that has begun.
+/// A list or object that is still being read.
 enum Open {
     List(Vec<Value>),
-    /// With the name whose value comes next.
+    /// The members so far, and the key whose value comes next.
     Object(Map<String, Value>, Option<String>),
 }
 
@@ -108,10 +109,11 @@ struct Reader {
     done: Option<Value>,
 }
 
-/// Reads a document in YAML; JSON is YAML, too.
+/// Reads a YAML document, which may also be JSON.
 ///
 /// # Errors
-/// What is no YAML, has no form in JSON, or repeats a name: with its line.
+/// When the text is not valid YAML, cannot be represented as JSON, or repeats a key. The error
+/// names the line.
 pub fn read(text: &str) -> Result<Document> {
     let mut reader = Reader {
         open: Vec::new(),
@@ -288,7 +290,7 @@ impl Reader {
         self.add(value, parts)
     }
 
-    /// Notes where the part is that begins here.
+    /// Records the path and line of the node that begins here.
     fn enter(&mut self, line: usize) {
         let step = match self.open.last() {
             Some((Open::List(items), _)) => items.len().to_string(),
@@ -325,7 +327,8 @@ fn parts(value: &Value) -> usize {
     }
 }
 
-/// By the core schema of YAML 1.2: only what is written plainly can be anything but a text.
+/// Resolves a scalar by the core schema of YAML 1.2: only plain scalars can be anything but a
+/// string.
 fn scalar(text: Cow<str>, style: ScalarStyle, tag: Option<&Tag>) -> Result<Value> {
     if let Some(tag) = tag {
         ensure!(

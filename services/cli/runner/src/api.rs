@@ -32,7 +32,7 @@ impl Failure {
         self.code != "no_gateway" && matches!(self.status, None | Some(408 | 429 | 500..))
     }
 
-    /// Whether the API or its database is away.
+    /// Whether the API or its database is unavailable.
     pub fn is_outage(&self) -> bool {
         self.is_temporary() && matches!(self.status, None | Some(502..=504))
     }
@@ -121,7 +121,7 @@ impl Api {
         }
     }
 
-    /// How many heartbeats have met an outage.
+    /// How many heartbeats have failed because of an outage.
     pub fn missed_beats(&self) -> u64 {
         self.missed_beats.load(Ordering::Relaxed)
     }
@@ -130,7 +130,7 @@ impl Api {
         self.missed_beats.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// From now on, no request waits for the end of an outage.
+    /// Makes all later requests fail during an outage instead of retrying.
     pub fn stop_waiting(&self) {
         self.is_impatient.store(true, Ordering::Relaxed);
     }

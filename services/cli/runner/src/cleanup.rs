@@ -10,10 +10,10 @@ use crate::api::Api;
 use crate::directory;
 
 const INTERVAL: Duration = Duration::from_secs(600);
-/// In the refusal of a lease: the task has ended, or its session here has been superseded.
+/// In a lease error, these words mean that the task has ended or another agent has taken it over.
 const ENDED: [&str; 5] = ["DONE", "FAILED", "CANCELLED", "SKIPPED", "another agent"];
 
-/// Finds the tasks that ended while they did not run here, for as long as it is polled.
+/// Periodically removes the directories of tasks that ended elsewhere. Never returns.
 pub async fn run(api: Api, owner: String) {
     loop {
         for task_id in directory::tasks_of(&owner) {

@@ -10,7 +10,7 @@ use anyhow::{Context, Result, ensure};
 use devart_common::{random, warn};
 use uuid::Uuid;
 
-/// How often to look, every 100 ms, whether an earlier attempt has left the directory.
+/// How many times to check, every 100 ms, whether an earlier attempt has released the directory.
 const TRIES: u32 = 100;
 const PREFIX: &str = "devart-task-";
 /// Marks a directory that `--resume` has kept, and names the runners that may continue in it.

@@ -1,5 +1,5 @@
-//! What the command sees of the runner's environment. Secrets go by many names, so only listed
-//! variables are inherited.
+//! The part of the runner's environment that the command inherits. Secrets can have any name, so
+//! only listed variables are inherited.
 
 use std::collections::BTreeMap;
 

@@ -20,7 +20,7 @@ const MAX_FILES: usize = 100;
 pub async fn download_inputs(api: &Api, lease: Lease, work: &Path) -> Result<Vec<String>> {
     let list = format!("/api/tasks/{}/files", lease.task_id);
     let files = match api.retrying(|| api.get(&list)).await {
-        // An older API.
+        // An older API has no files endpoint.
         Err(failure) if failure.status == Some(404) => return Ok(Vec::new()),
         files => files?,
     };
@@ -32,7 +32,7 @@ pub async fn download_inputs(api: &Api, lease: Lease, work: &Path) -> Result<Vec
         }
         ensure!(!name.contains('/'), "{name} is not a file name");
         let path = format!("inputs/{name}");
-        // A resumed attempt keeps what the earlier one made of the file.
+        // A resumed attempt keeps the earlier attempt's changes to the file.
         if work.join(&path).symlink_metadata().is_err() {
             let url = format!("{list}/{id}");
             let content = api
@@ -45,7 +45,7 @@ pub async fn download_inputs(api: &Api, lease: Lease, work: &Path) -> Result<Vec
     Ok(paths)
 }
 
-/// A runner that is killed leaves no half file for `--resume`.
+/// Writes atomically, so that a killed runner leaves no partial file for `--resume`.
 fn save(work: &Path, path: &str, content: &[u8]) -> io::Result<()> {
     let partial = work.with_file_name("download");
     fs::create_dir_all(work.join("inputs"))?;

@@ -48,7 +48,8 @@ pub async fn connect(
     check(&api, project, capabilities).await.map(|()| api)
 }
 
-/// Capabilities belong to the agent's registration, so a missing one would only mean silence.
+/// Checks the agent's project and capabilities. Capabilities are set at registration, and with a
+/// missing one the runner would silently get no tasks.
 async fn check(api: &Api, project: Option<&str>, capabilities: &[String]) -> Result<()> {
     let me = api.get("/api/me").await?;
     let id = me["id"]

@@ -1,4 +1,5 @@
-//! `devart agent run`: a worker that starts a command for each task. It is a client of the HTTP API.
+//! `devart agent run`: a worker that starts a command for each task. It is a client of the HTTP
+//! API.
 
 mod api;
 mod attempt;

@@ -15,8 +15,8 @@ const PRESETS: [(&str, &str); 4] = [
     ("opencode", include_str!("../presets/opencode.toml")),
 ];
 
-/// What `${NAME}` may name in a preset. No secret is among them, because any user of the machine
-/// can read a command line, and no text of the task.
+/// The variables that `${NAME}` may refer to in a preset. They exclude secrets, because any user of
+/// the machine can read a command line, and they exclude the task's text.
 const PLACEHOLDERS: [&str; 8] = [
     "ANTHROPIC_BASE_URL",
     "DEVART_GATEWAY_URL",

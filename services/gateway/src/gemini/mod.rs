@@ -17,7 +17,7 @@ use crate::usage::items;
 pub const CONFIG: [&str; 2] = ["generationConfig", "generation_config"];
 const CAP: [&str; 2] = ["maxOutputTokens", "max_output_tokens"];
 
-/// What follows the colon in a path, its endpoint, and whether it is streamed.
+/// For each method after the colon in a path: its name, its endpoint, and whether it is streamed.
 const METHODS: [(&str, Endpoint, bool); 5] = [
     ("generateContent", Endpoint::GenerateContent, false),
     ("streamGenerateContent", Endpoint::GenerateContent, true),
@@ -26,7 +26,7 @@ const METHODS: [(&str, Endpoint, bool); 5] = [
     ("batchEmbedContents", Endpoint::BatchEmbedContents, false),
 ];
 
-/// What a path such as `models/NAME:generateContent` asks for.
+/// The model and method in a path such as `models/NAME:generateContent`.
 pub struct Target {
     pub model: String,
     pub route: Endpoint,

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use crate::usage::{INPUT, OUTPUT, Usage, count, items};
 
-/// What a response reports; `None` if it reports no tokens.
+/// The usage that a response reports, or `None` if it reports no tokens.
 pub fn reported(response: &Value) -> Option<Usage> {
     let (reported, mut usage) = (&response["usageMetadata"], Usage::default());
     let tokens = |name: &str| count(&reported[name]);

@@ -32,7 +32,7 @@ const TOO_LARGE: [&str; 7] = [
     "supported range",
 ];
 
-/// What the provider gets in place of the client's members.
+/// The values that replace the client's members in the request to the provider.
 pub struct Edits<'a> {
     request: &'a ModelRequest,
     provider: &'a Provider,

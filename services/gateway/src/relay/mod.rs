@@ -1,4 +1,4 @@
-//! Sending an admitted call to its provider, and turning what comes back into an outcome.
+//! Sends an admitted call to its provider, and turns the response into an outcome.
 
 mod account;
 mod edits;
@@ -36,7 +36,7 @@ const LARGEST_RESPONSE: usize = 256 * 1024 * 1024;
 /// How long a 429 without Retry-After defers the model.
 const DEFAULT_DEFERRAL: Duration = Duration::from_secs(2);
 
-/// What the provider's headers begin with that reach the client.
+/// The name prefixes of the provider's headers that are passed to the client.
 const PASSED_BACK: [&str; 8] = [
     "content-type",
     "request-id",
@@ -48,9 +48,9 @@ const PASSED_BACK: [&str; 8] = [
     "anthropic-ratelimit-",
 ];
 
-/// What became of a call.
+/// The outcome of relaying a call.
 pub enum Relayed {
-    /// It is settled.
+    /// The complete response. The call is settled.
     Whole(Response),
     /// The head of the response, and the stream that fills its body and settles the call.
     Stream(Response, Box<Stream>),
@@ -126,8 +126,8 @@ pub async fn relay(call: &Call, mut held: Held, client: &mut Client) -> Relayed 
     }
 }
 
-/// Resolves when nobody needs the response any more. A task's call (`unwanted` is given) outlives
-/// its client, since a retry or the next attempt will be replayed from it.
+/// Resolves when the response is no longer needed. A task's call (`unwanted` is given) outlives its
+/// client, since a retry or the next attempt will be replayed from it.
 async fn abandoned(
     client_left: impl Future<Output = ()>,
     unwanted: Option<&CancellationToken>,
@@ -145,13 +145,13 @@ async fn abandoned(
     }
 }
 
-/// What a provider sent.
+/// The response received from a provider.
 enum Received {
     Stream(Box<Opened>),
     Whole(Whole),
     /// No response, and why.
     Nothing(String),
-    /// So many bytes of a reply that the provider has worked on, and why not more.
+    /// An incomplete reply that the provider has worked on: its size in bytes, and why it ended.
     Part(usize, String),
 }
 
@@ -229,7 +229,7 @@ pub struct Whole {
 }
 
 impl Whole {
-    /// The error says how many bytes came, and why not more.
+    /// Reads the body. An error has the number of bytes received and the cause.
     pub async fn read(
         mut upstream: reqwest::Response,
         mut on_chunk: impl FnMut(),
@@ -293,8 +293,9 @@ impl Whole {
         (ending, failure.into_response(), try_fallback)
     }
 
-    /// Without the provider's key; and in the route's error format if it is not JSON, as a proxy's
-    /// error page is not, or a 401, which a client would take to be about its own key.
+    /// Removes the provider's key. Also converts the body to the route's error format if it is not
+    /// JSON, such as a proxy's error page, or if it is a 401, which a client would attribute to its
+    /// own key.
     pub fn sanitized(mut self, route: Endpoint, provider: &Provider) -> Self {
         self.body = provider.redact(&self.body);
         let parsed = self.json();

@@ -115,7 +115,7 @@ pub struct Stream {
     client: mpsc::Sender<io::Result<Bytes>>,
     unwanted: Option<CancellationToken>,
     reply: Reply,
-    /// What was read before the stream was passed on.
+    /// The bytes that were read before the stream was passed on.
     peeked: Option<Bytes>,
     /// The events for the next write to the client.
     unsent: Vec<u8>,
@@ -221,7 +221,7 @@ impl Stream {
             self.unsent.shrink_to(KEPT_BUFFER);
             let is_busy = TRAFFIC.is_busy(std::time::Instant::now());
             self.pace.written(self.reply.output.has_begun(), is_busy);
-            // A client that has left is for `abandoned` to judge.
+            // A client that has disconnected is handled by `abandoned`.
             let _ = self.client.send(Ok(events)).await;
         }
     }
@@ -258,7 +258,8 @@ impl Stream {
                 match self.reply.push(&sse::data(&event)) {
                     Event::End => return End::Complete(event),
                     Event::Error => return End::Failed(event),
-                    // The gateway asked for it; clients that did not expect a choice in each chunk.
+                    // Only the gateway asked for usage. Clients that did not ask expect a choice in
+                    // each chunk.
                     Event::OnlyUsage if !self.held.request.wants_usage => (),
                     Event::OnlyUsage | Event::Other => self.unsent.extend_from_slice(&event),
                 }

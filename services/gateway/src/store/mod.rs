@@ -53,7 +53,7 @@ const MOST_LOOKUPS: usize = 2;
 /// The SQLSTATE when parts that were left out have been deleted since.
 const PARTS_DELETED: &str = "DV412";
 
-/// What `begin_model_call` decides.
+/// The decision of `begin_model_call`.
 #[derive(Debug)]
 pub enum Verdict {
     Admitted(Admission),
@@ -289,7 +289,7 @@ impl Store {
         query.fetch_one(OneTrip::Alone(&self.pool)).await
     }
 
-    /// Extends the holds of running calls. Returns those whose response nobody will need.
+    /// Extends the holds of running calls. Returns those whose response is no longer needed.
     pub async fn renew(&self, call_ids: &[Uuid]) -> sqlx::Result<Vec<Uuid>> {
         sqlx::query_scalar(RENEW)
             .bind(call_ids)

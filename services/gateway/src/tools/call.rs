@@ -29,7 +29,7 @@ const LIMIT_POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How often, a second apart, the record of a call is retried while the database is unavailable.
 const FINISH_ATTEMPTS: u32 = 300;
 
-/// Who calls which server.
+/// A caller and the tool server that it calls.
 #[derive(Clone)]
 pub struct Call {
     pub gateway: Arc<Gateway>,
@@ -43,7 +43,7 @@ pub struct Call {
 }
 
 impl Call {
-    /// What the database first needs to know about this request.
+    /// The initial state of this request, for the database.
     pub async fn state(&self) -> Result<CallState, GatewayError> {
         let account = self.server.account_kind();
         if account.is_some() {

@@ -102,7 +102,7 @@ impl Server {
         }
     }
 
-    /// Whose connection its calls need, if any.
+    /// The kind of account whose connection its calls need, if any.
     pub fn account_kind(&self) -> Option<&'static str> {
         self.oauth.as_ref()?.account()
     }
@@ -119,7 +119,7 @@ impl Server {
         Some(account)
     }
 
-    /// What must not be passed on from a session with this account.
+    /// The secrets to redact from a session with this account.
     pub fn secrets(&self, account: Option<&Account>) -> Cow<'_, Secrets> {
         account.map_or(Cow::Borrowed(&self.config.secrets), |it| {
             Cow::Owned(it.secrets())
@@ -172,8 +172,8 @@ impl Server {
         Some(session)
     }
 
-    /// The session of a caller that the database has authenticated, opened if it has none. `None` if
-    /// the grant turned out to have ended.
+    /// The session of a caller that the database has authenticated, opened if it has none. `None`
+    /// if the grant turned out to have ended.
     pub async fn open_session(
         &self,
         caller: &Arc<Credential>,
@@ -271,8 +271,8 @@ impl Server {
         Ok(Arc::clone(&slot.session))
     }
 
-    /// Opens a connection, and reports the server's tools or the error to the database. The error of
-    /// one owner's account is neither reported nor logged.
+    /// Opens a connection, and reports the server's tools or the error to the database. The error
+    /// of one owner's account is neither reported nor logged.
     async fn connect(&self, account: Option<Arc<Account>>) -> Result<Arc<Session>, String> {
         let (name, seconds, kind) = (&self.name, self.timeout.as_secs(), self.account_kind());
         let opened = match tokio::time::timeout(self.timeout, self.open_and_list(&account)).await {

@@ -60,8 +60,8 @@ impl Session {
         }
     }
 
-    /// Calls a tool. If `stop` gives a reason first, the server is told to cancel the call. Dropping
-    /// the request would tell it too, but not before the session is closed.
+    /// Calls a tool. If `stop` resolves first, sends the server a cancellation with its reason.
+    /// Dropping the request would also send one, but not before the session is closed.
     pub async fn call(
         &self,
         params: CallToolRequestParams,

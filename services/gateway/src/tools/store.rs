@@ -19,7 +19,7 @@ const CONNECTION: &str = "select devart_private.gateway_tool_connection($1, $2, 
 const WITHDRAW: &str = "select devart_private.withdraw_server_call($1, $2)";
 const FINISH: &str = "select devart_private.finish_server_call($1, $2, $3, $4, $5, $6)";
 
-/// What `begin_server_call` needs to know about the gateway's side of a call.
+/// The gateway's state of a call, as `begin_server_call` needs it.
 #[derive(Default, Serialize)]
 pub struct CallState {
     pub hold_seconds: f64,
@@ -31,11 +31,11 @@ pub struct CallState {
     pub awaited_id: Option<Uuid>,
     pub account: Option<&'static str>,
     pub public_url: Option<String>,
-    /// That of the session.
+    /// The grant that the session uses.
     pub grant_id: Option<Uuid>,
 }
 
-/// What `begin_server_call` decides.
+/// The decision of `begin_server_call`.
 #[derive(Deserialize)]
 #[serde(tag = "verdict", rename_all = "snake_case")]
 pub enum Verdict {
@@ -181,7 +181,7 @@ impl Store {
         Ok(verdict)
     }
 
-    /// Takes back a call that reached no tool. Safe to repeat.
+    /// Withdraws a call that reached no tool. Safe to repeat.
     pub async fn withdraw(&self, call_id: Uuid, reason: &str) -> sqlx::Result<()> {
         let withdraw = sqlx::query(WITHDRAW).bind(call_id).bind(reason);
         withdraw.execute(OneTrip::Alone(&self.0)).await.map(drop)

@@ -1,5 +1,5 @@
-//! Streams of Gemini's `streamGenerateContent`. Each event is a partial response, and none marks the
-//! end.
+//! Streams of Gemini's `streamGenerateContent`. Each event is a partial response, and none marks
+//! the end.
 //!
 //! Parts are kept as text, so that a function call's arguments keep their order.
 

@@ -1,5 +1,5 @@
-//! Between a route's stream of events and its non-streamed response, in both directions. Responses
-//! are stored non-streamed, and replayed as the client asks.
+//! Converts between a route's stream of events and its non-streamed response, in both directions.
+//! Responses are stored non-streamed, and replayed as the client asks.
 
 mod chat;
 mod gemini;
@@ -15,7 +15,7 @@ use crate::{estimate, sse};
 
 type Object = Map<String, Value>;
 
-/// What an event means for its stream.
+/// The role of an event in its stream.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Event {
     Other,
@@ -144,9 +144,9 @@ impl Reply {
     }
 }
 
-/// A provider's JSON; null if it is none. Half a surrogate pair, which a reply that was cut inside an
-/// emoji can end with, is valid JSON but no Rust string: such a text is read without those
-/// escapes, so that its usage still counts.
+/// Parses a provider's JSON, or returns null if it is invalid. A reply that was cut inside an emoji
+/// can end with half a surrogate pair, which is valid JSON but not a valid Rust string. Such a text
+/// is parsed without those escapes, so that its usage still counts.
 pub fn parse(json: &str) -> Value {
     let unescaped = || json.replace("\\ud", "ud").replace("\\uD", "uD");
     serde_json::from_str(json)

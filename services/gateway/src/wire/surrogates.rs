@@ -1,5 +1,6 @@
-//! A stream can split an emoji between two events, as `\ud83c` and `\udf89`. Each half is valid JSON
-//! but no Rust string, so it travels as a private-use character until the reply is assembled.
+//! A stream can split an emoji between two events, as `\ud83c` and `\udf89`. Each half is valid
+//! JSON but not a valid Rust string, so it is kept as a private-use character until the reply is
+//! assembled.
 
 use std::ops::RangeInclusive;
 

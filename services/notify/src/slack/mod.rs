@@ -42,7 +42,7 @@ impl SlackArgs {
         let [bot, app] = [&self.slack_bot_token, &self.slack_app_token]
             .map(|token| token.as_ref().map_or("", |it| it.expose_secret().trim()));
         if app.is_empty() {
-            // It is no error, because Slack's tool servers use a variable of the same name.
+            // This is not an error, because Slack's tool servers use a variable of the same name.
             if !bot.is_empty() {
                 tracing::warn!("Slack is off: SLACK_BOT_TOKEN is set, but SLACK_APP_TOKEN is not");
             }

@@ -1,4 +1,4 @@
-//! From the outbox to a channel (sql/idempotent/slack/slack_messages.sql).
+//! Posts messages from the outbox to a Slack channel (sql/idempotent/slack/slack_messages.sql).
 
 use std::sync::Arc;
 

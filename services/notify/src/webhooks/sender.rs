@@ -102,7 +102,7 @@ impl Sender {
     }
 }
 
-/// In seconds. The header has either those or a date.
+/// Parses `Retry-After`, which is a number of seconds or a date, into seconds.
 fn retry_after(response: &Response) -> Option<u64> {
     let text = response.headers().get(RETRY_AFTER)?.to_str().ok()?;
     text.parse::<u64>().ok().or_else(|| {
@@ -111,7 +111,8 @@ fn retry_after(response: &Response) -> Option<u64> {
     })
 }
 
-/// The status alone decides the outcome, so a body that breaks off is no error.
+/// Reads the start of the body. The status alone decides the outcome, so an interrupted body is not
+/// an error.
 async fn beginning_of(mut response: Response) -> String {
     let mut body = Vec::new();
     while body.len() < RESPONSE_BYTES

@@ -1,4 +1,4 @@
-//! What callers ask about themselves.
+//! Queries about the caller.
 
 use sqlx::PgConnection;
 use uuid::Uuid;
@@ -18,7 +18,7 @@ pub async fn get(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Me> {
     sqlx::query_as(ME).bind(id).fetch_one(db).await
 }
 
-/// Whether the calling person is linked to somebody at Telegram.
+/// Whether the calling user has a linked Telegram account.
 pub async fn has_telegram_link(db: &mut PgConnection) -> sqlx::Result<bool> {
     sqlx::query_scalar("select devart.has_telegram_link()")
         .fetch_one(db)

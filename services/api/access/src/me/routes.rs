@@ -1,4 +1,4 @@
-//! Who is asking.
+//! Endpoints that describe the caller.
 
 use axum::Json;
 use devart_api_base::auth::Session;

@@ -1,4 +1,4 @@
-//! People with an account, and those who are invited.
+//! Users and invitations.
 
 use devart_api_base::data::page::{Limit, Listed, Order, Page, page};
 use devart_api_base::model::scalar::Timestamp;
@@ -9,7 +9,8 @@ use uuid::Uuid;
 
 use super::model::{GivenKey, Person, PersonFilter};
 
-/// Two may have one address: an account, and an invitation that Supabase Auth has not met yet.
+/// Two rows can have the same email address: an account, and an invitation that is not yet matched
+/// to its Supabase Auth account.
 fn select(with_projects: bool) -> QueryBuilder<Postgres> {
     QueryBuilder::new(format!(
         "select * from (
@@ -35,7 +36,7 @@ impl Listed for Person {
     }
 }
 
-/// Those whom the caller may know, by address.
+/// The users that the caller may see, ordered by email address.
 pub async fn list(
     db: &mut PgConnection,
     filter: PersonFilter,
@@ -45,14 +46,14 @@ pub async fn list(
     page(db, query, filter.cursor, limit).await
 }
 
-/// One of those whom the caller may know.
+/// One user, if the caller may see them.
 pub async fn get(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Person> {
     let mut query = select(true);
     query.push(" and id = ").push_bind(id);
     query.build_query_as().fetch_one(db).await
 }
 
-/// Lets somebody come; who it is, and until when.
+/// Invites a user. Returns their id and the invitation's expiry time.
 pub async fn invite(
     db: &mut PgConnection,
     email: &str,
@@ -67,7 +68,7 @@ pub async fn invite(
         .await
 }
 
-/// What somebody may do from now on; the keys that they have given out.
+/// Sets or removes a user's role. Returns the keys that they issued.
 pub async fn set_role(
     db: &mut PgConnection,
     id: Uuid,
@@ -96,7 +97,7 @@ pub async fn set_suspended(
     Ok(keys)
 }
 
-/// Removes an account or an invitation; the keys that they have given out.
+/// Removes an account or an invitation. Returns the keys that the user issued.
 pub async fn remove(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Vec<GivenKey>> {
     let Json(keys) = sqlx::query_scalar("select devart.remove_user($1)")
         .bind(id)

@@ -1,4 +1,4 @@
-//! People with an account, and those who are invited.
+//! Users and invitations.
 
 use devart_api_base::error::{ApiError, ApiResult};
 use devart_api_base::model::Validate;
@@ -90,7 +90,7 @@ pub struct InvitedPerson {
 #[serde(deny_unknown_fields)]
 pub struct PersonRole {
     /// Null means no access.
-    // Not left out by mistake: that would take it away.
+    // Required, so that omitting it by mistake does not remove the role.
     #[serde(deserialize_with = "Option::deserialize")]
     #[schema(required = true)]
     pub role: Option<AppRole>,

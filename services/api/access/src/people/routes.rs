@@ -1,4 +1,4 @@
-//! People with an account, and those who are invited.
+//! Users and invitations.
 
 use axum::Json;
 use axum::extract::State;
@@ -78,7 +78,8 @@ async fn invite(State(state): State<AppState>, change: Change<Invitation>) -> Ap
             let email = mail::address(&body.email).unwrap_or(body.email);
             let (id, invited_until) = data::invite(&mut *connection, &email, body.role).await?;
             if let Some(place) = &place {
-                // Nobody but its reader gets the link: who had it could come in their name.
+                // The link is only sent by email, because anyone who has it can sign in as the
+                // invited user.
                 db::resign(&mut *connection).await?;
                 links::post_letter(&mut *connection, "invite", &email, place, None).await?;
             }

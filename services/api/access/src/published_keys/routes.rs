@@ -1,4 +1,4 @@
-//! The keys that others check this API's tokens with.
+//! The public keys that verify this API's tokens.
 
 use axum::Json;
 use axum::extract::State;

@@ -1,4 +1,4 @@
-//! Views of lists that people keep for themselves.
+//! Users' saved views of lists.
 
 use sqlx::PgConnection;
 use uuid::Uuid;
@@ -19,7 +19,7 @@ pub async fn list(db: &mut PgConnection) -> sqlx::Result<Vec<SavedView>> {
     sqlx::query_as(LIST).fetch_all(db).await
 }
 
-/// Keeps a view.
+/// Saves a view.
 pub async fn save(db: &mut PgConnection, view: &NewView) -> sqlx::Result<SavedView> {
     let id: Uuid = sqlx::query_scalar("select devart.save_view($1, $2, $3)")
         .bind(&view.page)
@@ -30,7 +30,7 @@ pub async fn save(db: &mut PgConnection, view: &NewView) -> sqlx::Result<SavedVi
     sqlx::query_as(GET).bind(id).fetch_one(db).await
 }
 
-/// Forgets a view.
+/// Deletes a view.
 pub async fn delete(db: &mut PgConnection, id: Uuid) -> sqlx::Result<()> {
     sqlx::query("select devart.delete_view($1)")
         .bind(id)

@@ -1,4 +1,4 @@
-//! Views of lists that people keep for themselves.
+//! Users' saved views of lists.
 
 use devart_api_base::model::Validate;
 use devart_api_base::model::scalar::Timestamp;

@@ -1,4 +1,4 @@
-//! Views of lists that people keep for themselves.
+//! Users' saved views of lists.
 
 use axum::Json;
 use axum::response::Response;

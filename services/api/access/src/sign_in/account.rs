@@ -39,11 +39,11 @@ pub struct User {
     pub new_email: Option<String>,
 }
 
-/// A person as GitHub knows them.
+/// A user as GitHub describes them.
 pub struct Visitor {
-    /// Stays when name and address change.
+    /// GitHub's user id, which stays the same when the name or email address changes.
     pub id: String,
-    /// Primary and verified.
+    /// The primary email address, if it is verified.
     pub email: Option<String>,
     pub profile: serde_json::Value,
 }

@@ -1,4 +1,4 @@
-//! The body of somebody who wants to log in.
+//! The body of a sign-in request.
 
 use axum::extract::{FromRequest, Request};
 use devart_api_base::error::{ApiError, ApiResult};
@@ -8,7 +8,7 @@ use devart_api_base::model::Validate;
 use devart_api_base::state::AppState;
 use serde::de::DeserializeOwned;
 
-/// A JSON body, parsed and validated, of which there is room before anybody is known.
+/// A parsed and validated JSON body, read under the quota for unauthenticated requests.
 pub struct SignInBody<T>(pub T);
 
 impl<T: DeserializeOwned + Validate> FromRequest<AppState> for SignInBody<T> {

@@ -1,8 +1,8 @@
-//! The way out for letters: from the outbox to the mail server.
+//! Sends emails from the outbox to the mail server.
 //!
-//! Whoever decides about a letter writes it into the outbox in the same transaction, so that no
-//! crash loses it, and no request waits for a mail server, or is quicker when there is nobody to
-//! write to. The token of its link is made here and kept nowhere (docs/design/api.md).
+//! An email is written to the outbox in the transaction that causes it. A crash therefore cannot
+//! lose it, no request waits for the mail server, and response times do not reveal whether an
+//! account exists. The token in its link is generated here and never stored (docs/design/api.md).
 
 use std::time::Duration;
 
@@ -19,18 +19,18 @@ use url::Url;
 
 use super::data::links;
 
-/// Before trying again what the database has refused.
+/// The pause before retrying after a database error.
 const PAUSE: Duration = Duration::from_secs(10);
 
-/// Mails what is in the outbox.
+/// The outbox handler that sends emails.
 struct EmailHandler(AppState);
 
-/// Mails letters until shutdown, where there is a mail server.
+/// Sends emails until shutdown, if a mail server is configured.
 pub async fn deliver_letters(state: AppState, listener: Listener, shutdown: CancellationToken) {
     match state.issuer() {
         Ok(issuer) if issuer.mailer.is_some() => {}
         Ok(_) => return tracing::warn!("no email will be sent: SMTP_URL is not set"),
-        // Those of Supabase Auth are its own.
+        // Supabase Auth sends its own emails.
         Err(_) => return,
     }
     let options = OutboxOptions {
@@ -39,7 +39,7 @@ pub async fn deliver_letters(state: AppState, listener: Listener, shutdown: Canc
         shutdown_grace_ms: 5_000,
         ..OutboxOptions::default()
     };
-    // An older schema, which is about to be migrated, knows no letters.
+    // Wait for the migration, because an older schema may not support emails.
     while let Some(()) = shutdown.run_until_cancelled(state.schema.open()).await {
         let database = Database {
             pool: state.pools.people.clone(),
@@ -58,7 +58,8 @@ pub async fn deliver_letters(state: AppState, listener: Listener, shutdown: Canc
 
 impl OutboxHandler for EmailHandler {
     const TOPIC: &'static str = "api.letter";
-    /// What it says is asked of the database when it is mailed: that may have changed since.
+    /// The payload is ignored. The content is read from the database when the email is sent,
+    /// because it may have changed.
     type Message = IgnoredAny;
 
     async fn handle(&self, delivery: Delivery<IgnoredAny>) -> Result<(), HandlerError> {

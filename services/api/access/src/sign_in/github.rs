@@ -1,4 +1,4 @@
-//! Who somebody is at GitHub: an OAuth app's way there and back, with PKCE.
+//! Sign-in with GitHub: the authorization code flow of an OAuth app, with PKCE.
 
 use anyhow::Context;
 use devart_api_base::config::IssuerArgs;
@@ -13,21 +13,21 @@ use url::Url;
 
 use super::account::Visitor;
 
-/// What the person is asked for: reading addresses, nothing else.
+/// The only scope requested: reading email addresses.
 const SCOPE: &str = "user:email";
 
 /// An OAuth app.
 pub struct Github {
     client_id: String,
     client_secret: SecretString,
-    /// Where GitHub sends people back to.
+    /// The URL to which GitHub redirects users.
     callback: Url,
     authorize: Url,
     pages: HttpClient,
     api: HttpClient,
 }
 
-/// Why GitHub did not say who somebody is.
+/// Why GitHub did not identify the user.
 #[derive(Debug, thiserror::Error)]
 pub enum GithubError {
     #[error("GitHub {0}")]
@@ -58,10 +58,10 @@ struct Address {
 }
 
 impl Github {
-    /// None without an app.
+    /// Returns `None` if no app is configured.
     ///
     /// # Errors
-    /// When an address of GitHub cannot be used, or the app's secret is none.
+    /// When a GitHub URL or the app's secret is invalid.
     pub fn new(args: &IssuerArgs, public_url: &Url) -> anyhow::Result<Option<Self>> {
         if args.github_client_id.is_empty() {
             return Ok(None);
@@ -81,7 +81,7 @@ impl Github {
         }))
     }
 
-    /// Where the browser that keeps `browser` goes.
+    /// GitHub's authorization page, for the browser whose cookie is `browser`.
     pub fn page(&self, state: &Secret, browser: &Secret) -> Url {
         let mut page = self.authorize.clone();
         page.query_pairs_mut()
@@ -94,10 +94,10 @@ impl Github {
         page
     }
 
-    /// Who came back with this code, in the browser that keeps `browser`.
+    /// The user who returned with this code, in the browser whose cookie is `browser`.
     ///
     /// # Errors
-    /// When GitHub does not say.
+    /// When GitHub is unreachable or rejects the code.
     pub async fn visitor(&self, code: &str, browser: &Secret) -> Result<Visitor, GithubError> {
         let request = json!({
             "client_id": self.client_id,

@@ -1,5 +1,5 @@
-//! Logging in, in the shape of Supabase Auth, and who is asking. Its clients send members of their
-//! own beside those that are named here, so unknown ones are let pass.
+//! Sign-in requests and responses in the format of Supabase Auth. Its clients send additional
+//! members, so unknown ones are ignored.
 
 use devart_api_base::model::Validate;
 use devart_api_base::model::json::GivenJson;
@@ -9,7 +9,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::account::User;
 
-/// What a person keeps with the account. It travels in each access token.
+/// User-defined data of an account. It is included in each access token.
 pub type UserMetadata = GivenJson<4096>;
 
 /// How a session is asked for.

@@ -10,7 +10,7 @@ use super::oidc::Oidc;
 /// does not depend on the OpenID Connect library.
 #[derive(Default)]
 pub struct IdentityProviders {
-    /// None: nobody signs in with GitHub.
+    /// None: GitHub sign-in is disabled.
     pub github: Option<Github>,
     /// None: single sign-on is disabled.
     pub oidc: Option<Oidc>,

@@ -1,4 +1,4 @@
-//! Somebody who is signed in with the embedded issuer and asks about their own account.
+//! The extractor for a user of the embedded issuer who accesses their own account.
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
@@ -13,12 +13,12 @@ use uuid::Uuid;
 use super::account::User;
 use super::data::accounts;
 
-/// A person, by an access token whose session goes on.
+/// A user with an access token whose session is still active.
 pub struct SignedIn {
     pub user: User,
     /// None for a token that was made without a session.
     pub session_id: Option<Uuid>,
-    /// One of the requests that the person may have under way.
+    /// Counts the request against the user's concurrency limit.
     _session: Session,
 }
 

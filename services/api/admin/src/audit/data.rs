@@ -1,4 +1,4 @@
-//! Who did what.
+//! The audit log.
 
 use devart_api_base::data::page::{Limit, Listed, Page, page};
 use sqlx::{PgConnection, QueryBuilder};
@@ -18,7 +18,7 @@ impl Listed for AuditEntry {
     }
 }
 
-/// What was changed, newest first.
+/// The entries of the audit log, newest first.
 pub async fn list(
     db: &mut PgConnection,
     filter: &AuditFilter,

@@ -1,4 +1,4 @@
-//! Who did what.
+//! The audit log.
 
 use devart_api_base::model::day::Day;
 use devart_api_base::model::scalar::Timestamp;

@@ -1,4 +1,4 @@
-//! Who did what.
+//! The audit log.
 
 use axum::Json;
 use axum::response::Response;

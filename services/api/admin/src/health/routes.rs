@@ -1,4 +1,4 @@
-//! For supervisors and monitors.
+//! Health checks and metrics, for process supervisors and monitoring.
 
 use axum::Json;
 use axum::extract::State;

@@ -1,4 +1,4 @@
-//! How all of it stands.
+//! The system overview, health, alerts and webhook deliveries.
 
 use devart_api_base::data::page::{Limit, Listed, Page, page};
 use devart_api_base::model::page_query::PageQuery;
@@ -36,7 +36,7 @@ impl Listed for Alert {
     }
 }
 
-/// What people were told, the latest first.
+/// The alerts, newest first.
 pub async fn alerts(
     db: &mut PgConnection,
     query: &PageQuery,
@@ -53,7 +53,7 @@ impl Listed for WebhookDelivery {
     }
 }
 
-/// What came in from outside, the latest first.
+/// The incoming webhook deliveries, newest first.
 pub async fn deliveries(
     db: &mut PgConnection,
     filter: &PageQuery,

@@ -1,4 +1,4 @@
-//! How all of it stands: what people see first, and whether the parts work.
+//! The system overview and the health of each component.
 
 use devart_api_base::model::agent::AgentStatus;
 use devart_api_base::model::scalar::{Timestamp, Usd};

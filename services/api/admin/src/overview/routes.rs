@@ -1,4 +1,4 @@
-//! How all of it stands: what people see first, and whether the parts work.
+//! The system overview and the health of each component.
 
 use axum::Json;
 use devart_api_base::auth::Session;

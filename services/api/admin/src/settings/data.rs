@@ -50,7 +50,7 @@ pub async fn set(db: &mut PgConnection, key: &str, value: &SmallJson) -> sqlx::R
     get(db, key).await
 }
 
-/// Gives a setting its default back.
+/// Resets a setting to its default.
 pub async fn reset(db: &mut PgConnection, key: &str) -> sqlx::Result<Setting> {
     sqlx::query("select devart.reset_setting($1)")
         .bind(key)

@@ -25,7 +25,7 @@ const STOP: &str = concat!(
 );
 const PAUSE: &str = concat!("select ", stop_columns!(), " from devart.pause($1, $2, $3)");
 
-/// What is stopped and paused now.
+/// The stops and pauses in force.
 pub async fn list(db: &mut PgConnection) -> sqlx::Result<Stops> {
     let stopped = sqlx::query_scalar(IS_STOPPED).fetch_one(&mut *db).await?;
     let stops = sqlx::query_as(LIST).fetch_all(db).await?;
@@ -37,7 +37,7 @@ pub async fn stop(db: &mut PgConnection, reason: &str) -> sqlx::Result<Stop> {
     sqlx::query_as(STOP).bind(reason).fetch_one(db).await
 }
 
-/// Ends the stop of everything; whether there was one.
+/// Lifts the global stop. Returns whether there was one.
 pub async fn resume_work(db: &mut PgConnection) -> sqlx::Result<bool> {
     sqlx::query_scalar("select devart.resume_work()")
         .fetch_one(db)
@@ -59,7 +59,7 @@ pub async fn pause(
         .await
 }
 
-/// Ends a pause; whether there was one.
+/// Lifts a pause. Returns whether there was one.
 pub async fn resume(db: &mut PgConnection, scope: StopScope, id: Uuid) -> sqlx::Result<bool> {
     sqlx::query_scalar("select devart.resume($1, $2)")
         .bind(scope.as_str())

@@ -38,7 +38,7 @@ const ACTIVATE: &str = concat!(
     " from devart.set_agent_activation($1, $2)"
 );
 
-/// Registers an agent and makes its first key.
+/// Registers an agent and creates its first key.
 pub async fn register(db: &mut PgConnection, agent: &NewAgent) -> sqlx::Result<RegisteredAgent> {
     let Json(registered) = sqlx::query_scalar("select devart.register_agent($1, $2, $3)")
         .bind(&agent.name)
@@ -70,7 +70,8 @@ pub async fn list(
     );
     let mut query = QueryBuilder::<Postgres>::new(columns);
     if let Some(status) = filter.status {
-        // A policy keeps the filter from its index (sql/idempotent/agents/agent_lists.sql).
+        // Row-level security stops the filter from using its index, so a function finds the ids
+        // (sql/idempotent/agents/agent_lists.sql).
         query
             .push(" and id = any (array(select f.id from devart.find_agents(status => ")
             .push_bind(status.as_str())
@@ -96,7 +97,7 @@ impl Listed for AgentActivity {
     }
 }
 
-/// What agents do, newest agent first.
+/// The recent activity of agents, newest agent first.
 pub async fn activity(
     db: &mut PgConnection,
     filter: &ActivityFilter,
@@ -134,7 +135,7 @@ pub async fn activity(
     page(db, query, filter.cursor, limit).await
 }
 
-/// Puts an agent in or out of service.
+/// Activates or deactivates an agent.
 pub async fn set_activation(db: &mut PgConnection, id: Uuid, active: bool) -> sqlx::Result<Agent> {
     sqlx::query_as(ACTIVATE)
         .bind(id)
@@ -143,7 +144,7 @@ pub async fn set_activation(db: &mut PgConnection, id: Uuid, active: bool) -> sq
         .await
 }
 
-/// Makes another key for an agent.
+/// Creates another key for an agent.
 pub async fn rotate_key(
     db: &mut PgConnection,
     id: Uuid,
@@ -171,7 +172,7 @@ const ATTEMPT: &str = "select devart_private.attempt_under($1, $2, $3)";
 
 const HEARTBEAT: &str = "select devart_private.agent_heartbeat_as($1, $2, detail => $3)";
 
-/// Which attempt at the task the agent makes under this lease; none when it has no such lease.
+/// The number of the attempt that this lease belongs to, or `None` if the agent does not hold it.
 pub async fn attempt_under(
     db: OneTrip<'_>,
     agent_id: Uuid,
@@ -186,7 +187,7 @@ pub async fn attempt_under(
         .await
 }
 
-/// Tells that the calling agent lives; extends its leases.
+/// Records the calling agent's heartbeat, and extends its leases.
 pub async fn heartbeat(db: AsCaller<'_>, heartbeat: &Heartbeat) -> sqlx::Result<HeartbeatAnswer> {
     let Json(answer) = sqlx::query_scalar(HEARTBEAT)
         .bind(db.caller.role())

@@ -194,7 +194,7 @@ pub struct AgentToken {
 }
 
 impl ActivityFilter {
-    /// Of how many hours.
+    /// The length of the reporting period, in hours.
     ///
     /// # Errors
     /// 400 naming `hours` when it is not 1 to 24.

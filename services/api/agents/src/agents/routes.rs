@@ -112,7 +112,7 @@ async fn heartbeat(
     let detail = body.detail.as_ref().map(|it| it.text());
     let is_small = detail.is_none_or(|it| it.len() <= MAX_BATCHED_DETAIL_BYTES);
     if is_small && !has_key && matches!(session.identity, Identity::Agent { .. }) {
-        // Many processes may share one key, and a batch takes none of their connections.
+        // Many processes may share one key, and a batched request uses no connection of its own.
         session.leave_turn();
         let item = session.item(detail.map(str::to_owned));
         if let Some(answer) = state.heartbeats.run(item).await? {

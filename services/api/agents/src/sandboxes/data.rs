@@ -50,10 +50,10 @@ const EXCHANGE: &str = "
     select sandbox_id, agent_id, key_id, task_id, attempt, lease_token, next_token, seconds_ago
     from devart_private.exchange_sandbox_token($1, $2)";
 
-/// How long one lasts whose request does not say.
+/// The default lifetime of a sandbox.
 const USUAL_SECONDS: i32 = 3600;
 
-/// What is done with a sandbox that runs.
+/// An operation on a running sandbox.
 #[derive(Debug, Clone, Copy)]
 pub enum SandboxUse {
     Exec,
@@ -89,7 +89,7 @@ pub async fn list(
 ) -> sqlx::Result<Page<Sandbox>> {
     let mut query = QueryBuilder::<Postgres>::new(LIST);
     if filter.is_narrower() {
-        // A policy would keep the filter from its index.
+        // Row-level security stops the filter from using its index, so a function finds the ids.
         query
             .push(" and id = any (array(select f.id from devart.find_sandboxes(status => ")
             .push_bind(filter.status.map(SandboxStatus::as_str))
@@ -113,7 +113,7 @@ pub async fn get(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Sandbox> {
     sqlx::query_as(GET).bind(id).fetch_one(db).await
 }
 
-/// Asks for a sandbox for an agent.
+/// Requests a sandbox for an agent.
 pub async fn request(
     db: &mut PgConnection,
     agent_id: Uuid,
@@ -132,7 +132,7 @@ pub async fn request(
         .await
 }
 
-/// Gives a sandbox more time.
+/// Extends a sandbox's lifetime.
 pub async fn extend(db: &mut PgConnection, id: Uuid, seconds: i32) -> sqlx::Result<Sandbox> {
     sqlx::query_as(EXTEND)
         .bind(id)
@@ -154,8 +154,9 @@ pub async fn terminate(
         .await
 }
 
-/// Uses up the token that a sandbox was given; none when it is unknown, used or over. Under the same
-/// `key` it is answered again for a while. Asked as the login role: nobody is known yet.
+/// Redeems a sandbox's one-time token. Returns `None` if it is unknown, used or expired. For a
+/// while, a retry with the same `key` gets the same result. Runs as the login role, because the
+/// caller is not authenticated yet.
 pub async fn exchange_token(
     pool: &Pool,
     token: &str,
@@ -168,7 +169,8 @@ pub async fn exchange_token(
         .await
 }
 
-/// Refuses whoever may not do this with the sandbox, or not now, and notes who does it.
+/// Checks that the caller may perform this operation in the sandbox's current state, and records
+/// it.
 pub async fn note_use(
     db: &mut PgConnection,
     id: Uuid,

@@ -1,4 +1,4 @@
-//! Sandboxes: places of their own in which agents run what they do not trust.
+//! Sandboxes: isolated environments in which agents run untrusted code.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use sqlx::FromRow;
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
-/// What is waited for one sandbox.
+/// The longest time that a request may wait for a sandbox to start.
 const LONGEST_WAIT_SECONDS: u32 = 30;
 
 /// The status of a sandbox.
@@ -146,7 +146,7 @@ pub struct SandboxToken {
     pub next_token: String,
 }
 
-/// Whose token was exchanged, as the database says.
+/// The database's result of a token exchange.
 #[derive(Debug, FromRow)]
 pub struct SandboxExchange {
     pub sandbox_id: Uuid,
@@ -156,7 +156,7 @@ pub struct SandboxExchange {
     pub attempt: i32,
     pub lease_token: Uuid,
     pub next_token: String,
-    /// Since it was answered first.
+    /// The time since the token was first exchanged.
     pub seconds_ago: i32,
 }
 
@@ -198,7 +198,7 @@ pub struct WrittenFiles {
 }
 
 impl SandboxFilter {
-    /// Whether it leaves any out.
+    /// Whether any filter is set.
     pub fn is_narrower(&self) -> bool {
         let narrowing = [self.agent_id, self.task_id];
         self.status.is_some() || self.live.is_some() || narrowing.iter().any(Option::is_some)
@@ -206,7 +206,7 @@ impl SandboxFilter {
 }
 
 impl Sandbox {
-    /// Whether it is still to run.
+    /// Whether the sandbox is still starting.
     pub fn is_beginning(&self) -> bool {
         use status::SandboxStatus::{Provisioning, Requested};
         matches!(self.status.0, Requested | Provisioning)
@@ -214,10 +214,10 @@ impl Sandbox {
 }
 
 impl SandboxWait {
-    /// For how long.
+    /// How long to wait for the sandbox to start.
     ///
     /// # Errors
-    /// 400 naming `wait_seconds` when that is more than 30.
+    /// 400 naming `wait_seconds` when it is more than 30.
     pub fn patience(&self) -> ApiResult<Duration> {
         match self.wait_seconds.unwrap_or(0) {
             seconds @ 0..=LONGEST_WAIT_SECONDS => Ok(Duration::from_secs(seconds.into())),

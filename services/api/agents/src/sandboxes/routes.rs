@@ -1,4 +1,4 @@
-//! Sandboxes: asked for and ended in the database, used through their runner.
+//! Sandboxes. They are requested and terminated in the database, and used through the runner.
 
 use std::future::pending;
 use std::pin::pin;
@@ -33,13 +33,13 @@ use super::model::{
     SandboxToken, SandboxTokenRequest, SandboxWait, WrittenFiles,
 };
 
-/// Wake-ups are hints and may be lost.
+/// The polling interval, needed because wake-ups may be lost.
 const BETWEEN_LOOKS: Duration = Duration::from_secs(1);
 
-/// How often it is asked whether somebody who follows a log still may.
+/// How often access is checked again while a client follows a log.
 const BETWEEN_QUESTIONS: Duration = Duration::from_secs(15);
 
-/// The key or session has ended, the role is another, or the sandbox is forgotten.
+/// These mean that the key or session has ended, the role has changed, or the sandbox is deleted.
 const NOT_FOR_THE_CALLER: [StatusCode; 3] = [
     StatusCode::UNAUTHORIZED,
     StatusCode::FORBIDDEN,
@@ -116,7 +116,7 @@ async fn get(
     let mut waiting = None;
     loop {
         let mut changed = pin!(state.sandbox_changed.notified());
-        // From here on none is missed.
+        // Subscribe before reading, so that no wake-up is missed.
         changed.as_mut().enable();
         let sandbox = data::get(&mut *session.begin().await?, id).await?;
         let is_over = Instant::now() >= deadline || state.shutdown.is_cancelled();
@@ -189,7 +189,8 @@ async fn exec(
     change
         .run(async |db, command| {
             data::note_use(db, id, SandboxUse::Exec, command.noted()).await?;
-            // Where there is no runner, nothing is noted and no key is used up.
+            // Without a runner, roll back, so that nothing is recorded and the idempotency key
+            // stays unused.
             door.as_ref().map_err(ApiError::clone)?;
             allowed = Some(command);
             Ok(Reply::no_content())
@@ -200,7 +201,7 @@ async fn exec(
     Ok(holding(running, answer))
 }
 
-/// An answer that comes for as long as somebody reads it, and has its turn until then.
+/// Holds the permit until the streamed response ends or is dropped.
 fn holding(turn: impl Send + 'static, answer: Response) -> Response {
     until(answer, async move {
         let _turn = turn;
@@ -343,8 +344,8 @@ async fn token(
     }))
 }
 
-/// The way to the runner, for who may do this; who does it is noted. Where there is no runner,
-/// nothing is.
+/// Authorizes and records the operation, and returns the proxy to the runner. Nothing is recorded
+/// if no runner is configured.
 async fn way_in<'a>(
     state: &'a AppState,
     session: &Session,
@@ -359,8 +360,8 @@ async fn way_in<'a>(
     Ok(door)
 }
 
-/// Ends when the caller may no longer read the log. That the sandbox is suspended changes nothing,
-/// nor does a database that is away.
+/// Resolves when the caller may no longer read the log. A suspended sandbox or a database outage
+/// does not end it.
 async fn refused(session: &Session, id: Uuid) {
     loop {
         sleep(BETWEEN_QUESTIONS).await;
@@ -371,7 +372,7 @@ async fn refused(session: &Session, id: Uuid) {
     }
 }
 
-/// Never committed, so it is noted once that somebody reads the log.
+/// Checks access again. It never commits, so that reading the log is recorded only once.
 async fn ask_again(session: &Session, id: Uuid) -> ApiResult<()> {
     session.recheck().await?;
     let mut db = session.begin().await?;

@@ -1,4 +1,4 @@
-//! Accounts of scripts, and their keys.
+//! Service accounts and their keys.
 
 use devart_api_base::data::page::{Limit, Listed, Page, page};
 use devart_api_base::model::scalar::Timestamp;
@@ -39,7 +39,7 @@ pub async fn list(
     page(db, QueryBuilder::new(LIST), filter.cursor, limit).await
 }
 
-/// Makes an account and its first key.
+/// Creates an account and its first key.
 pub async fn create(
     db: &mut PgConnection,
     account: &NewServiceAccount,
@@ -55,7 +55,7 @@ pub async fn create(
     Ok(created)
 }
 
-/// Makes another key for an account.
+/// Creates another key for an account.
 pub async fn rotate_key(
     db: &mut PgConnection,
     id: Uuid,
@@ -79,7 +79,7 @@ pub async fn revoke_key(db: &mut PgConnection, id: Uuid, key_id: &str) -> sqlx::
     Ok(())
 }
 
-/// Ends an account and its keys at once.
+/// Deletes an account, which immediately invalidates its keys.
 pub async fn delete(db: &mut PgConnection, id: Uuid) -> sqlx::Result<()> {
     sqlx::query("select devart.delete_service_account($1)")
         .bind(id)

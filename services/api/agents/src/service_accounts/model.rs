@@ -1,4 +1,4 @@
-//! Accounts of scripts, and their keys.
+//! Service accounts and their keys.
 
 use devart_api_base::error::{ApiError, ApiResult};
 use devart_api_base::model::Validate;

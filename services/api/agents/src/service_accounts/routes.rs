@@ -1,4 +1,4 @@
-//! Accounts of scripts, and their keys.
+//! Service accounts and their keys.
 
 use axum::Json;
 use axum::response::Response;

@@ -1,4 +1,4 @@
-//! Gateway keys, and what a member may spend through them.
+//! Gateway keys and members' spending allowances.
 
 use devart_api_base::data::page::{Limit, Listed, Page, page};
 use devart_api_base::model::service::BudgetPeriod;

@@ -1,4 +1,4 @@
-//! Gateway keys, and what a member may spend through them.
+//! Gateway keys and members' spending allowances.
 
 use devart_api_base::model::Validate;
 use devart_api_base::model::scalar::{Timestamp, Usd, present};

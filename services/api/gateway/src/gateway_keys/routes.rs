@@ -1,4 +1,4 @@
-//! Gateway keys, and what a member may spend through them.
+//! Gateway keys and members' spending allowances.
 
 use axum::Json;
 use axum::extract::State;

@@ -1,4 +1,4 @@
-//! Models, the price catalog, and the way to the gateway.
+//! Models, the price catalog, and the gateway's address and tokens.
 
 use devart_api_base::error::ApiResult;
 use devart_api_base::model::Validate;

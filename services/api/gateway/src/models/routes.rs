@@ -1,4 +1,4 @@
-//! Models, the price catalog, and the way to the gateway.
+//! Models, the price catalog, and the gateway's address and tokens.
 
 use std::time::{Duration, Instant};
 

@@ -94,7 +94,7 @@ pub struct AuthorizationResponse {
     pub error: Option<String>,
 }
 
-/// How far a gateway has come with an authorization.
+/// The progress of an authorization that a gateway is handling.
 #[derive(FromRow)]
 pub struct Authorization {
     pub stage: String,

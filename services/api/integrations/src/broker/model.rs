@@ -1,26 +1,27 @@
-//! What RabbitMQ asks, as its plugin rabbitmq_auth_backend_http sends it. It sends more, which
-//! decides nothing here.
+//! The requests of RabbitMQ's plugin rabbitmq_auth_backend_http. Fields that do not affect the
+//! decision are ignored.
 
 use secrecy::SecretString;
 use serde::Deserialize;
 use uuid::Uuid;
 
-/// Whose login: an agent's id and its API key.
+/// A login with an agent's id and its API key.
 #[derive(Debug, Deserialize)]
 pub struct Login {
     pub username: String,
-    /// None when the broker only wants to know what somebody may do who logged in elsewhere.
+    /// `None` when the broker only asks about the permissions of a user that was authenticated
+    /// elsewhere.
     pub password: Option<SecretString>,
 }
 
-/// May this agent use the virtual host?
+/// Asks whether an agent may use a virtual host.
 #[derive(Debug, Deserialize)]
 pub struct VirtualHostAccess {
     pub username: String,
     pub vhost: String,
 }
 
-/// May this agent do this with a queue or an exchange?
+/// Asks whether an agent may access a queue or an exchange.
 #[derive(Debug, Deserialize)]
 pub struct ResourceAccess {
     pub username: String,
@@ -33,14 +34,14 @@ pub struct ResourceAccess {
 }
 
 impl ResourceAccess {
-    /// Whether it is what agents do: taking messages out of a queue. No queue of ours has NUL in
-    /// its name, which the database could not read.
+    /// Whether this is a read from a queue, the only access that agents need. Names with NUL are
+    /// rejected, because no devart queue has one and Postgres would refuse it.
     pub fn is_taking(&self) -> bool {
         self.resource == "queue" && self.permission == "read" && !self.name.contains('\0')
     }
 }
 
-/// The agent of this name: an id in the one form in which we write it.
+/// Parses a username as an agent's id. Only the canonical form of the UUID is accepted.
 pub fn agent_named(username: &str) -> Option<Uuid> {
     let id = Uuid::parse_str(username).ok()?;
     (id.to_string() == username).then_some(id)

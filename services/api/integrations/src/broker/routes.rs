@@ -1,7 +1,7 @@
-//! RabbitMQ's questions: whom to let in, and to what. Its plugin rabbitmq_auth_backend_http asks
-//! by forms and is answered by a word.
+//! RabbitMQ's HTTP auth backend. The plugin rabbitmq_auth_backend_http posts a form, and gets
+//! `allow` or `deny`.
 //!
-//! They are in no document: whoever does not know the secret in their path finds nothing there.
+//! These routes are not in the OpenAPI document, and return 404 without the secret in their path.
 
 use axum::extract::{FromRequest, FromRequestParts, Request, State};
 use axum::http::header;
@@ -40,7 +40,7 @@ async fn nothing_here() -> ApiError {
     ApiError::no_such_path()
 }
 
-/// May this agent log in with this key?
+/// Checks an agent's login.
 async fn user(
     State(state): State<AppState>,
     FromBroker(login): FromBroker<Login>,
@@ -99,18 +99,18 @@ async fn resource(
     Ok(answer(may_take.await?))
 }
 
-/// Of exchanges with patterns agents use none.
+/// Always denies, because agents use no topic exchanges.
 async fn topic(FromBroker(_): FromBroker<ResourceAccess>) -> Answer {
     answer(false)
 }
 
-/// As the plugin reads it; text behind it would be the user's tags.
+/// The response in the plugin's format. Any text after the word would be read as the user's tags.
 fn answer(is_allowed: bool) -> Answer {
     let word = if is_allowed { "allow" } else { "deny" };
     ([(header::CONTENT_TYPE, "text/plain")], word)
 }
 
-/// A question of somebody who knows the broker's secret. For everybody else nothing is here.
+/// A request that has the broker's secret in its path. All others get a 404.
 struct FromBroker<T>(T);
 
 impl<T: DeserializeOwned> FromRequest<AppState> for FromBroker<T> {
@@ -123,7 +123,7 @@ impl<T: DeserializeOwned> FromRequest<AppState> for FromBroker<T> {
             return Err(ApiError::no_such_path());
         }
         let form = body::read(body, Bounds::SIGN_IN).await?;
-        // What is wrong with it is not repeated: a password is in it.
+        // The parser's error is omitted, because the form contains a password.
         serde_urlencoded::from_bytes(&form)
             .map(Self)
             .map_err(|_| ApiError::malformed("the form is missing a required field"))

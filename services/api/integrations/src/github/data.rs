@@ -1,4 +1,4 @@
-//! Pull requests at GitHub, and the rules for what becomes of them.
+//! GitHub pull requests, and the rules that turn them into tasks or runs.
 
 use devart_api_base::data::page::{Limit, Listed, Page, page};
 use devart_api_base::model::page_query::PageQuery;
@@ -34,7 +34,7 @@ const FEEDBACK: &str = r#"
         repository => $1, pull_number => $2, comment => $3, "check" => $4, review => $5,
         task_id => $6, lease_token => $7, approved => $8)"#;
 
-/// Says something about a pull request.
+/// Queues feedback on a pull request.
 pub async fn feedback(
     db: &mut PgConnection,
     feedback: &PullRequestFeedback,
@@ -74,7 +74,7 @@ impl Listed for GithubRule {
     }
 }
 
-/// What becomes of pull requests, the newest rule first.
+/// The rules for pull requests, newest first.
 pub async fn rules(
     db: &mut PgConnection,
     query: &PageQuery,

@@ -1,4 +1,4 @@
-//! Pull requests at GitHub: what changed in them, what is said about them, and what they become.
+//! GitHub pull requests: their changes, feedback on them, and their rules.
 
 use devart_api_base::model::Validate;
 use devart_api_base::model::json::StorableText;
@@ -288,7 +288,7 @@ pub struct NewGithubRule {
     pub trust: Trust,
 }
 
-/// Null counts as nothing.
+/// Deserializes a count, treating null as 0.
 fn count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<i64, D::Error> {
     Option::deserialize(deserializer).map(Option::unwrap_or_default)
 }
@@ -305,6 +305,6 @@ fn external() -> Trust {
     Trust::External
 }
 
-// What goes together is asked by the database, for all doors.
+// The database validates combinations of fields, for all interfaces.
 impl Validate for PullRequestFeedback {}
 impl Validate for NewGithubRule {}

@@ -1,4 +1,4 @@
-//! Pull requests at GitHub: what is said about them, and what becomes of them.
+//! GitHub pull requests: feedback on them, and their rules.
 
 use axum::Json;
 use axum::response::Response;

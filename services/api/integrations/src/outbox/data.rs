@@ -1,4 +1,4 @@
-//! Messages on their way out.
+//! The outbox.
 
 use devart_api_base::data::page::{Limit, Listed, Order, Page, page};
 use sqlx::{PgConnection, QueryBuilder};
@@ -14,7 +14,7 @@ impl Listed for OutboxRow {
     }
 }
 
-/// Single messages, the oldest first.
+/// The messages, oldest first.
 pub async fn list(
     db: &mut PgConnection,
     filter: &OutboxFilter,
@@ -33,7 +33,7 @@ pub async fn list(
     page(db, query, filter.cursor, limit).await
 }
 
-/// Lets buried messages be delivered again; how many.
+/// Requeues dead-lettered messages, and returns their number.
 pub async fn replay(db: &mut PgConnection, rows: &BuriedRows) -> sqlx::Result<i32> {
     sqlx::query_scalar("select devart.replay_outbox($1, $2)")
         .bind(&rows.topic)
@@ -42,7 +42,7 @@ pub async fn replay(db: &mut PgConnection, rows: &BuriedRows) -> sqlx::Result<i3
         .await
 }
 
-/// Deletes buried messages; how many.
+/// Deletes dead-lettered messages, and returns their number.
 pub async fn purge(db: &mut PgConnection, rows: &BuriedRows) -> sqlx::Result<i32> {
     sqlx::query_scalar("select devart.purge_outbox($1, $2)")
         .bind(&rows.topic)

@@ -1,4 +1,4 @@
-//! Messages on their way out, as admins see them.
+//! Outbox messages, as admins see them.
 
 use devart_api_base::error::{ApiError, ApiResult};
 use devart_api_base::model::Validate;

@@ -1,4 +1,4 @@
-//! Messages on their way out, for admins: what was given up, and what to do about it.
+//! The outbox for admins: list messages, and replay or purge dead letters.
 
 use axum::Json;
 use axum::response::Response;

@@ -1,4 +1,4 @@
-//! Changed rows, as clients of Supabase ask for them: a WebSocket, which OpenAPI cannot describe.
+//! Row changes for Supabase clients, over a WebSocket, which OpenAPI cannot describe.
 
 use axum::extract::{Extension, Request, State};
 use axum::response::Response;

@@ -1,4 +1,4 @@
-//! Slack.
+//! Slack links and channels.
 
 use devart_api_base::model::Validate;
 use serde::{Deserialize, Serialize};

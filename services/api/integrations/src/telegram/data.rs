@@ -1,10 +1,10 @@
-//! Who somebody is at Telegram.
+//! Links between accounts and Telegram users.
 
 use sqlx::PgConnection;
 
 use super::model::LinkCode;
 
-/// A code that links whoever sends it to the bot to the caller's account.
+/// Creates a code. The Telegram user who sends it to the bot is linked to the caller's account.
 pub async fn create_link_code(db: &mut PgConnection) -> sqlx::Result<LinkCode> {
     sqlx::query_as("select code, expires_at from devart.create_telegram_link_code()")
         .fetch_one(db)

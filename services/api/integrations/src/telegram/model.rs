@@ -1,4 +1,4 @@
-//! Who somebody is at Telegram.
+//! Links between accounts and Telegram users.
 
 use devart_api_base::model::scalar::Timestamp;
 use serde::Serialize;

@@ -1,4 +1,4 @@
-//! Who the caller is at Telegram.
+//! The caller's link to Telegram.
 
 use axum::response::Response;
 use devart_api_base::error::ApiResult;

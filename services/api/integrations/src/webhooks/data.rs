@@ -1,4 +1,4 @@
-//! Deliveries from outside. Taken as the login role: nobody is calling.
+//! Incoming webhook deliveries. They are stored as the login role, because they have no caller.
 
 use devart_kit::db::{OneTrip, Pool};
 use serde_json::Value;
@@ -6,8 +6,8 @@ use sqlx::types::Json;
 
 use super::model::DeliveryOutcome;
 
-/// Records a delivery whose signature was checked, and makes its task in the same transaction.
-/// `problem`: why the payload cannot be read, which is then the beginning of the text that came.
+/// Records a delivery with a valid signature, and creates its task in the same transaction. If the
+/// body could not be used, `problem` is the reason and `payload` is the beginning of its text.
 pub async fn receive_github(
     pool: &Pool,
     delivery_id: &str,

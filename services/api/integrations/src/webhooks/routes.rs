@@ -1,4 +1,4 @@
-//! Deliveries from outside.
+//! Incoming webhook deliveries.
 
 use axum::Json;
 use axum::body::Body;
@@ -23,7 +23,7 @@ use super::model::DeliveryOutcome;
 const EVENT: &str = "x-github-event";
 const DELIVERY: &str = "x-github-delivery";
 
-/// So much is kept of what cannot be read.
+/// How many bytes of an unusable body are stored.
 const KEPT_UNREAD: usize = 64 * 1024;
 
 /// GitHub sends no more than 25 MiB.
@@ -84,13 +84,13 @@ async fn github(
 
 /// A body whose signature was checked.
 struct Signed {
-    /// None when it is larger than what a task is made of.
+    /// `None` if the body is too large for a task.
     whole: Option<Vec<u8>>,
-    /// For people, should nothing come of it.
+    /// The first bytes, which are stored for debugging if the body is unusable.
     beginning: Vec<u8>,
 }
 
-/// Reads the body. Before anything is parsed: an unsigned one is not worth a look.
+/// Reads the body and verifies its signature, before anything is parsed.
 async fn signed(
     state: &AppState,
     from: ClientAddress,
@@ -114,8 +114,8 @@ async fn signed(
     Ok(Signed { whole, beginning })
 }
 
-/// Who has signed it shall not send in vain what cannot be understood: it is kept with the reason,
-/// for people, and answered with it.
+/// Records a signed delivery. An unusable one is not lost: it is stored with the reason, which the
+/// response also includes.
 async fn receive(
     pool: &Pool,
     delivery_id: &str,
@@ -134,14 +134,14 @@ async fn receive(
         }
         Err(problem) => problem,
     };
-    // As a text that can be kept: what is no character is made visible.
+    // Replace invalid UTF-8 and NUL with visible characters, so that Postgres can store the text.
     let unread = String::from_utf8_lossy(beginning).replace('\0', "\u{2400}");
     let (unread, why) = (Value::String(unread), problem.detail());
     let received = data::receive_github(pool, delivery_id, event, &unread, Some(why));
     received.await.map_err(ApiError::from)
 }
 
-/// Whether it is about the content of the delivery.
+/// Whether the error was caused by the content of the delivery.
 fn is_refusal(error: &ApiError) -> bool {
     [StatusCode::BAD_REQUEST, StatusCode::UNPROCESSABLE_ENTITY].contains(&error.status())
 }

@@ -1,4 +1,4 @@
-//! What work costs. The database adds up; here answers are only put in order.
+//! Cost analytics. The database aggregates, and these queries only sort and page the results.
 
 use devart_api_base::data::page::{Limit, Listed, Order, Page, page};
 use devart_api_base::model::day::Day;
@@ -63,7 +63,7 @@ macro_rules! listed_by_place {
 
 listed_by_place!(KindCosts, Waste, Usage, Forecast);
 
-/// What tasks cost, the dearest kind first.
+/// Costs by kind of task, most expensive first.
 pub async fn task_costs(
     db: &mut PgConnection,
     filter: &CostFilter,
@@ -72,7 +72,7 @@ pub async fn task_costs(
     page(db, of_days(KIND_COSTS, filter), filter.cursor, limit).await
 }
 
-/// What failed and rescued attempts cost for nothing, the most first.
+/// The money wasted on failed and rescued attempts, highest first.
 pub async fn waste(
     db: &mut PgConnection,
     filter: &CostFilter,
@@ -94,7 +94,7 @@ fn add_days(arguments: &mut PgArguments, since: Option<Day>, until: Option<Day>)
     }
 }
 
-/// What was spent and used, by these groups: day by day, the most first.
+/// Spending and usage by the given groups, ordered by day and then highest first.
 pub async fn usage(
     db: &mut PgConnection,
     filter: &UsageFilter,
@@ -108,7 +108,7 @@ pub async fn usage(
     page(db, query, filter.cursor, limit).await
 }
 
-/// What services will have spent, the most first.
+/// The spending forecast of each service, highest first.
 pub async fn forecast(
     db: &mut PgConnection,
     filter: &ForecastFilter,
@@ -125,7 +125,7 @@ impl Listed for Outlier {
     }
 }
 
-/// Tasks that cost far more than their like, the newest task first.
+/// Tasks that cost far more than others of their kind, newest first.
 pub async fn outliers(
     db: &mut PgConnection,
     query: &PageQuery,
@@ -134,7 +134,7 @@ pub async fn outliers(
     page(db, QueryBuilder::new(OUTLIERS), query.cursor, limit).await
 }
 
-/// What a task has cost, and why it is flagged.
+/// A task's costs, and why it is flagged.
 pub async fn of_task(db: &mut PgConnection, id: Uuid) -> sqlx::Result<TaskCosts> {
     let costs: TaskCosts = sqlx::query_as(TASK_COSTS)
         .bind(id)

@@ -1,4 +1,4 @@
-//! What work costs.
+//! Cost analytics.
 
 use devart_api_base::model::day::Day;
 use devart_api_base::model::scalar::{Timestamp, Usd};
@@ -48,7 +48,7 @@ pub struct KindCosts {
     pub wasted_usd: Usd,
 }
 
-/// By what usage can be grouped.
+/// The dimensions by which usage can be grouped.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum UsageGroup {
@@ -58,7 +58,7 @@ pub enum UsageGroup {
     Workflow,
     /// The kind of the task.
     Kind,
-    /// Quantities, as of tokens, beside the money.
+    /// The unit, such as tokens. It adds quantities to the amounts of money.
     Unit,
 }
 

@@ -1,4 +1,4 @@
-//! What work costs.
+//! Cost analytics.
 
 use axum::Json;
 use axum::response::Response;

@@ -1,4 +1,4 @@
-//! Limits beside those of services.
+//! Budgets other than those of services.
 
 use devart_api_base::data::page::{Limit, Listed, Page, page};
 use devart_api_base::model::budget::BudgetScope;
@@ -72,7 +72,8 @@ pub async fn list(
                 .push_bind(id);
         }
     } else if filter.customer.is_none() && (filter.scope.is_some() || filter.scope_id.is_some()) {
-        // A policy keeps the filter from its index (sql/idempotent/money/budget_lists.sql).
+        // Row-level security stops the filter from using its index, so a function finds the ids
+        // (sql/idempotent/money/budget_lists.sql).
         query
             .push(" and id = any (array(select f.id from devart.find_budgets(scope => ")
             .push_bind(filter.scope.map(BudgetScope::as_str))
@@ -117,7 +118,7 @@ pub async fn update(
         .await
 }
 
-/// Ends a budget.
+/// Deletes a budget.
 pub async fn delete(db: &mut PgConnection, id: Uuid) -> sqlx::Result<()> {
     sqlx::query("select devart.delete_budget($1)")
         .bind(id)
@@ -161,7 +162,7 @@ pub async fn defaults(db: &mut PgConnection) -> sqlx::Result<BudgetDefaults> {
     .await
 }
 
-/// Changes those limits.
+/// Changes the current project's limits for each customer and task.
 pub async fn update_defaults(
     db: &mut PgConnection,
     changes: &BudgetDefaultChanges,

@@ -1,4 +1,4 @@
-//! Limits beside those of services.
+//! Budgets other than those of services.
 
 use devart_api_base::error::{ApiError, ApiResult};
 use devart_api_base::model::Validate;

@@ -1,4 +1,4 @@
-//! Limits beside those of services.
+//! Budgets other than those of services.
 
 use axum::Json;
 use axum::response::Response;

@@ -1,4 +1,4 @@
-//! Money that is set aside, and what becomes of it.
+//! Holds: reserving, settling and releasing money.
 
 use devart_api_base::model::hold::{DispatchOutcome, Settlement};
 use devart_api_base::model::json::GivenJson;
@@ -35,7 +35,7 @@ const SETTLE: &str = "
 const RELEASE: &str =
     "select devart_private.release_charge_as($1, $2, hold_id => $3, unused => $4)";
 
-/// Sets money aside for the calling agent. A refusal is a result.
+/// Reserves money for the calling agent. A refusal is returned as a result, not an error.
 pub async fn dispatch(db: AsCaller<'_>, dispatch: &Dispatch) -> sqlx::Result<DispatchOutcome> {
     let Json(outcome) = sqlx::query_scalar(DISPATCH)
         .bind(db.caller.role())
@@ -54,7 +54,7 @@ pub async fn dispatch(db: AsCaller<'_>, dispatch: &Dispatch) -> sqlx::Result<Dis
     Ok(outcome)
 }
 
-/// Says that a hold's call goes out now; whether it may.
+/// Records that a hold's call is about to be sent. Returns whether it may be.
 pub async fn mark_dispatched(
     db: AsCaller<'_>,
     hold_id: Uuid,
@@ -70,7 +70,7 @@ pub async fn mark_dispatched(
         .await
 }
 
-/// Widens a hold. A refusal is a result.
+/// Increases a hold. A refusal is returned as a result, not an error.
 pub async fn extend(
     db: AsCaller<'_>,
     hold_id: Uuid,
@@ -89,7 +89,7 @@ pub async fn extend(
     Ok(outcome)
 }
 
-/// Says what a charge really came to.
+/// Corrects the amount of a charge.
 pub async fn correct(
     db: &mut PgConnection,
     charge_id: Uuid,
@@ -104,7 +104,7 @@ pub async fn correct(
     Ok(corrected)
 }
 
-/// Replaces a hold by the real cost.
+/// Replaces a hold with the actual cost.
 pub async fn settle(
     db: AsCaller<'_>,
     hold_id: Uuid,
@@ -121,8 +121,8 @@ pub async fn settle(
     Ok(settlement)
 }
 
-/// Gives the money of a hold back, with `unused` only if no call went out with it; whether there was
-/// any to give back.
+/// Releases a hold. With `unused`, does so only if its call was never sent. Returns whether
+/// anything was released.
 pub async fn release(db: AsCaller<'_>, hold_id: Uuid, unused: bool) -> sqlx::Result<bool> {
     sqlx::query_scalar(RELEASE)
         .bind(db.caller.role())

@@ -1,4 +1,4 @@
-//! Money that is set aside, and what becomes of it.
+//! Holds: reserving, settling and releasing money.
 
 use devart_api_base::error::{ApiError, ApiResult};
 use devart_api_base::model::Validate;

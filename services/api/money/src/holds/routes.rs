@@ -1,4 +1,4 @@
-//! The gate before a call that costs money, and what follows it.
+//! Reserves money before a paid call, and settles or releases it afterwards.
 
 use axum::response::Response;
 use devart_api_base::error::{ApiError, ApiResult};

@@ -22,7 +22,8 @@ impl Listed for LedgerEntry {
     }
 }
 
-/// Else Postgres may go through all charges (sql/idempotent/money/charge_lists.sql).
+/// Finds the ids with a function, because Postgres might otherwise scan all charges
+/// (sql/idempotent/money/charge_lists.sql).
 fn through_index(
     query: &mut QueryBuilder<Postgres>,
     service_id: Uuid,
@@ -52,7 +53,7 @@ pub async fn list(
     let mut query = QueryBuilder::new(LIST);
     if let Some(id) = filter.service_id {
         query.push(" and service_id = ").push_bind(id);
-        // A file reads all of them anyway, and its pages are longer than a function's.
+        // An export reads all rows anyway, and its pages exceed the function's row limit.
         if filter.task_id.is_none() && limit != Limit::OF_FILE {
             through_index(&mut query, id, filter, limit);
         }

@@ -1,4 +1,4 @@
-//! The ledger: what was set aside, spent and given back.
+//! The ledger of reserved, spent and released money.
 
 use devart_api_base::model::day::Day;
 use devart_api_base::model::scalar::{Timestamp, Usd};

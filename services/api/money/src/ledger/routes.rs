@@ -71,7 +71,7 @@ impl Export for Charges {
     type Row = LedgerEntry;
 
     async fn next_page(&mut self) -> ApiResult<Page<LedgerEntry>> {
-        // A slow reader may have lost the key since.
+        // The key may have been revoked during a slow download.
         self.session.recheck().await?;
         let mut db = self.session.begin().await?;
         let page = data::list(&mut db, &self.filter, Limit::OF_FILE).await?;

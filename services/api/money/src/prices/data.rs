@@ -1,4 +1,4 @@
-//! What units of services cost.
+//! The unit prices of services.
 
 use devart_api_base::data::page::{Limit, Listed, Page, page};
 use sqlx::{PgConnection, Postgres, QueryBuilder};
@@ -47,7 +47,7 @@ impl Listed for ServicePrice {
     }
 }
 
-/// What a service's units cost, cost before and will cost, newest first.
+/// A service's past, current and future prices, newest first.
 pub async fn list(
     db: &mut PgConnection,
     service_id: Uuid,
@@ -98,7 +98,7 @@ pub async fn correct(
         .await
 }
 
-/// Ends a price of a service, or takes it back.
+/// Ends or withdraws a price of a service.
 pub async fn end(
     db: &mut PgConnection,
     service_id: Uuid,

@@ -1,4 +1,4 @@
-//! What units of services cost.
+//! The unit prices of services.
 
 use devart_api_base::error::{ApiError, ApiResult};
 use devart_api_base::model::Validate;

@@ -1,4 +1,4 @@
-//! What units of services cost.
+//! The unit prices of services.
 
 use axum::Json;
 use axum::response::Response;

@@ -25,7 +25,7 @@ macro_rules! service_columns {
     };
 }
 
-/// With the shared services whose rows the policies hide.
+/// The caller's services, plus the shared ones whose rows the policies hide.
 macro_rules! visible_services {
     () => {
         "(select * from devart.service_registry union all select * from devart.shared_services())"
@@ -115,7 +115,7 @@ pub async fn list(
     page(db, QueryBuilder::new(columns), filter.cursor, limit).await
 }
 
-/// The services with what is left of their budgets, newest first.
+/// The services with their remaining budgets, newest first.
 pub async fn status(
     db: &mut PgConnection,
     filter: &ServiceFilter,
@@ -124,7 +124,7 @@ pub async fn status(
     page(db, QueryBuilder::new(STATUS), filter.cursor, limit).await
 }
 
-/// One service with what is left of its budget.
+/// One service with its remaining budget.
 pub async fn get(db: &mut PgConnection, id: Uuid) -> sqlx::Result<ServiceStatus> {
     let mut query = QueryBuilder::<Postgres>::new(STATUS);
     query.push(" and id = ").push_bind(id);
@@ -183,7 +183,7 @@ pub async fn increase_budget(
         .await
 }
 
-/// Puts a service off until its provider serves again.
+/// Defers a service until its provider is available again.
 pub async fn defer(db: &mut PgConnection, id: Uuid, deferral: &Deferral) -> sqlx::Result<Service> {
     sqlx::query_as(DEFER)
         .bind(id)
@@ -194,7 +194,8 @@ pub async fn defer(db: &mut PgConnection, id: Uuid, deferral: &Deferral) -> sqlx
         .await
 }
 
-/// Charges a service, or a substitute, for the calling agent. A refusal is a result.
+/// Charges a service or its fallback for the calling agent. A refusal is returned as a result, not
+/// an error.
 pub async fn charge(
     db: AsCaller<'_>,
     service_id: Uuid,

@@ -1,4 +1,4 @@
-//! What boards and the page of a task ask beside the tasks themselves, and do to many at once.
+//! Counts, timelines and bulk changes, for the console's boards and task page.
 
 use devart_api_base::model::json::GivenJson;
 use devart_api_base::model::task::{TaskCount, TaskPriority, Trust};
@@ -10,7 +10,7 @@ use super::model::{
 };
 use crate::tasks::model::Task;
 
-/// One more than is shown tells whether there are more.
+/// One extra row is fetched to detect whether there are more.
 const MOST_PHASES: usize = 500;
 const MOST_CHILDREN: usize = 200;
 
@@ -51,7 +51,7 @@ pub async fn counts(db: &mut PgConnection, filter: &CountFilter) -> sqlx::Result
         .await
 }
 
-/// A task as a waterfall. Without phases there never was such a task, or the caller may not see it.
+/// A task's timeline. It has no phases if the task never existed or the caller may not see it.
 pub async fn timeline(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Timeline> {
     let mut phases: Vec<Phase> = sqlx::query_as(PHASES)
         .bind(id)
@@ -84,7 +84,7 @@ pub async fn messages(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Vec<TaskM
     sqlx::query_as(MESSAGES).bind(id).fetch_all(db).await
 }
 
-/// Does a task once more, as a new one.
+/// Runs a task again, as a new task.
 pub async fn replay(
     db: &mut PgConnection,
     id: Uuid,
@@ -99,7 +99,7 @@ pub async fn replay(
         .await
 }
 
-/// Does one thing to many tasks, each by itself.
+/// Applies one action to many tasks, each of which succeeds or fails independently.
 pub async fn change(db: &mut PgConnection, change: &BulkChange) -> sqlx::Result<Vec<BulkOutcome>> {
     sqlx::query_as(CHANGE)
         .bind(&change.task_ids)

@@ -1,4 +1,4 @@
-//! What boards and the page of a task show beside the tasks themselves, and do to many at once.
+//! Counts, timelines and bulk changes, for the console's boards and task page.
 
 use devart_api_base::error::{ApiError, ApiResult};
 use devart_api_base::model::Validate;
@@ -11,7 +11,7 @@ use sqlx::FromRow;
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
-/// A change is made to at most so many tasks at once.
+/// The maximum number of tasks in a bulk change.
 const MOST_TASKS: usize = 200;
 
 /// Which tasks to count.
@@ -175,7 +175,7 @@ pub struct BulkOutcomes {
 }
 
 impl BulkAction {
-    /// The word the database knows it by.
+    /// The value's name in the database.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Cancel => "cancel",

@@ -1,4 +1,4 @@
-//! What boards and the page of a task ask beside the tasks themselves, and do to many at once.
+//! Counts, timelines and bulk changes, for the console's boards and task page.
 
 use axum::Json;
 use axum::response::Response;

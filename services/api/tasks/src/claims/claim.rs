@@ -82,7 +82,8 @@ impl Claim<'_> {
         let mut step = self.claim().await;
         match &mut step {
             Ok(Step::Claimed(_)) => seat.found_tasks(),
-            // It stands aside, so that the call goes to others and does not come back.
+            // Pass the wake-up on to another claim, and mark this one as blocked so that it is not
+            // woken again.
             Ok(Step::Wait(it)) if it.is_blocked || it.is_passed_over => it.is_blocked = true,
             Err(error) if error.status().is_client_error() => {}
             _ => seat.found_nothing(),

@@ -44,7 +44,8 @@ const RELEASE: &str = "
 const DECLINE: &str = "
     select $1::uuid as task_id, status, run_at from devart.decline_task($1, $2, $3, $4)";
 
-/// Takes up to `max_tasks` tasks for the calling agent; or gives again what it took under this key.
+/// Claims up to `max_tasks` tasks for the calling agent, or returns those already claimed under
+/// this key.
 pub async fn claim(
     db: &mut PgConnection,
     max_tasks: i32,
@@ -57,7 +58,7 @@ pub async fn claim(
         .await
 }
 
-/// Takes one particular task, if it is still to be had or was taken under this key.
+/// Claims a specific task, if it is still available or was already claimed under this key.
 pub async fn start(
     db: &mut PgConnection,
     task_id: Uuid,
@@ -97,8 +98,8 @@ pub async fn set_status(
     }
 }
 
-/// What a task's completion answered, for the token for that task; none unless it was completed
-/// under the token's lease.
+/// Returns the result of an earlier completion to the holder of a task token. Returns `None` unless
+/// the task was completed under the token's lease.
 pub async fn repeated_completion(
     db: AsCaller<'_>,
     task_id: Uuid,
@@ -148,7 +149,7 @@ async fn fail(
         .await
 }
 
-/// Keeps a task longer.
+/// Extends a task's lease.
 pub async fn extend_lease(
     db: AsCaller<'_>,
     task_id: Uuid,
@@ -164,7 +165,7 @@ pub async fn extend_lease(
         .await
 }
 
-/// Gives a task back.
+/// Releases a task, which requeues it.
 pub async fn release(
     db: AsCaller<'_>,
     task_id: Uuid,
@@ -179,7 +180,7 @@ pub async fn release(
         .await
 }
 
-/// Hands a task back that the calling agent does not know, or cannot do at the moment.
+/// Declines a task that the calling agent does not recognize or cannot run at the moment.
 pub async fn decline(
     db: &mut PgConnection,
     task_id: Uuid,

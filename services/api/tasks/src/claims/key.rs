@@ -1,4 +1,4 @@
-//! The key under which a claim can be asked for again.
+//! The idempotency key of a claim.
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
@@ -7,8 +7,9 @@ use devart_api_base::http::idempotency_key::idempotency_key;
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
-/// The request's Idempotency-Key in the form that the database wants. Claims keep no answers: the
-/// leases remember the key, so that a repeated claim gives what is still held of the first one.
+/// The request's Idempotency-Key as the UUID that the database expects. Claims store no response.
+/// Their leases record the key, so a retry returns the tasks of the first claim that are still
+/// held.
 pub struct ClaimKey(pub Option<Uuid>);
 
 impl<S: Sync> FromRequestParts<S> for ClaimKey {

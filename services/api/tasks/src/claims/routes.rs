@@ -96,7 +96,7 @@ async fn start(
 ) -> ApiResult<Json<ClaimedTask>> {
     let mut transaction = session.begin().await?;
     let started = data::start(&mut transaction, id, key).await?;
-    // Without a task as well: one that cannot be paid waits for budget from now on.
+    // Commit even if nothing was claimed, because a task that is over budget has been set to wait.
     transaction.commit().await?;
     started.map(Json).ok_or_else(no_longer_available)
 }
@@ -131,8 +131,8 @@ async fn set_status(
     }
 }
 
-/// A token for one task is worth nothing once that is completed, and whoever lost the answer must
-/// hear that it was.
+/// A task token is invalid once its task is completed, but a client that lost the response must
+/// still learn that the completion succeeded.
 async fn repeated_completion(
     id: Uuid,
     state: &AppState,

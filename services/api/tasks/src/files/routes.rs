@@ -162,7 +162,8 @@ async fn download_file(
     let all = {
         let mut db = access.begin().await?;
         let all = data::list(&mut db, id, access.token()).await?;
-        // A refusal must come before the response's status, and the first part is read after it.
+        // Check access before the response's status is sent, because the first part is read only
+        // afterwards.
         if let Some(file) = all.iter().find(|it| it.id == file_id) {
             data::read(&mut db, id, file_id, file.size, access.token()).await?;
         }

@@ -1,4 +1,4 @@
-//! What a task shows its customer, and access tokens.
+//! The customer-facing output of tasks, and access tokens.
 
 use devart_api_base::model::output::TaskOutput;
 use sqlx::PgConnection;

@@ -1,4 +1,4 @@
-//! What a task shows its customer, and the token that gives access to it.
+//! The customer-facing output of tasks, and access tokens.
 
 use devart_api_base::model::Validate;
 use devart_api_base::model::scalar::Timestamp;

@@ -1,4 +1,4 @@
-//! What a task shows its customer, and access tokens.
+//! The customer-facing output of tasks, and access tokens.
 
 use axum::Json;
 use devart_api_base::auth::{Session, TaskAccess};

@@ -69,7 +69,7 @@ impl Listed for Step {
     }
 }
 
-/// Whether the calling agent is to do a step.
+/// Begins a step, and returns whether the calling agent should run it.
 pub async fn begin(
     db: AsCaller<'_>,
     task_id: Uuid,
@@ -94,7 +94,7 @@ struct Saved {
     settlement: Option<Json<Settlement>>,
 }
 
-/// Keeps what a step gave, and settles its hold.
+/// Stores a step's result, and settles its hold.
 pub async fn complete(
     db: AsCaller<'_>,
     task_id: Uuid,
@@ -122,7 +122,7 @@ pub async fn complete(
     })
 }
 
-/// Keeps why a step failed; gives its status.
+/// Records a step's failure, and returns its status.
 pub async fn fail(
     db: &mut PgConnection,
     task_id: Uuid,
@@ -138,7 +138,7 @@ pub async fn fail(
         .await
 }
 
-/// Says that a step has happened.
+/// Confirms that a step has taken effect.
 pub async fn confirm(
     db: &mut PgConnection,
     task_id: Uuid,
@@ -165,7 +165,7 @@ pub async fn list(
     page(db, query, cursor, limit).await
 }
 
-/// Leaves the task for something; or says what became of that.
+/// Suspends the task for a wait, or returns the outcome of that wait.
 pub async fn wait(db: &mut PgConnection, task_id: Uuid, wait: &NewWait) -> sqlx::Result<Wait> {
     let seconds = wait.expires_in_seconds.map(f64::from);
     let query = match (&wait.event, wait.until) {
@@ -198,7 +198,7 @@ pub async fn wait(db: &mut PgConnection, task_id: Uuid, wait: &NewWait) -> sqlx:
     })
 }
 
-/// Tells that something happened.
+/// Emits an event.
 pub async fn emit(db: &mut PgConnection, event: &NewEvent) -> sqlx::Result<EmittedEvent> {
     let Json(emitted) = sqlx::query_scalar(EMIT)
         .bind(&event.name)

@@ -1,4 +1,4 @@
-//! Steps that agents save inside their tasks, what tasks wait for, and why they are not done.
+//! Steps that agents save within tasks, waits, and explanations of why a task is not done.
 
 use devart_api_base::error::{ApiError, ApiResult};
 use devart_api_base::model::Validate;
@@ -16,7 +16,7 @@ use sqlx::types::Json;
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
-/// What a step gave.
+/// The result of a step.
 pub type StepJson = GivenJson<{ MAX_READABLE_BYTES }>;
 
 /// The beginning of a step.

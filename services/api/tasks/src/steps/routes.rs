@@ -1,4 +1,4 @@
-//! Steps that agents save inside their tasks, what they leave them for, and why a task is not done.
+//! Steps that agents save within tasks, waits, and explanations of why a task is not done.
 
 use axum::Json;
 use axum::response::Response;

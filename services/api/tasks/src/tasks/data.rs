@@ -1,4 +1,4 @@
-//! Tasks as people see and manage them.
+//! Tasks as users see and manage them.
 
 use devart_api_base::data::page::{Limit, Listed, Order, Page, page};
 use devart_api_base::data::text_search::Searched;
@@ -11,8 +11,8 @@ use uuid::Uuid;
 use super::history::{Charge, TaskEvent};
 use super::model::{NewTask, OutsideAct, Task, TaskChanges, TaskFilter};
 
-/// Named one by one: the lease token belongs to the agent that has the task and to nobody else. A
-/// payload that nobody could read is replaced by the reason, so that it hides no other row.
+/// The columns are listed explicitly, because only the agent that holds a task may see its lease
+/// token. An unreadable payload is replaced with the reason, so that it cannot fail a whole list.
 macro_rules! task_columns {
     () => {
         task_columns!(
@@ -40,7 +40,8 @@ macro_rules! task_columns {
     };
 }
 
-// The login role may not name functions of devart, and what was just checked is readable.
+// Omits `devart.readable_json`: the login role may not call functions in `devart`, and the payload
+// has just been validated.
 pub const CREATE: &str = concat!(
     "select ",
     task_columns!("payload", "result", "'people'"),
@@ -74,7 +75,7 @@ pub const TRUST: &str = concat!(
     " from devart.trust_task($1, $2)"
 );
 
-/// For what boards do (boards/data.rs).
+/// Used by boards/data.rs.
 pub const REPLAY: &str = concat!(
     "select ",
     task_columns!(),
@@ -156,8 +157,8 @@ impl Listed for Task {
     }
 }
 
-/// The tasks the caller may see, newest first. `is_bounded`: whether policies leave the caller a few
-/// tasks among all, as they do an agent.
+/// The tasks the caller may see, newest first. `is_bounded` is true if policies limit the caller to
+/// a few tasks, as they do for an agent.
 pub async fn list(
     db: &mut PgConnection,
     filter: &TaskFilter,
@@ -180,7 +181,7 @@ impl Searched for TaskFilter {
         QueryBuilder::new(ALL)
     }
 
-    /// A policy keeps filters from their indexes, so a function finds the ids
+    /// Row-level security stops filters from using their indexes, so a function finds the ids
     /// (sql/idempotent/tasks/task_lists.sql).
     fn push_ids(&self, query: &mut QueryBuilder<Postgres>, before: Option<Uuid>, rows: i32) {
         query
@@ -259,7 +260,7 @@ pub async fn charges(db: &mut PgConnection, task_id: Uuid) -> sqlx::Result<Vec<C
     sqlx::query_as(CHARGES).bind(task_id).fetch_all(db).await
 }
 
-/// Changes a task that nobody works on.
+/// Changes a task that is not running.
 pub async fn update(db: &mut PgConnection, id: Uuid, changes: &TaskChanges) -> sqlx::Result<Task> {
     sqlx::query_as(UPDATE)
         .bind(id)
@@ -268,7 +269,7 @@ pub async fn update(db: &mut PgConnection, id: Uuid, changes: &TaskChanges) -> s
         .await
 }
 
-/// Deletes a task that nobody works on.
+/// Deletes a task that is not running.
 pub async fn delete(db: &mut PgConnection, id: Uuid) -> sqlx::Result<()> {
     sqlx::query("select devart.delete_task($1)")
         .bind(id)
@@ -286,12 +287,12 @@ pub async fn cancel(db: &mut PgConnection, id: Uuid, reason: Option<&str>) -> sq
         .await
 }
 
-/// Gives a failed or cancelled task another chance.
+/// Retries a failed or cancelled task.
 pub async fn retry(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Task> {
     sqlx::query_as(RETRY).bind(id).fetch_one(db).await
 }
 
-/// Says that a task from outside may be treated as one's own.
+/// Marks a task with untrusted input as trusted.
 pub async fn trust(db: &mut PgConnection, id: Uuid, reason: &str) -> sqlx::Result<Task> {
     sqlx::query_as(TRUST)
         .bind(id)
@@ -300,7 +301,7 @@ pub async fn trust(db: &mut PgConnection, id: Uuid, reason: &str) -> sqlx::Resul
         .await
 }
 
-/// Says that a task's cost is as it should be.
+/// Removes a task's cost flag.
 pub async fn unflag(db: &mut PgConnection, id: Uuid, reason: &str) -> sqlx::Result<Task> {
     sqlx::query_as(UNFLAG)
         .bind(id)
@@ -309,7 +310,7 @@ pub async fn unflag(db: &mut PgConnection, id: Uuid, reason: &str) -> sqlx::Resu
         .await
 }
 
-/// What the task must not do outside before people have approved it.
+/// The external actions for which the task needs approval.
 pub async fn acts_to_approve(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Vec<OutsideAct>> {
     let Json(acts) = sqlx::query_scalar("select to_jsonb(devart.acts_to_approve($1))")
         .bind(id)

@@ -1,4 +1,4 @@
-//! What happened to a task, and what it cost.
+//! A task's events and charges.
 
 use devart_api_base::model::scalar::{Timestamp, Usd};
 use devart_api_base::model::task::TaskStatus;

@@ -1,4 +1,4 @@
-//! Tasks: the row, and what may be asked of it.
+//! Tasks, and the requests that create, change and filter them.
 
 use devart_api_base::error::{ApiError, ApiResult};
 use devart_api_base::model::Validate;
@@ -268,12 +268,12 @@ pub struct OutsideActs {
 }
 
 impl TaskFilter {
-    /// What the title must contain, if anything.
+    /// The text that the title must contain, if any.
     pub fn words(&self) -> Option<&str> {
         self.q.as_deref().filter(|words| !words.is_empty())
     }
 
-    /// Whether it leaves any task out.
+    /// Whether any filter is set.
     pub fn asks_for_some(&self) -> bool {
         self.words().is_some()
             || self.status.is_some()

@@ -1,4 +1,4 @@
-//! Tasks as people see and manage them.
+//! Tasks as users see and manage them.
 
 use std::time::Duration;
 
@@ -44,7 +44,7 @@ pub fn router() -> OpenApiRouter<AppState> {
     responses((status = 201, body = Task), Problems),
 )]
 async fn create(Traceparent(trace): Traceparent, change: Change<NewTask>) -> ApiResult<Response> {
-    // The row remembers its key, so that a repetition finds it also when the kept answer is gone.
+    // The task stores its key, so that a retry finds it even after the stored response has expired.
     let key = change.idempotency_key().map(str::to_owned);
     change
         .call(async |db, mut task| {
@@ -135,7 +135,7 @@ async fn events(
     let mut db = session.begin().await?;
     let page = data::events(&mut db, id, query.cursor, limit).await?;
     if page.items.is_empty() {
-        // Nobody's history is empty: either there is no such task, or the caller may not see it.
+        // Every task has a history, so the task does not exist or the caller may not see it.
         data::get(&mut db, id).await?;
     }
     let charges = data::charges(&mut db, id).await?;

@@ -44,7 +44,7 @@ pub async fn list(
     page(db, QueryBuilder::new(LIST), filter.cursor, limit).await
 }
 
-/// Asks people for a grant.
+/// Requests a grant from the approvers.
 pub async fn request(db: &mut PgConnection, grant: &NewGrant) -> sqlx::Result<ApprovalGrant> {
     sqlx::query_as(REQUEST)
         .bind(grant.subject.as_str())

@@ -1,4 +1,4 @@
-//! Standing grants: kinds of actions that people approved for many times.
+//! Standing grants, which approve a kind of action for repeated use.
 
 use devart_api_base::model::Validate;
 use devart_api_base::model::scalar::{Timestamp, Usd};
@@ -70,5 +70,5 @@ fn command() -> ActionKind {
     ActionKind::Command
 }
 
-// What makes sense is asked by the database, for all doors.
+// The database validates it, for all interfaces.
 impl Validate for NewGrant {}

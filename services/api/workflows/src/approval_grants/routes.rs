@@ -1,4 +1,4 @@
-//! Standing grants: kinds of actions that people approved for many times.
+//! Standing grants, which approve a kind of action for repeated use.
 
 use axum::Json;
 use axum::response::Response;

@@ -1,4 +1,4 @@
-//! What waits for a person.
+//! Approvals and the inbox.
 
 use devart_api_base::data::page::{Limit, Listed, Order, Page, page};
 use devart_api_base::model::scalar::Timestamp;
@@ -10,7 +10,7 @@ use super::model::{
     Approval, ApprovalFilter, Decision, InboxFilter, InboxItem, InboxKind, NewApproval,
 };
 
-/// Of approvals that are called `a`.
+/// The columns of an approval. The table must have the alias `a`.
 macro_rules! approval_columns {
     () => {
         "id, subject::text as subject, subject_id, digest, action, key, summary, cost_usd,
@@ -72,7 +72,8 @@ pub async fn list(
     );
     let mut query = QueryBuilder::<Postgres>::new(columns);
     if let Some(status) = filter.status {
-        // A policy keeps the filter from its index (sql/idempotent/approvals/approval_lists.sql).
+        // Row-level security stops the filter from using its index, so a function finds the ids
+        // (sql/idempotent/approvals/approval_lists.sql).
         query
             .push(" and id = any (array(select f.id from devart.find_approvals(status => ")
             .push_bind(status.as_str())
@@ -94,7 +95,7 @@ impl Listed for InboxItem {
     }
 }
 
-/// All that waits for people, the oldest first.
+/// The items of the inbox, oldest first.
 pub async fn inbox(
     db: &mut PgConnection,
     filter: &InboxFilter,
@@ -125,7 +126,7 @@ pub async fn inbox(
     page(db, query, filter.cursor, limit).await
 }
 
-/// Puts something of the inbox off, for the caller alone; until when.
+/// Snoozes an inbox item for the caller only, and returns when the snooze ends.
 pub async fn snooze(
     db: &mut PgConnection,
     item_id: Uuid,
@@ -138,7 +139,7 @@ pub async fn snooze(
         .await
 }
 
-/// Takes note of a failed task, for everybody.
+/// Acknowledges a failed task, for all users.
 pub async fn acknowledge(db: &mut PgConnection, task_id: Uuid) -> sqlx::Result<()> {
     sqlx::query("select devart.acknowledge_failure($1)")
         .bind(task_id)
@@ -147,7 +148,7 @@ pub async fn acknowledge(db: &mut PgConnection, task_id: Uuid) -> sqlx::Result<(
         .map(drop)
 }
 
-/// Asks people whether the calling agent may do exactly this, or gives the answer.
+/// Requests approval for an exact action of the calling agent, or returns the existing approval.
 pub async fn request(db: &mut PgConnection, asked: &NewApproval) -> sqlx::Result<Approval> {
     sqlx::query_as(REQUEST)
         .bind(asked.task_id)
@@ -167,7 +168,7 @@ pub async fn request(db: &mut PgConnection, asked: &NewApproval) -> sqlx::Result
         .await
 }
 
-/// Uses an approval for what has this digest.
+/// Consumes an approval for the action with this digest.
 pub async fn consume(db: &mut PgConnection, id: Uuid, digest: &[u8]) -> sqlx::Result<Approval> {
     sqlx::query_as(USE)
         .bind(id)
@@ -176,7 +177,7 @@ pub async fn consume(db: &mut PgConnection, id: Uuid, digest: &[u8]) -> sqlx::Re
         .await
 }
 
-/// Gives the calling person's vote.
+/// Records the calling user's vote.
 pub async fn decide(
     db: &mut PgConnection,
     id: Uuid,

@@ -1,4 +1,4 @@
-//! What waits for a person.
+//! Approvals and the inbox.
 
 use devart_api_base::error::{ApiError, ApiResult};
 use devart_api_base::model::Validate;
@@ -314,7 +314,7 @@ impl ActionKind {
 }
 
 impl OnExpiry {
-    /// The word the database knows it by.
+    /// The value's name in the database.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Reject => "reject",
@@ -324,7 +324,7 @@ impl OnExpiry {
 }
 
 impl InboxKind {
-    /// The word the database knows it by.
+    /// The value's name in the database.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Approval => "approval",
@@ -340,7 +340,7 @@ impl InboxKind {
 }
 
 impl Vote {
-    /// The word the database knows it by.
+    /// The value's name in the database.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Approve => "approve",
@@ -352,7 +352,7 @@ impl Vote {
     }
 }
 
-// The rest of what makes sense is asked by the database, for all doors.
+// The database does the remaining validation, for all interfaces.
 impl Validate for NewApproval {}
 impl Validate for Snooze {}
 
@@ -360,7 +360,7 @@ impl Use {
     /// The digest's bytes.
     ///
     /// # Errors
-    /// 422 when it is none.
+    /// 422 when it is not a SHA-256 in hexadecimal.
     pub fn digest(&self) -> ApiResult<Vec<u8>> {
         let bytes = hex::decode(&self.digest).unwrap_or_default();
         match bytes.len() {

@@ -1,4 +1,4 @@
-//! What waits for a person.
+//! Approvals and the inbox.
 
 use axum::Json;
 use axum::response::Response;

@@ -80,7 +80,7 @@ pub async fn add(db: &mut PgConnection, document: &NewKnowledge) -> sqlx::Result
     get(db, id).await
 }
 
-/// Deletes a document; false when there is none.
+/// Deletes a document. Returns false if it does not exist.
 pub async fn delete(db: &mut PgConnection, id: Uuid) -> sqlx::Result<bool> {
     sqlx::query_scalar("select devart.delete_knowledge($1)")
         .bind(id)
@@ -88,7 +88,7 @@ pub async fn delete(db: &mut PgConnection, id: Uuid) -> sqlx::Result<bool> {
         .await
 }
 
-/// Whether what is searched for has a vector, which is asked for if not.
+/// Returns whether the query has an embedding, and requests one if not.
 pub async fn prepare_search(db: &mut PgConnection, query: &str) -> sqlx::Result<bool> {
     sqlx::query_scalar("select devart.prepare_search($1)")
         .bind(query)
@@ -96,7 +96,7 @@ pub async fn prepare_search(db: &mut PgConnection, query: &str) -> sqlx::Result<
         .await
 }
 
-/// The passages that say most about something.
+/// Returns the most relevant passages.
 pub async fn search(
     db: &mut PgConnection,
     search: &KnowledgeSearch,

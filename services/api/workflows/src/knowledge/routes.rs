@@ -1,4 +1,4 @@
-//! Knowledge: documents that people and agents search in.
+//! Knowledge: documents that users and agents can search.
 
 use std::pin::pin;
 use std::time::Duration;
@@ -25,10 +25,10 @@ use super::model::{
     NewKnowledge,
 };
 
-/// How long a search waits until what is asked has a vector; then it compares words only.
+/// How long a search waits for its query to be embedded. After that it uses only text search.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// Wake-ups are hints and may be lost.
+/// The polling interval, needed because wake-ups may be lost.
 const BETWEEN_LOOKS: Duration = Duration::from_millis(250);
 
 pub fn router() -> OpenApiRouter<AppState> {
@@ -112,13 +112,13 @@ async fn search(
     }))
 }
 
-/// Waits until the bridge has embedded what is searched for, or patience ends. No connection is held
-/// meanwhile.
+/// Waits until the bridge has embedded the query, or until the timeout. Holds no connection while
+/// it waits.
 async fn wait_for_vector(state: &AppState, session: &Session, query: &str) -> ApiResult<()> {
     let deadline = Instant::now() + PATIENCE;
     loop {
         let mut embedded = pin!(state.embedded.notified());
-        // From here on none is missed.
+        // Subscribe before reading, so that no wake-up is missed.
         embedded.as_mut().enable();
         let (turn, mut transaction) = session.begin_search(state).await?;
         let is_ready = data::prepare_search(&mut transaction, query).await?;

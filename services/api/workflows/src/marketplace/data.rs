@@ -1,4 +1,4 @@
-//! Workflows and agents that people here publish and install.
+//! The marketplace: workflows and agents that are published within an installation.
 
 use devart_api_base::data::page::{Limit, Listed, Order, Page, page};
 use serde_json::Value;
@@ -11,7 +11,7 @@ use super::model::{
     NewItem, WholeItem,
 };
 
-/// `$figures`: of which versions.
+/// `$figures` is the SQL expression for the item's usage statistics.
 macro_rules! item_columns {
     ($figures:literal) => {
         concat!(
@@ -47,7 +47,7 @@ const SET_STATUS: &str = "
 const INSTALL: &str = "
     select devart.install_item($1, $2, $3, coalesce($4::jsonb, '{}'))";
 
-/// An item in the list of all, and its place there.
+/// A search result and its sort key.
 #[derive(FromRow)]
 pub struct Found {
     #[sqlx(flatten)]
@@ -78,7 +78,7 @@ impl Listed for Item {
     }
 }
 
-/// What the caller finds: of each name the version that would be installed.
+/// Searches the marketplace. For each name, returns the version that would be installed.
 pub async fn search(
     db: &mut PgConnection,
     filter: ItemFilter,
@@ -138,7 +138,7 @@ pub async fn publish(db: &mut PgConnection, item: &NewItem) -> sqlx::Result<Whol
     get(db, &ItemVersion { name, version }).await
 }
 
-/// Says whether a version can be installed.
+/// Sets a version's status, which determines whether it can be installed.
 pub async fn set_status(
     db: &mut PgConnection,
     it: &ItemVersion,
@@ -155,7 +155,7 @@ pub async fn set_status(
     get(db, it).await
 }
 
-/// Makes the workflow one of here, or registers the agent.
+/// Installs a version, which creates the workflow or registers the agent.
 pub async fn install(
     db: &mut PgConnection,
     it: &ItemVersion,
@@ -172,7 +172,7 @@ pub async fn install(
     Ok(installed)
 }
 
-/// An agent as the protocol A2A describes one.
+/// An agent's card in the format of the A2A protocol.
 pub async fn card(db: &mut PgConnection, it: &ItemVersion, url: &str) -> sqlx::Result<Value> {
     let card: Option<Value> = sqlx::query_scalar("select devart.agent_card($1, $2, $3)")
         .bind(&it.name)

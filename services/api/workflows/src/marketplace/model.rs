@@ -1,4 +1,4 @@
-//! Workflows and agents that people here publish and install.
+//! The marketplace: workflows and agents that are published within an installation.
 
 use devart_api_base::model::Validate;
 use devart_api_base::model::json::{GivenJson, SmallJson};
@@ -209,9 +209,9 @@ impl Validate for NewItemStatus {}
 impl Validate for Yank {}
 impl Validate for Installation {}
 
-/// The `{owner}/{name}/{version}` of a path: one version of such an item.
+/// The `{owner}/{name}/{version}` of a path: one version of a marketplace item.
 pub struct ItemVersion {
-    /// With its owner.
+    /// The name, including its owner.
     pub name: String,
     pub version: String,
 }

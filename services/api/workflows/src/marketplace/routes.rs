@@ -1,4 +1,4 @@
-//! Workflows and agents that people here publish and install.
+//! The marketplace: workflows and agents that are published within an installation.
 
 use axum::Json;
 use axum::extract::{FromRequestParts, State};
@@ -43,7 +43,7 @@ async fn search(
     UrlQuery(filter): UrlQuery<ItemFilter>,
 ) -> ApiResult<Json<Page<Found>>> {
     let limit = Limit::new(filter.limit)?;
-    // An order by use counts the uses of all that is installed.
+    // Sorting by use counts the uses of every installed item, so it is treated as a search.
     let is_search = filter.q.is_some() || filter.sort == Some(ItemOrder::Use);
     let (_turn, mut db) = match is_search {
         true => session
@@ -117,7 +117,7 @@ async fn install(it: ItemVersion, change: Change<Installation>) -> ApiResult<Res
         .run(async |db, how| {
             let installed = data::install(db, &it, &how).await?;
             let reply = Reply::created(&installed)?;
-            // What an agent is configured with may be a key of somebody else.
+            // An agent's configuration may contain third-party keys.
             Ok(reply.showing_once("api_key").showing_once("configuration"))
         })
         .await

@@ -56,7 +56,8 @@ pub async fn list(
 ) -> sqlx::Result<Page<Run>> {
     let mut query = QueryBuilder::<Postgres>::new(ALL);
     if filter.status.is_some() || filter.workflow_id.is_some() {
-        // A policy keeps the filter from its index (sql/idempotent/tasks/task_lists.sql).
+        // Row-level security stops the filter from using its index, so a function finds the ids
+        // (sql/idempotent/tasks/task_lists.sql).
         query
             .push(" and id = any (array(select f.id from devart.find_runs(status => ")
             .push_bind(filter.status.map(RunStatus::as_str))
@@ -76,7 +77,7 @@ pub async fn get(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Run> {
     sqlx::query_as(GET).bind(id).fetch_one(db).await
 }
 
-/// The same, and how far each of its templates is.
+/// One run, with the progress of each task template.
 pub async fn detail(db: &mut PgConnection, id: Uuid) -> sqlx::Result<RunDetail> {
     let run = get(db, id).await?;
     let templates: Vec<RunTemplate> = sqlx::query_as(TEMPLATES).bind(id).fetch_all(db).await?;
@@ -101,7 +102,7 @@ pub async fn trigger(
     get(db, id).await
 }
 
-/// Ends a run and what is open of it.
+/// Cancels a run and its unfinished tasks.
 pub async fn cancel(db: &mut PgConnection, id: Uuid, reason: Option<&str>) -> sqlx::Result<Run> {
     sqlx::query_as(CANCEL)
         .bind(id)
@@ -110,7 +111,7 @@ pub async fn cancel(db: &mut PgConnection, id: Uuid, reason: Option<&str>) -> sq
         .await
 }
 
-/// Goes on with a run that has failed.
+/// Retries a failed run.
 pub async fn retry(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Run> {
     sqlx::query_as(RETRY).bind(id).fetch_one(db).await
 }

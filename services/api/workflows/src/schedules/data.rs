@@ -1,4 +1,4 @@
-//! Schedules: what starts workflows by the clock.
+//! Cron schedules that start workflows.
 
 use devart_api_base::data::page::{Limit, Listed, Order, Page, page};
 use devart_api_base::model::scalar::Timestamp;
@@ -111,7 +111,7 @@ pub async fn delete(db: &mut PgConnection, id: Uuid) -> sqlx::Result<()> {
     Ok(())
 }
 
-/// Its next starts.
+/// A schedule's next start times.
 pub async fn next(db: &mut PgConnection, id: Uuid, n: i32) -> sqlx::Result<Vec<Timestamp>> {
     sqlx::query_scalar("select devart.next_starts($1, $2)")
         .bind(id)
@@ -120,7 +120,7 @@ pub async fn next(db: &mut PgConnection, id: Uuid, n: i32) -> sqlx::Result<Vec<T
         .await
 }
 
-/// The next starts of a schedule that is not there yet.
+/// The next start times of a schedule that has not been created yet.
 pub async fn preview(db: &mut PgConnection, plan: &Plan) -> sqlx::Result<Vec<Timestamp>> {
     sqlx::query_scalar("select devart.preview_starts($1, coalesce($2, 'UTC'), coalesce($3, 5))")
         .bind(&plan.cron)
@@ -130,7 +130,7 @@ pub async fn preview(db: &mut PgConnection, plan: &Plan) -> sqlx::Result<Vec<Tim
         .await
 }
 
-/// Its starts, latest first.
+/// A schedule's past starts, latest first.
 pub async fn starts(
     db: &mut PgConnection,
     id: Uuid,

@@ -1,4 +1,4 @@
-//! Schedules: what starts workflows by the clock.
+//! Cron schedules that start workflows.
 
 use devart_api_base::model::Validate;
 use devart_api_base::model::json::TaskJson;

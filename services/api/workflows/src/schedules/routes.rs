@@ -1,4 +1,4 @@
-//! Schedules: what starts workflows by the clock.
+//! Cron schedules that start workflows.
 
 use axum::Json;
 use axum::response::Response;

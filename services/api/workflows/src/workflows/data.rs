@@ -79,7 +79,7 @@ pub async fn get(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Workflow> {
     sqlx::query_as(GET).bind(id).fetch_one(db).await
 }
 
-/// Its templates, in their order; none when there is no such workflow for the caller.
+/// A workflow's task templates, in order. Empty if the caller cannot see the workflow.
 pub async fn templates(
     db: &mut PgConnection,
     id: Uuid,
@@ -99,7 +99,7 @@ pub async fn create(db: &mut PgConnection, workflow: &NewWorkflow) -> sqlx::Resu
         .await
 }
 
-/// Lets a version be started, or not.
+/// Activates or deactivates a version.
 pub async fn activate(db: &mut PgConnection, id: Uuid, active: bool) -> sqlx::Result<Workflow> {
     sqlx::query_as(ACTIVATE)
         .bind(id)

@@ -32,7 +32,7 @@ pub struct Workflow {
     pub created_at: Timestamp,
 }
 
-/// A workflow to create: the database checks it, and names the place of a mistake.
+/// A workflow to create. The database validates it, and reports the path of any error.
 #[derive(Debug, Deserialize)]
 #[serde(transparent)]
 pub struct NewWorkflow(pub GivenJson<MAX_READABLE_BYTES>);

@@ -203,7 +203,8 @@ impl Admin {
     }
 
     async fn create(&self, connection: &mut PgConnection, files: Option<&Files>) -> Result<()> {
-        // Nobody can sign in to the account that `devart token --role admin` creates.
+        // The account that `devart token --role admin` creates has no password, so it does not
+        // count.
         let (keeps_accounts, has_admin): (bool, bool) = sqlx::query_as(
             "select devart_private.keeps_accounts(), exists (
                  select from devart.user_roles r join auth.users u on u.id = r.user_id

@@ -22,7 +22,7 @@ pub async fn report(parts: &[PartHealth], database_url: &str) -> Result<()> {
             Err(error) => say!("  {:<15} FAILED  {error:#}", part.name),
         }
     }
-    // A database that cannot be asked has its line above.
+    // An unreachable database was already reported above.
     let _ = what_waits(database_url).await;
     if parts.iter().any(|part| part.outcome.is_err()) {
         bail!("some parts are unhealthy; run `devart doctor` for fixes");
@@ -30,7 +30,7 @@ pub async fn report(parts: &[PartHealth], database_url: &str) -> Result<()> {
     Ok(())
 }
 
-/// Says what people have stopped, and which services are put off until their provider serves again.
+/// Prints the stops and pauses in force, and the services deferred until their provider recovers.
 async fn what_waits(database_url: &str) -> Result<()> {
     let mut connection = probe::connect(database_url).await?;
     stop::still_stopped(&mut connection).await?;

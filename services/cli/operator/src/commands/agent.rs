@@ -65,7 +65,7 @@ async fn set_active(given: &GivenId, active: bool) -> Result<()> {
     Ok(())
 }
 
-/// Registers an agent; gives its key, which is nowhere else to be had.
+/// Registers an agent and returns its API key, which cannot be retrieved later.
 pub async fn register(name: &str, capabilities: &[String]) -> Result<String> {
     if let Some(remote) = Remote::instead_of_database(false)? {
         let body = json!({"name": name, "capabilities": capabilities});

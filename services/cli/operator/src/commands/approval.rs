@@ -1,4 +1,5 @@
-//! `devart inbox`, `approve`, `reject`, `revise` and `delegate`: what waits for people, and votes.
+//! `devart inbox`, `approve`, `reject`, `revise` and `delegate`: list and decide the items that
+//! wait for a user.
 
 mod of_task;
 mod through_api;
@@ -85,7 +86,7 @@ pub struct Delegate {
 
 struct Decision<'a> {
     approval: &'a GivenId,
-    /// As devart.decide_approval knows it.
+    /// The decision's name in `devart.decide_approval`.
     name: &'static str,
     comment: Option<&'a str>,
     delegate_to: Option<Uuid>,
@@ -124,7 +125,7 @@ struct Waiting {
     expires_at: Option<OffsetDateTime>,
 }
 
-// Not from devart.inbox, where a thousand tasks that failed may come before.
+// Does not use `devart.inbox`, where a thousand failed tasks may come before the approvals.
 const WAITING: &str = "
     select a.id, a.subject::text, a.subject_id,
            devart.approval_trust(a) = 'external' as is_from_outside, about.title::text, a.summary,
@@ -144,7 +145,7 @@ const WAITING: &str = "
                                     or a.id = $1)
     order by a.id";
 
-/// What waits for people beside approvals.
+/// An inbox item other than an approval.
 #[derive(sqlx::FromRow)]
 struct Trouble {
     id: Uuid,
@@ -160,7 +161,7 @@ const TROUBLES: &str = "
     from devart.inbox($2, 1000)
     where kind <> 'approval' and ($1 is null or id = $1)";
 
-/// Shows what waits for people: approvals, then all else, the oldest first.
+/// Shows the inbox: approvals first, then the other items, oldest first.
 pub async fn inbox(it: &Inbox) -> Result<()> {
     if it.format.json {
         let filter = serde_json::json!({"limit": 1000});
@@ -180,7 +181,7 @@ pub async fn inbox(it: &Inbox) -> Result<()> {
         .fetch_all(&mut connection)
         .await
         .context("listing pending approvals")?;
-    // What comes right after the id before it is the one that is asked for.
+    // The cursor is the id minus one, so that the page starts with the requested item.
     let before = id.map(|id| Uuid::from_u128(id.as_u128().saturating_sub(1)));
     let troubles: Vec<Trouble> = sqlx::query_as(TROUBLES)
         .bind(id)
@@ -202,7 +203,7 @@ fn print_inbox(waiting: &[Waiting], troubles: &[Trouble], in_full: bool) {
     troubles.iter().for_each(Trouble::list);
 }
 
-/// Votes for it.
+/// Votes to approve.
 pub async fn approve(it: &Approve) -> Result<()> {
     let approval = match &it.task {
         Some(task) => of_task::pending(task).await?,
@@ -218,12 +219,12 @@ pub async fn approve(it: &Approve) -> Result<()> {
     decide(&decision, it.voter.person.as_deref()).await
 }
 
-/// Votes against it.
+/// Votes to reject.
 pub async fn reject(it: &Refuse) -> Result<()> {
     refuse(it, "reject").await
 }
 
-/// Sends it back, with what should be otherwise.
+/// Requests changes, with a comment that describes them.
 pub async fn revise(it: &Refuse) -> Result<()> {
     refuse(it, "revise").await
 }
@@ -263,7 +264,7 @@ async fn refuse(it: &Refuse, name: &'static str) -> Result<()> {
     decide(&decision, it.voter.person.as_deref()).await
 }
 
-/// Gives somebody's vote to somebody else.
+/// Delegates a user's vote to another user.
 pub async fn delegate(it: &Delegate) -> Result<()> {
     let to = match Remote::instead_of_database(true)? {
         Some(remote) => remote.user(&it.to).await?,
@@ -319,7 +320,7 @@ async fn decide(decision: &Decision<'_>, person: Option<&str>) -> Result<()> {
     .await
     .map_err(refusal)?;
     transaction.commit().await.map_err(refusal)?;
-    // The statement began before the vote.
+    // The statement's snapshot does not include this vote.
     let progress = format!("{} of {quorum}", votes + 1);
     print_outcome(decision, &status, is_own, &progress);
     close(connection).await
@@ -336,7 +337,7 @@ fn print_outcome(decision: &Decision<'_>, status: &str, is_own: bool, progress: 
     }
 }
 
-/// As the API would, for this transaction.
+/// Acts as this user for the rest of the transaction, as the API would.
 async fn act_as(connection: &mut PgConnection, person: Uuid) -> Result<()> {
     let claims = serde_json::json!({"sub": person, "role": "authenticated"});
     sqlx::query(
@@ -349,7 +350,7 @@ async fn act_as(connection: &mut PgConnection, person: Uuid) -> Result<()> {
     Ok(())
 }
 
-/// In devart's own words.
+/// Reduces a database error to its message.
 fn refusal(error: sqlx::Error) -> anyhow::Error {
     match error.as_database_error() {
         Some(refusal) => anyhow!("{}", refusal.message()),
@@ -362,7 +363,7 @@ async fn close(connection: PgConnection) -> Result<()> {
 }
 
 impl Trouble {
-    /// On two lines.
+    /// Prints a two-line summary.
     fn list(&self) {
         let what = match self.kind.as_str() {
             "task" | "run" => "failed permanently",
@@ -388,7 +389,7 @@ impl Trouble {
 }
 
 impl Waiting {
-    /// On two lines.
+    /// Prints a two-line summary.
     fn list(&self) {
         let until = self.expires_at.map_or_else(String::new, |at| {
             format!(
@@ -419,7 +420,7 @@ impl Waiting {
         all.join(": ")
     }
 
-    /// With every byte that is asked for.
+    /// Prints the approval in full, including every byte of its action.
     fn show(&self) {
         self.list();
         say!("    about {}", self.subject_id);
@@ -439,7 +440,7 @@ impl Waiting {
         say!("devart reject {} WHY", self.id);
     }
 
-    /// What it is about, in full: the list cuts it.
+    /// The full texts of the approval, which the list truncates.
     fn texts(&self) -> Vec<(&'static str, String)> {
         let cost = self.estimated_cost_usd.map(|cost| format!("{cost} USD"));
         let capabilities = self.required_capabilities.as_ref();
@@ -460,7 +461,7 @@ impl Waiting {
     }
 }
 
-/// Said of what strangers may have written.
+/// The label for an item that has untrusted input.
 fn origin(is_from_outside: bool) -> &'static str {
     match is_from_outside {
         true => ", UNTRUSTED INPUT",
@@ -468,7 +469,7 @@ fn origin(is_from_outside: bool) -> &'static str {
     }
 }
 
-/// Text for people; other bytes in hexadecimal.
+/// Shows UTF-8 as text with invisible characters escaped, and other bytes as hexadecimal.
 fn shown(bytes: &[u8]) -> String {
     let Ok(text) = str::from_utf8(bytes) else {
         return bytes.iter().map(|byte| format!("{byte:02x}")).collect();

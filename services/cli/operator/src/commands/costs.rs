@@ -1,4 +1,4 @@
-//! `devart costs`: what work costs, what it will, and why a task is flagged.
+//! `devart costs`: spending, forecasts, and the reasons why a task is flagged.
 
 mod report;
 mod through_api;
@@ -113,7 +113,7 @@ const FLAG: &str = "
         lateral (select case when usual_usd < 0.01 then 6 else 4 end as digits) d
     where task_id = $1";
 
-/// An attempt as `devart.task_costs` tells it.
+/// An attempt as `devart.task_costs` returns it.
 #[derive(serde::Deserialize)]
 struct Attempt {
     attempt: Option<i32>,
@@ -122,11 +122,11 @@ struct Attempt {
     wasted_usd: serde_json::Number,
 }
 
-/// Tells of one task, or of everything.
+/// Prints the costs of one task, or an overview.
 ///
 /// # Errors
-/// When there is no such task, it is not flagged and should be unflagged, or the database does not
-/// answer.
+/// When the task does not exist, is to be unflagged but is not flagged, or the database is
+/// unavailable.
 pub async fn run(it: &Costs) -> Result<()> {
     if it.report.is_wanted() {
         return it.report.run(it.days, it.format).await;

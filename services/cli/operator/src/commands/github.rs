@@ -1,5 +1,4 @@
-//! `devart github`: what becomes of pull requests, what GitHub has delivered, and an App to make
-//! there.
+//! `devart github`: rules for pull requests, received deliveries, and the setup of a GitHub App.
 
 mod app;
 
@@ -60,7 +59,7 @@ pub enum Rules {
     },
 }
 
-/// What rules are about unless they say otherwise.
+/// The default event of a rule.
 const PULL_REQUEST: &str = "pull_request";
 
 /// A rule.
@@ -230,7 +229,7 @@ struct Delivery {
 }
 
 impl Delivery {
-    /// When, its id, what happened where, and what became of it.
+    /// One line with the delivery's time, id, event, repository and outcome.
     fn line(&self) -> String {
         let at = self.received_at.replace_nanosecond(0).ok();
         let at = at.and_then(|at| at.format(&Rfc3339).ok());

@@ -221,7 +221,8 @@ impl Options {
     }
 }
 
-/// A name finds only the caller's keys and those of applications, since many members have a `laptop`.
+/// A name finds only the caller's keys and those of applications, since many members have a
+/// `laptop`.
 async fn path_of(remote: &Remote, given: &str) -> Result<String> {
     // Of a whole key, only the prefix is used and repeated in errors.
     let prefix = given.get(..16).filter(|it| it.starts_with("dvk_"));

@@ -1,4 +1,4 @@
-//! `devart knowledge`: documents that people and agents search in.
+//! `devart knowledge`: documents that users and agents can search.
 
 mod collection;
 mod import;
@@ -19,7 +19,7 @@ use crate::table::{self, Format};
 pub use collection::{Collection, Store};
 pub use import::{Imported, import};
 
-/// How long a search waits until what is asked has a vector.
+/// How long a search waits for its query to be embedded.
 const PATIENCE: Duration = Duration::from_secs(2);
 
 /// What can be done with knowledge.
@@ -94,7 +94,7 @@ pub async fn run(command: Knowledge) -> Result<()> {
     connection.close().await.context("closing the connection")
 }
 
-/// devart's own words are for people.
+/// Shows the messages of devart's own errors unchanged.
 fn refusal(error: sqlx::Error) -> anyhow::Error {
     match error.as_database_error() {
         Some(it) if it.code().as_deref() == Some("22023") => anyhow!("{}", it.message()),
@@ -181,7 +181,7 @@ async fn find(db: &mut PgConnection, query: &str, results: i32) -> Result<Vec<Fo
     .map_err(refusal)
 }
 
-/// What is said behind the source of what strangers wrote.
+/// The label after the source of an untrusted document.
 fn mark(is_from_outside: bool) -> &'static str {
     match is_from_outside {
         true => " (untrusted input)",

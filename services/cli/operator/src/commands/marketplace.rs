@@ -1,4 +1,4 @@
-//! `devart marketplace`: workflows and agents that people here publish and install.
+//! `devart marketplace`: publish and install workflows and agents within an installation.
 
 use std::path::PathBuf;
 use std::str::FromStr;
@@ -42,7 +42,7 @@ pub enum Marketplace {
     Schema,
 }
 
-/// A version, or the one that is installed when none is asked for.
+/// An item and an optional version. Without one, the version that would be installed is used.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Item {
     name: String,
@@ -103,7 +103,7 @@ pub struct Search {
 }
 
 impl Search {
-    /// As the API's query parameters.
+    /// The filter as the API's query parameters.
     fn filter(&self) -> Value {
         serde_json::json!({
             "q": self.words.join(" "),
@@ -184,7 +184,7 @@ pub async fn run(command: Marketplace) -> Result<()> {
     connection.close().await.context("closing the connection")
 }
 
-/// devart's own words are for people.
+/// Shows the messages of devart's own errors unchanged.
 fn refusal(error: sqlx::Error) -> Error {
     match error.as_database_error() {
         Some(it) if matches!(it.code().as_deref(), Some("22023" | "55000")) => {
@@ -230,7 +230,7 @@ async fn publish(db: &mut PgConnection, it: &Publish) -> Result<()> {
     Ok(())
 }
 
-/// What was observed here in the last 30 days.
+/// Usage statistics of this installation for the last 30 days.
 #[derive(Debug, Deserialize)]
 struct Figures {
     uses: u64,
@@ -327,7 +327,7 @@ async fn show(db: &mut PgConnection, item: &Item) -> Result<()> {
     Ok(())
 }
 
-/// The version that is asked for, or the one that would be installed.
+/// The requested version, or the one that would be installed.
 async fn existing_version(db: &mut PgConnection, item: &Item) -> Result<String> {
     let version = sqlx::query_scalar(
         "select i.version from devart.marketplace_items i
@@ -341,7 +341,7 @@ async fn existing_version(db: &mut PgConnection, item: &Item) -> Result<String> 
     version.with_context(|| format!("not found in the marketplace: {}", item.name))
 }
 
-/// What `devart.install_item` answers, as far as it is told here.
+/// The members of the result of `devart.install_item` that this command prints.
 #[derive(Debug, Deserialize)]
 struct Installed {
     name: String,

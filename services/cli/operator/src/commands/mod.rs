@@ -59,7 +59,7 @@ async fn connect_to_change() -> Result<PgConnection> {
     Ok(connection)
 }
 
-/// One of the two.
+/// Calls [`connect`] or [`connect_to_change`], depending on `is_read_only`.
 async fn connect_for(is_read_only: bool) -> Result<PgConnection> {
     match is_read_only {
         true => connect().await,

@@ -1,4 +1,4 @@
-//! `devart outbox`: what waits to go outside, what was given up, and what to do about it.
+//! `devart outbox`: list, replay and purge pending and dead-lettered messages.
 
 use anyhow::{Context, Result, bail};
 use clap::{Args, Subcommand};
@@ -201,8 +201,8 @@ async fn purge(connection: &mut PgConnection, it: &Purge) -> Result<()> {
     missing(&it.ids, count, "there")
 }
 
-/// What is buried at this moment. What is buried later, perhaps the same message again, is another
-/// matter: a command that took it too might never end.
+/// The ids that are dead-lettered at this moment. Later ones are excluded, because a replayed
+/// message may fail again, and the command would then never end.
 async fn buried(connection: &mut PgConnection, topic: Option<&str>) -> Result<Vec<i64>> {
     sqlx::query_scalar("select devart_private.buried_outbox_ids($1)")
         .bind(topic)
@@ -211,7 +211,7 @@ async fn buried(connection: &mut PgConnection, topic: Option<&str>) -> Result<Ve
         .context("reading the outbox")
 }
 
-/// Calls the function for each id once; gives how many it changed.
+/// Calls the function on the ids in batches, and returns how many rows it changed.
 async fn each_once(connection: &mut PgConnection, call: &'static str, ids: &[i64]) -> Result<i64> {
     let mut count = 0;
     for step in ids.chunks(STEP) {
@@ -236,7 +236,7 @@ fn missing(ids: &[i64], count: i64, what: &str) -> Result<()> {
     Ok(())
 }
 
-/// The two largest units would be too much detail for a table.
+/// Formats an age in a single unit, which is precise enough for a table.
 fn age(since: OffsetDateTime) -> String {
     let seconds = (OffsetDateTime::now_utc() - since).whole_seconds().max(0);
     match seconds {
@@ -249,7 +249,8 @@ fn age(since: OffsetDateTime) -> String {
 
 const LONGEST_LINE: usize = 200;
 
-/// Text from outside must not break the table, nor tell the terminal what to do.
+/// Truncates untrusted text and replaces its control characters, so that it cannot break the table
+/// or control the terminal.
 fn one_line(text: &str) -> String {
     let text: String = text
         .chars()

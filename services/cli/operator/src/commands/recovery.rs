@@ -1,4 +1,4 @@
-//! `devart recovery`: the work of a database that has gone back in time.
+//! `devart recovery`: resumes the unfinished work of a restored database.
 
 use anyhow::{Context, Result};
 use clap::Subcommand;
@@ -37,13 +37,14 @@ pub struct Status {
 }
 
 impl Status {
-    /// Reads it.
+    /// Reads the status from the database.
     pub async fn of(db: &mut PgConnection) -> sqlx::Result<Self> {
         let sql = "select * from devart_private.recovery_status()";
         sqlx::query_as(sql).fetch_one(db).await
     }
 
-    /// What waits, and the command that lets it continue. None if nothing waits.
+    /// A description of the waiting work and the command that resumes it, or `None` if nothing
+    /// waits.
     pub fn waiting(&self) -> Option<(String, &'static str)> {
         let work = format!("{} task(s) and {} run(s)", self.tasks, self.runs);
         if self.pauses + self.messages > 0 {
@@ -63,7 +64,7 @@ impl Status {
         })
     }
 
-    /// Prints it.
+    /// Prints the status and the next command to run.
     pub fn print(&self) {
         match self.waiting() {
             Some((what, next)) => say!("{what}.\nTo continue: {next}"),

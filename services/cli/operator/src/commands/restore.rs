@@ -123,7 +123,7 @@ pub async fn run(it: Restore) -> Result<()> {
 }
 
 /// Pauses the restored work and repeats the revocations of `old`, whose other sessions it ends
-/// first. Returns what waits, and the lines of a report.
+/// first. Returns the recovery status and the lines of a report.
 async fn recover(url: &str, old: Option<PgConnection>) -> Result<(recovery::Status, Vec<String>)> {
     let mut db = database::connect(url).await?;
     let mut lines = Vec::new();
@@ -220,7 +220,7 @@ async fn rename<T>(
         .bind(name)
         .execute(&mut *server)
         .await?;
-        // One transaction.
+        // The statements are sent together, so they run in one transaction.
         execute(server, renames + &allow(kept, true)).await?;
         anyhow::Ok(prepared)
     };

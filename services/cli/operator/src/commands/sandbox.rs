@@ -1,4 +1,4 @@
-//! `devart sandbox`: where agents run what they do not trust.
+//! `devart sandbox`: isolated environments in which agents run untrusted code.
 
 use std::io::{IsTerminal, Write, stderr, stdout};
 use std::process;
@@ -22,7 +22,7 @@ use crate::remote::Remote;
 use crate::table::Format;
 use crate::{columns, names};
 
-/// How long one that is asked for may take before it runs.
+/// How long to wait for a requested sandbox to start.
 const PATIENCE: Duration = Duration::from_secs(120);
 
 const BETWEEN_LOOKS: Duration = Duration::from_millis(250);
@@ -116,8 +116,8 @@ fn reason(text: &str) -> Result<String, String> {
     names::line(text, 1000)
 }
 
-/// Runs the command on the database of `DATABASE_URL`, or else on this clone's; what is done in
-/// a sandbox goes through the API.
+/// Runs the command on the database of `DATABASE_URL`, or else on this clone's. Operations inside a
+/// sandbox go through the API.
 pub async fn run(command: Sandbox) -> Result<()> {
     if let Sandbox::List(it) = &command
         && lists::SANDBOXES
@@ -291,7 +291,7 @@ async fn stop(db: &mut PgConnection, it: &Stop) -> Result<()> {
     Ok(())
 }
 
-/// What came of a command.
+/// The result of a command.
 #[derive(Deserialize)]
 struct Outcome {
     exit_code: Option<i32>,
@@ -300,7 +300,7 @@ struct Outcome {
     is_truncated: bool,
 }
 
-/// Ends this process as the command has ended.
+/// Runs a command in a sandbox, and exits with its exit code.
 async fn run_in(it: &Run) -> Result<()> {
     let body = json!({"command": it.command, "timeout_seconds": it.timeout});
     let api = api().await?;
@@ -346,7 +346,7 @@ async fn logs(it: &Logs) -> Result<()> {
     Ok(())
 }
 
-/// How much of a text can be shown before more of it comes: a character may have been cut.
+/// The length of the prefix that can be printed now. A chunk may end in the middle of a character.
 fn whole_characters(text: &[u8]) -> usize {
     match str::from_utf8(text) {
         Err(error) if error.error_len().is_none() => error.valid_up_to(),
@@ -354,8 +354,8 @@ fn whole_characters(text: &[u8]) -> usize {
     }
 }
 
-/// What a program wrote that nobody trusts: a terminal obeys nothing of it. What cannot be written has
-/// no reader any more.
+/// Writes an untrusted program's output, escaping control characters on a terminal. Write errors
+/// are ignored, because they mean that the reader is gone.
 fn write(target: &mut impl Write, text: &str, is_terminal: bool) {
     let text = match is_terminal {
         true => {

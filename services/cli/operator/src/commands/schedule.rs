@@ -1,4 +1,4 @@
-//! `devart schedule`: what starts workflows by the clock.
+//! `devart schedule`: cron schedules that start workflows.
 
 mod through_api;
 

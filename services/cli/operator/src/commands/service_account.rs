@@ -1,4 +1,4 @@
-//! `devart service-account`: accounts of scripts, and their keys.
+//! `devart service-account`: service accounts and their keys.
 
 mod through_api;
 

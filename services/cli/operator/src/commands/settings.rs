@@ -1,4 +1,4 @@
-//! `devart settings`: what operators may change while devart runs.
+//! `devart settings`: the settings that operators can change at runtime.
 
 mod through_api;
 

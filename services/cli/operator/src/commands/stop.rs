@@ -1,4 +1,4 @@
-//! `devart stop`, `devart pause` and `devart resume`: the brake.
+//! `devart stop`, `devart pause` and `devart resume`.
 
 mod through_api;
 
@@ -55,7 +55,7 @@ pub struct Resume {
     id: Option<GivenId>,
 }
 
-/// As the database takes it: one line of a terminal, at most 1000 characters.
+/// Validates a reason as the database does: one printable line of at most 1000 characters.
 fn reason(text: &str) -> Result<String, String> {
     names::line(text, 1000)
 }
@@ -122,7 +122,7 @@ async fn pause_in_database(it: &Pause) -> Result<Uuid> {
     Ok(id)
 }
 
-/// Lets it go on.
+/// Lifts a pause, or the global stop.
 pub async fn resume(it: &Resume) -> Result<()> {
     if let Some(remote) = Remote::instead_of_database(false)? {
         return through_api::resume(&remote, it).await;
@@ -151,10 +151,10 @@ fn print_resumed(was_stopped: bool) {
     }
 }
 
-/// Says what is still in force, so that nobody wonders why nothing happens.
+/// Prints the stops and pauses that are still in force, to explain why work is not starting.
 ///
 /// # Errors
-/// When the database does not say so.
+/// When the query fails.
 pub async fn still_stopped(connection: &mut sqlx::PgConnection) -> Result<()> {
     let stops: Vec<(String, Option<Uuid>)> = sqlx::query_as(
         "select scope::text, scope_id from devart.stops

@@ -1,4 +1,4 @@
-//! `devart telegram`: which account somebody at Telegram acts for.
+//! `devart telegram`: links Telegram users to devart accounts.
 
 use anyhow::{Context, Result};
 use clap::Subcommand;
@@ -22,7 +22,7 @@ pub enum Telegram {
     },
 }
 
-/// Does it.
+/// Runs the command on the database.
 pub async fn run(command: &Telegram) -> Result<()> {
     let mut connection = super::connect_to_change().await?;
     match command {

@@ -14,7 +14,7 @@ use crate::target::Target;
 /// How long a token may be valid: a leap year.
 pub const MOST_HOURS: i64 = 366 * 24;
 
-/// Makes the role's own account unless it is there; gives a token for it.
+/// Creates the role's placeholder account if necessary, and returns a token for it.
 pub async fn make(layout: &Layout, role: Role, hours: u32) -> Result<String> {
     let installation = Installation::open(layout)?;
     let explicit = layout.explicit("DATABASE_URL");

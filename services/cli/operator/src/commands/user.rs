@@ -1,5 +1,5 @@
-//! `devart user`: user accounts. With the database it works even when no API runs and nobody can
-//! log in.
+//! `devart user`: user accounts. With database access, it works even if the API is down or all
+//! users are locked out.
 
 mod through_api;
 
@@ -133,8 +133,8 @@ pub async fn run(command: User) -> Result<()> {
     connection.close().await.context("closing the connection")
 }
 
-/// The password comes from standard input with `password_stdin`, else it is made up for a new account
-/// and printed once.
+/// Reads the password from standard input with `password_stdin`. Otherwise a new account gets a
+/// generated password, which is printed once.
 async fn add(
     connection: &mut PgConnection,
     email: &str,
@@ -166,7 +166,8 @@ async fn add(
     if password.is_some() {
         explain_recovery(connection).await?;
     }
-    // Whoever was in before, or may do less now, may have given them out.
+    // List the user's keys, which a previous holder of the account, or its previous role, may have
+    // issued.
     given_keys::name(&given_keys::of(connection, email).await?);
     Ok(())
 }
@@ -174,7 +175,7 @@ async fn add(
 async fn invite(connection: &mut PgConnection, email: &str, role: Permission) -> Result<()> {
     let signs_in_elsewhere = setting("SUPABASE_URL").is_some();
     let token = (!signs_in_elsewhere).then(Secret::random);
-    // A setting that is wrong must not leave an invitation behind.
+    // Check the settings first, so that an invalid one does not leave an invitation behind.
     let link = token.as_ref().map(invitation_link).transpose()?;
     let mailer = if signs_in_elsewhere { None } else { mailer()? };
     let mut change = connection.begin().await.context("beginning")?;
@@ -227,7 +228,7 @@ async fn mail(mailer: Option<Mailer>, email: &str, link: &str) -> Result<()> {
     Ok(())
 }
 
-/// What people chose in this installation, or in the environment of a machine without one.
+/// Returns a setting of this clone or, outside a clone, of the environment.
 pub(super) fn setting(name: &str) -> Option<String> {
     let layout = Layout::find().ok();
     let chosen = layout.as_ref().and_then(|it| it.settings(|_| true).ok());
@@ -360,7 +361,7 @@ async fn reset(connection: &mut PgConnection, email: &str, password_stdin: bool)
         say!("password: {password}");
     }
     explain_recovery(connection).await?;
-    // Whoever was in may have given them out, until this moment.
+    // Anyone with access to the account could have issued these keys.
     given_keys::name(&given_keys::of(connection, email).await?);
     Ok(())
 }
@@ -402,7 +403,7 @@ async fn list(connection: &mut PgConnection) -> Result<()> {
 }
 
 async fn remove(connection: &mut PgConnection, email: &str) -> Result<()> {
-    // Together: afterwards nobody knows whose keys they were, and in between none is given out.
+    // One transaction: the removal erases who issued the keys, and none may be issued in between.
     let mut removal = connection.begin().await.context("beginning")?;
     let keys = given_keys::of(&mut removal, email).await?;
     sqlx::query("select devart_private.remove_user($1)")
@@ -420,7 +421,7 @@ async fn remove(connection: &mut PgConnection, email: &str) -> Result<()> {
 fn read_password() -> Result<String> {
     let input = std::io::stdin();
     if input.is_terminal() {
-        // Not to standard output, which may be a file.
+        // The prompt goes to standard error, because standard output may be redirected.
         let _ = write!(std::io::stderr(), "password (will be shown): ");
     }
     let mut line = String::new();

@@ -14,7 +14,7 @@ use crate::table::{Column, Format, plain, print_json};
 
 const PATH: &str = "/api/webhook-endpoints";
 
-/// A batch in flight, and then the test's own request.
+/// Long enough for a batch in flight, followed by the test's own request.
 const TEST_TIMEOUT: Duration = Duration::from_secs(40);
 
 const ENDPOINTS: &[Column] = &[

@@ -1,4 +1,4 @@
-//! `devart why`: what a task waits for; without one, which tasks nothing moves on.
+//! `devart why`: explains what a task waits for, or lists the stuck tasks.
 
 mod task_limit;
 mod through_api;
@@ -37,11 +37,11 @@ pub struct Why {
     format: Format,
 }
 
-/// What `devart.why` answers.
+/// The result of `devart.why`.
 #[derive(Debug, Deserialize)]
 struct Answer {
     status: String,
-    /// `external` for work from outside.
+    /// `external` for a task with untrusted input.
     trust: String,
     why: String,
     since: Option<String>,
@@ -78,10 +78,10 @@ struct Mover {
     status: Option<String>,
 }
 
-/// Says why the task is not done, or what is stuck.
+/// Explains why the task is not done, or lists the stuck tasks.
 ///
 /// # Errors
-/// When there is no such task, or the database does not answer.
+/// When the task does not exist, or the database is unavailable.
 pub async fn run(it: &Why) -> Result<()> {
     let Some(task) = &it.task else {
         return overview(it.format).await;
@@ -185,7 +185,7 @@ impl Answer {
         lines.extend(self.movers.iter().map(Mover::line));
         let approval = self.approval_id.map(|id| format!("  approval {id}"));
         lines.extend(approval);
-        // While the task waits for a slot, the sentence and the movers already say this.
+        // While the task waits for a slot, `why` and `movers` already include this.
         if let Some(it) = self.concurrency.as_ref().filter(|it| !it.waiting) {
             lines.push(format!(
                 "  concurrency key {:?}: {} running, limit {}",

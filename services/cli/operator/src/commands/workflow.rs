@@ -201,7 +201,7 @@ fn first_statement(value: &Value) -> Option<&str> {
     }
 }
 
-/// Where in the file the mistake is that the database has found.
+/// Adds the file and line to a validation error from the database.
 pub(super) fn explain(error: sqlx::Error, file: &Path, document: &Document) -> Error {
     let refusal = error.as_database_error();
     let Some(refusal) =
@@ -238,7 +238,7 @@ async fn apply(db: &mut PgConnection, file: &Path) -> Result<()> {
     Ok(())
 }
 
-/// The newest version of the workflow that a definition names, and how it was given.
+/// The newest version of the workflow that a definition names, and its stored definition.
 async fn newest(db: &mut PgConnection, definition: &Value) -> Result<Option<(i32, Value)>> {
     let found = sqlx::query_as(
         "select version, definition from devart.workflows where name = $1
@@ -251,7 +251,7 @@ async fn newest(db: &mut PgConnection, definition: &Value) -> Result<Option<(i32
     Ok(found)
 }
 
-/// A file with whose workflow nothing is wrong.
+/// Reads a file and validates its workflow in the database.
 async fn open_checked(db: &mut PgConnection, file: &Path) -> Result<Document> {
     let document = open(file)?;
     warn_of_statements(file, &document);
@@ -280,7 +280,7 @@ fn print_changes(before: Option<(i32, Value)>, after: &Value) {
     }
 }
 
-/// Each part that differs, by its path, as a line for what was and one for what is.
+/// Lists each difference by its path, with one line for the old value and one for the new.
 fn changes(before: &Value, after: &Value) -> Vec<String> {
     let mut lines = Vec::new();
     compare("", before, after, &mut lines);
@@ -310,7 +310,7 @@ fn compare(path: &str, before: &Value, after: &Value, lines: &mut Vec<String>) {
     }
 }
 
-/// The parts of an object, or of a list of templates, which are known by their keys.
+/// The members of an object, or the items of a list of task templates by their `key`.
 fn members(value: &Value) -> Option<Map<String, Value>> {
     match value {
         Value::Object(members) => Some(members.clone()),
@@ -400,7 +400,7 @@ async fn told(db: &mut PgConnection, run_id: Uuid, follow: bool) -> Result<()> {
     Ok(())
 }
 
-/// devart's own words are for people.
+/// Shows the messages of devart's own errors unchanged.
 pub(super) fn refusal(error: sqlx::Error) -> Error {
     match error.as_database_error() {
         Some(it) if matches!(it.code().as_deref(), Some("22023" | "55000")) => {

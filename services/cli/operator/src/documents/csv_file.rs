@@ -42,7 +42,7 @@ fn paragraph(header: &[String], row: &[String]) -> String {
     lines.collect::<Vec<_>>().join("\n")
 }
 
-/// The one that gives the most rows the same number of columns.
+/// Chooses the delimiter that gives the most rows the same number of columns.
 fn delimiter(text: &str) -> u8 {
     let agreement = |delimiter: &u8| {
         let rows = rows(text, *delimiter).take(SAMPLE_ROWS).flatten();

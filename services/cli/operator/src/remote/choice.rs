@@ -14,7 +14,8 @@ use crate::session::Session;
 use crate::target::Target;
 
 const API_URL: &str = "DEVART_API_URL";
-/// A command that the runner started has the first, and must not act as the user who is logged in.
+/// In order of precedence. A command started by the runner has a task token, and must not act as
+/// the logged-in user.
 const CREDENTIALS: [&str; 3] = ["DEVART_TASK_TOKEN", "DEVART_TOKEN", "DEVART_SERVICE_KEY"];
 const USER: &str = "DEVART_USER";
 const JWT_SECRET: &str = "SUPABASE_JWT_SECRET";

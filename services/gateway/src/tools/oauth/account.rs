@@ -106,7 +106,7 @@ impl Account {
                 tokio::time::sleep(POLL_INTERVAL).await;
                 continue;
             }
-            // In a task of its own, since the old refresh token may be void once it was sent.
+            // Runs in its own task, since the old refresh token may be invalid once it was sent.
             let refreshed = self
                 .tasks
                 .spawn(refresh(Arc::clone(oauth), id, read, grant));

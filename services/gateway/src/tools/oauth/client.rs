@@ -155,7 +155,7 @@ impl OAuth {
         })
     }
 
-    /// `None` if only a new consent helps. An error may pass.
+    /// Refreshes a grant. Returns `None` if a new consent is required. An error may be temporary.
     pub(super) async fn refresh(&self, grant: Grant) -> Result<Option<Grant>> {
         let registration = grant.registration;
         if !self.is_current(&registration) {

@@ -1,4 +1,4 @@
-//! What is stored of one consent. It has its own client and endpoints, so that a refresh needs no
+//! The stored grant of one consent. It has its own client and endpoints, so that a refresh needs no
 //! discovery, and a tool server cannot redirect the refresh token.
 
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -13,11 +13,11 @@ const MARGIN_SECONDS: u64 = 30;
 /// devart's identity at an authorization server.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Registration {
-    /// That of the tool server. The tokens go to no other.
+    /// The tool server's origin. The tokens are sent to no other.
     pub origin: String,
     pub metadata: AuthorizationMetadata,
     pub client_id: String,
-    /// Only that of a client which devart registered. The file has any other.
+    /// Set only for a client that devart registered. Other secrets are in the configuration file.
     pub client_secret: Option<String>,
     pub is_dynamic: bool,
     pub redirect_uri: String,

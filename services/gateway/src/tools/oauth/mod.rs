@@ -36,7 +36,7 @@ pub struct OAuth {
     url: Url,
     config: OAuthConfig,
     secrets: Secrets,
-    /// The API's, without a trailing slash.
+    /// The API's public URL, without a trailing slash.
     pub public_url: String,
     keys: Keys,
     clients: Arc<Clients>,
@@ -89,7 +89,8 @@ impl OAuth {
         })))
     }
 
-    /// Whose connection calls need. `None` with client credentials, which need none.
+    /// The kind of account whose connection calls need. `None` with client credentials, which need
+    /// no connection.
     pub fn account(&self) -> Option<&'static str> {
         self.config.account()
     }

@@ -13,7 +13,7 @@ pub struct Authorization {
     pub issuer: Option<String>,
 }
 
-/// What came of an authorization: an error, the consent page with its state, or else the grant.
+/// The outcome of an authorization: an error, the consent page with its state, or the grant.
 #[derive(Default)]
 pub struct Progress {
     pub error: Option<String>,
@@ -86,7 +86,7 @@ impl Store {
     }
 }
 
-/// The database's own words are not for agents.
+/// Logs the error, and does not pass the database's message on to agents.
 fn unavailable(error: sqlx::Error) -> anyhow::Error {
     tracing::warn!(%error, "a query for an OAuth grant failed: {error}");
     anyhow!("devart's database is unavailable")

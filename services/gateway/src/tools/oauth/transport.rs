@@ -78,7 +78,7 @@ impl Failure {
             "invalid_grant" | "interaction_required" | "consent_required" | "login_required" => {
                 true
             }
-            // GitHub's, and Slack's two.
+            // GitHub uses the first code, and Slack the other two.
             "bad_refresh_token" | "invalid_refresh_token" | "token_revoked" => true,
             // Atlassian reports an expired refresh token like this.
             "unauthorized_client" => is_dynamic || self.names_refresh_token,
@@ -153,7 +153,7 @@ pub fn with_resource(
     pairs
 }
 
-/// GitHub and Slack refuse with the status 200. A server error is no refusal, whatever it says.
+/// GitHub and Slack refuse with the status 200. A server error never counts as a refusal.
 fn failure_of(response: &Response<Vec<u8>>) -> Failure {
     let body: Value = serde_json::from_slice(response.body()).unwrap_or_default();
     let status = response.status().as_u16();

@@ -17,13 +17,13 @@ use crate::sign_in::model::UserMetadata;
 pub struct Account {
     pub user_id: Uuid,
     pub email: String,
-    /// Argon2id, PHC string. None when the person logs in some other way.
+    /// An Argon2id hash as a PHC string. `None` if the user has no password.
     pub encrypted_password: Option<String>,
-    /// Whether it was signed in to from this address before.
+    /// Whether the user has signed in from this IP address before.
     pub is_known_address: bool,
 }
 
-/// What the owner of an account wants to have another way; none leaves it as it is.
+/// The changes that a user requests to their account. `None` leaves a field unchanged.
 pub struct Changes {
     /// Whether the current password was given.
     pub is_proved: bool,
@@ -45,7 +45,7 @@ const ACCOUNT: &str = "
 
 const CHANGE: &str = "select devart_private.change_account($1, $2, $3, $4, $5, $6, $7)";
 
-/// The account with this address of e-mail, as seen from an address of the network.
+/// Finds the account with this email address. `address` is the client's IP address.
 pub async fn find(pool: &Pool, email: &str, address: &str) -> sqlx::Result<Option<Account>> {
     db::retrying(pool, || {
         sqlx::query_as(ACCOUNT)
@@ -56,17 +56,17 @@ pub async fn find(pool: &Pool, email: &str, address: &str) -> sqlx::Result<Optio
     .await
 }
 
-/// Whether anybody may make an account.
+/// Whether sign-up is open to everyone.
 pub async fn sign_up_is_open(pool: &Pool) -> sqlx::Result<bool> {
     sqlx::query_scalar("select devart_private.sign_up_is_open()")
         .fetch_one(OneTrip::Alone(pool))
         .await
 }
 
-/// The account that a session is for.
+/// Returns the account of a session.
 ///
 /// # Errors
-/// 403 when session or account are gone.
+/// 403 when the session or the account no longer exists.
 pub async fn signed_in(pool: &Pool, user: Uuid, session: Option<Uuid>) -> ApiResult<User> {
     let answer: Value = sqlx::query_scalar("select devart_private.signed_in_user($1, $2)")
         .bind(user)
@@ -76,11 +76,11 @@ pub async fn signed_in(pool: &Pool, user: Uuid, session: Option<Uuid>) -> ApiRes
     granted(answer)
 }
 
-/// Changes an account, and gives it as it is then. The link of a letter that follows leads to
-/// `place`; without one none is mailed.
+/// Changes an account and returns its new state. `place` is the redirect URL for any resulting
+/// email. Without it, no email is sent.
 ///
 /// # Errors
-/// 400 when the password has to be given, 403 when session or account are gone.
+/// 400 when the current password is required, 403 when the session or the account no longer exists.
 pub async fn change(
     pool: &Pool,
     (user, session): (Uuid, Option<Uuid>),

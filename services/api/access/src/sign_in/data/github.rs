@@ -1,4 +1,4 @@
-//! The way to GitHub and back.
+//! The stored state of a sign-in with GitHub.
 
 use devart_api_base::error::{ApiError, ApiResult};
 use devart_kit::db::{OneTrip, Pool};
@@ -7,14 +7,14 @@ use sqlx::FromRow;
 
 use crate::sign_in::account::Visitor;
 
-/// What a browser wanted when it left.
+/// The parameters with which a browser started a sign-in.
 #[derive(FromRow)]
 pub struct Trip {
     pub redirect_to: String,
     pub code_challenge: String,
 }
 
-/// Notes that the browser which keeps `browser` leaves.
+/// Records the start of a sign-in. `browser` is the secret in the browser's cookie.
 pub async fn leave(pool: &Pool, state: &Secret, browser: &Secret, trip: &Trip) -> sqlx::Result<()> {
     sqlx::query("select devart_private.leave_for_github($1, $2, $3, $4)")
         .bind(&state.sha256()[..])
@@ -26,7 +26,8 @@ pub async fn leave(pool: &Pool, state: &Secret, browser: &Secret, trip: &Trip) -
     Ok(())
 }
 
-/// What a browser wanted that comes back; none for another one, a second time, or too late.
+/// Consumes a started sign-in and returns its parameters. Returns `None` if it belongs to another
+/// browser, was already used, or has expired.
 pub async fn come_back(
     pool: &Pool,
     state: &Secret,
@@ -41,10 +42,10 @@ pub async fn come_back(
     .await
 }
 
-/// Notes `code` for the page of this person.
+/// Stores `code`, which the user's page exchanges for a session.
 ///
 /// # Errors
-/// 422 when the person may have no account, or GitHub knows no address.
+/// 422 when the user may not create an account, or GitHub has no verified email address.
 pub async fn sign_in(
     pool: &Pool,
     visitor: &Visitor,

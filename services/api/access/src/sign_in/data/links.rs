@@ -1,4 +1,4 @@
-//! Mailed links, and codes that are exchanged for a session.
+//! Email links, and codes that are exchanged for a session.
 
 use devart_api_base::error::ApiResult;
 use devart_kit::db::{OneTrip, Pool};
@@ -14,7 +14,7 @@ use super::granted;
 use super::sessions::Session;
 use crate::sign_in::model::UserMetadata;
 
-/// An account that somebody wants to make.
+/// A sign-up request.
 pub struct NewUser {
     pub id: Uuid,
     pub email: String,
@@ -23,27 +23,27 @@ pub struct NewUser {
     pub code_challenge: Option<String>,
 }
 
-/// A link that is still good.
+/// A valid link that was opened.
 #[derive(Deserialize)]
 pub struct OpenedLink {
-    /// What it is for, as clients of Supabase Auth call it.
+    /// The link's type, by its name in Supabase Auth.
     pub purpose: String,
-    /// Whether the page gets a code, else the link's own token.
+    /// Whether the page receives a code. Otherwise it receives the link's own token.
     pub has_code: bool,
 }
 
-/// A letter that is to be mailed now.
+/// An email that is due to be sent.
 #[derive(Deserialize)]
 pub struct DueLetter {
-    /// Its name.
+    /// The name of its template.
     pub letter: String,
     pub email: String,
-    /// Where its link leads in the end.
+    /// The URL to which its link redirects.
     pub place: String,
 }
 
-/// Has a letter mailed that is about no more than an address: `recovery` or `invite`. Its link
-/// leads to `place` in the end. Called as the login role.
+/// Queues an email that needs only an address: `recovery` or `invite`. Its link redirects to
+/// `place`. Runs as the login role.
 pub async fn post_letter(
     db: impl PgExecutor<'_>,
     letter: &str,
@@ -61,7 +61,7 @@ pub async fn post_letter(
     Ok(())
 }
 
-/// Notes that somebody wants an account, and has the letter mailed that follows.
+/// Stores a sign-up request and queues its email.
 pub async fn ask_for_sign_up(pool: &Pool, user: &NewUser, place: &Url) -> sqlx::Result<()> {
     sqlx::query("select devart_private.ask_for_sign_up($1, $2, $3, $4, $5, $6)")
         .bind(user.id)
@@ -75,8 +75,8 @@ pub async fn ask_for_sign_up(pool: &Pool, user: &NewUser, place: &Url) -> sqlx::
     Ok(())
 }
 
-/// What a letter of the outbox says, with a link that has this token; none when there is nothing to
-/// say any more.
+/// Prepares an email of the outbox, and stores the hash of its link's token. Returns `None` if the
+/// email is obsolete.
 pub async fn write_letter(pool: &Pool, id: i64, token: &Secret) -> sqlx::Result<Option<DueLetter>> {
     let letter: Option<Json<DueLetter>> =
         sqlx::query_scalar("select devart_private.write_letter($1, $2)")
@@ -87,10 +87,10 @@ pub async fn write_letter(pool: &Pool, id: i64, token: &Secret) -> sqlx::Result<
     Ok(letter.map(|Json(letter)| letter))
 }
 
-/// What a link is for; notes `code` for the page that it leads to.
+/// Returns a link's type, and stores `code` for the page to which it redirects.
 ///
 /// # Errors
-/// 403 when it was used or is too old.
+/// 403 when the link was used or has expired.
 pub async fn open(pool: &Pool, token: &Secret, code: &Secret) -> ApiResult<OpenedLink> {
     let answer: Value = sqlx::query_scalar("select devart_private.open_link($1, $2)")
         .bind(&token.sha256()[..])
@@ -100,11 +100,11 @@ pub async fn open(pool: &Pool, token: &Secret, code: &Secret) -> ApiResult<Opene
     granted(answer)
 }
 
-/// Signs in with the token of a link; `refresh` is for the session. The link of a further letter
-/// leads to `place`; without one none is mailed.
+/// Signs in with a link's token. `refresh` becomes the session's refresh token. `place` is the
+/// redirect URL for any follow-up email. Without it, no email is sent.
 ///
 /// # Errors
-/// 403 when it is no such link, was used or is too old.
+/// 403 when the link is unknown, was used or has expired.
 pub async fn use_token(
     pool: &Pool,
     token: &Secret,
@@ -127,10 +127,10 @@ pub async fn use_token(
     granted(answer)
 }
 
-/// Signs in with a code; `refresh` is for the session.
+/// Signs in with a code. `refresh` becomes the session's refresh token.
 ///
 /// # Errors
-/// 404, 422 or 400 when it is unknown, too old, or another browser's.
+/// 404 when the code is unknown, 422 when it has expired, 400 when it belongs to another browser.
 pub async fn use_code(
     pool: &Pool,
     code: &Secret,

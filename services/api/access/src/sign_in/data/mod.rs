@@ -1,5 +1,5 @@
-//! What the embedded issuer asks the database. Called as the login role: who comes with a password,
-//! a link or a code is nobody yet.
+//! The embedded issuer's queries. They run as the login role, because a client that presents a
+//! password, a link or a code is not authenticated yet.
 
 pub mod accounts;
 pub mod devices;
@@ -12,8 +12,8 @@ use devart_api_base::error::{ApiError, ApiResult};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-/// Reads an answer: what was asked for, or why not. A refusal is no error of the database, which
-/// would take back what was decided with it.
+/// Parses a function's result, or converts its refusal to an error. Refusals are returned instead
+/// of raised, because an exception would roll back the changes made with them.
 fn granted<T: DeserializeOwned>(answer: Value) -> ApiResult<T> {
     if let Some(code) = answer["refused"].as_str() {
         return Err(ApiError::sign_in(code));

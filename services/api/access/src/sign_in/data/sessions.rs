@@ -1,4 +1,4 @@
-//! Sessions: how they begin, go on and end.
+//! Creates, refreshes and ends sessions.
 
 use devart_api_base::error::{ApiError, ApiResult};
 use devart_kit::db::{OneTrip, Pool};
@@ -10,25 +10,24 @@ use uuid::Uuid;
 use super::granted;
 use crate::sign_in::account::User;
 
-/// A session that somebody has begun or goes on with.
+/// A new or refreshed session.
 #[derive(Deserialize)]
 pub struct Session {
     pub session_id: Uuid,
-    /// How the person signed in.
+    /// How the user signed in.
     pub method: String,
     /// Seconds since 1970.
     pub signed_in_at: i64,
     pub user: User,
-    /// The refresh tokens that came after the one that was presented, each sealed with the one
-    /// before.
+    /// The successors of the presented refresh token, each encrypted with its predecessor.
     #[serde(default)]
     sealed: Vec<String>,
 }
 
-/// Begins a session after the password was found to belong to `encrypted_password`.
+/// Creates a session after the password was verified against `encrypted_password`.
 ///
 /// # Errors
-/// 400 when that is not the account's any more.
+/// 400 when the account's password has changed since.
 pub async fn begin(
     pool: &Pool,
     user_id: Uuid,
@@ -47,10 +46,10 @@ pub async fn begin(
     granted(answer)
 }
 
-/// Goes on with the session of a refresh token; gives the one to use from now on.
+/// Refreshes a session, and returns it with its next refresh token.
 ///
 /// # Errors
-/// 400 when the token is worth nothing (any more).
+/// 400 when the token is unknown, reused or expired.
 pub async fn refresh(pool: &Pool, token: &Secret) -> ApiResult<(Session, Secret)> {
     let next = Secret::random();
     let answer: Value = sqlx::query_scalar("select devart_private.refresh_session($1, $2, $3)")
@@ -68,7 +67,7 @@ pub async fn refresh(pool: &Pool, token: &Secret) -> ApiResult<(Session, Secret)
     Ok((session, newest.ok_or_else(ApiError::internal)?))
 }
 
-/// Ends sessions of a person; `scope` as in the database.
+/// Ends a user's sessions. `scope` is `global`, `local` or `others`.
 pub async fn end(
     pool: &Pool,
     user_id: Uuid,

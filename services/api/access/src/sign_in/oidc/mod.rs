@@ -159,7 +159,8 @@ impl Oidc {
         let verified = token
             .claims(&verifier, &nonce_of(browser))
             .map_err(failure::verification)?;
-        // A token of another application can list devart as an audience. The crate does not check that.
+        // A token of another application can list devart as an audience. The crate does not check
+        // that.
         if verified.audiences().len() > 1
             && verified
                 .authorized_party()

@@ -1,4 +1,4 @@
-//! Where mailed links lead to in an installation that has neither the console nor a site of its own.
+//! The landing page for email links, if an installation has neither the console nor its own site.
 
 use axum::response::Html;
 use devart_api_base::openapi::Problems;

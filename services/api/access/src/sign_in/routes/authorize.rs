@@ -1,4 +1,4 @@
-//! Leaving for GitHub or the identity provider to sign in.
+//! Redirects to GitHub or the identity provider to sign in.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Coming back from GitHub or the identity provider.
+//! The callbacks from GitHub and the identity provider.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -113,7 +113,7 @@ async fn come_back(
     Ok(redirect(&place, provider, trip_state.as_ref()))
 }
 
-/// The code for the page of whoever came back.
+/// Completes a GitHub sign-in, and returns the code that the page exchanges for a session.
 async fn sign_in_by_github(
     state: &AppState,
     providers: &IdentityProviders,

@@ -1,5 +1,5 @@
-//! The embedded issuer: signing in where there is no Supabase Auth, in its shape, so that its clients
-//! work. With SUPABASE_URL all of it is 404, and says where to go.
+//! The embedded issuer's endpoints, which are compatible with the clients of Supabase Auth. With
+//! SUPABASE_URL, they all return a 404 that refers to it.
 
 mod account_page;
 mod authorize;
@@ -50,7 +50,7 @@ pub fn router(providers: IdentityProviders) -> OpenApiRouter<AppState> {
         .layer(from_fn(supabase_refusals::speak_as_supabase))
 }
 
-/// What is served in place of it where Supabase Auth issues the sessions.
+/// The router that replaces these endpoints when Supabase Auth issues the sessions.
 pub fn elsewhere() -> OpenApiRouter<AppState> {
     OpenApiRouter::new()
         .route("/auth/v1/{*path}", any(issued_elsewhere))
@@ -61,7 +61,7 @@ async fn issued_elsewhere() -> ApiError {
     ApiError::issued_elsewhere()
 }
 
-/// What a client is given for a session.
+/// Builds the response for a session, with a new access token.
 fn answer(state: &AppState, session: Session, refresh: &Secret) -> ApiResult<SessionAnswer> {
     let method = json!([{"method": session.method, "timestamp": session.signed_in_at}]);
     let claims = [
@@ -95,12 +95,12 @@ async fn require_passwords(state: &AppState) -> ApiResult<()> {
     }
 }
 
-/// A member that this request cannot do without.
+/// Returns a required member, or 422 if it is missing.
 fn required<T>(value: Option<T>, name: &str) -> ApiResult<T> {
     value.ok_or_else(|| ApiError::invalid(name, format!("{name} must be given")))
 }
 
-/// A secret that somebody presents.
+/// Parses a secret from a client. A malformed one gets the error code `unknown`.
 fn presented(text: &SecretString, unknown: &str) -> ApiResult<Secret> {
     Secret::parse(text.expose_secret()).ok_or_else(|| ApiError::sign_in(unknown))
 }

@@ -1,4 +1,4 @@
-//! A new password for somebody who has lost the old one.
+//! Password recovery.
 
 use axum::Json;
 use axum::extract::{Extension, State};
@@ -48,13 +48,13 @@ async fn recover(
     let attempts = &state.limits.mails_to;
     let counted = attempts.count(&email, from);
     counted.map_err(|wait| ApiError::sign_in("over_email_send_rate_limit").after(wait))?;
-    // What strangers have asked for too often is dropped and not refused: only the owner's addresses
-    // would be told otherwise.
+    // Over the shared limit for unknown addresses, a request is dropped silently. An error would
+    // reveal which addresses are known to the account.
     let is_known = account.as_ref().is_some_and(|it| it.is_known_address);
     let is_wanted = is_known || attempts.count_stranger(&email).is_ok();
     let place = issuer.place_of_letter(query.redirect_to.as_deref());
     if let Some(place) = place.filter(|_| is_wanted) {
-        // Whether there is an account is asked when the letter is mailed.
+        // Whether the account exists is checked only when the email is sent.
         let (pool, challenge) = (&state.pools.people, code_challenge.as_deref());
         links::post_letter(OneTrip::Alone(pool), "recovery", &email, &place, challenge).await?;
     }

@@ -1,4 +1,4 @@
-//! What a login page has to offer.
+//! The sign-in methods that a login page should offer.
 
 use std::sync::Arc;
 

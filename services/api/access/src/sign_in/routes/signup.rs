@@ -1,4 +1,4 @@
-//! New accounts, where anybody may make one.
+//! Sign-up, for installations that allow it.
 
 use axum::Json;
 use axum::extract::{Extension, State};
@@ -69,7 +69,7 @@ async fn signup(
     Ok(Json(answer))
 }
 
-/// An account as it will be.
+/// The account as it is reported before its email address is confirmed.
 fn unconfirmed(user: &NewUser) -> ApiResult<User> {
     let now = OffsetDateTime::now_utc().format(&Rfc3339);
     let now = now.map_err(|_| ApiError::internal())?;

@@ -1,5 +1,4 @@
-//! Refusals as clients of Supabase Auth read them: our problem document with the members that they
-//! look at.
+//! Adds the members that Supabase Auth's clients read to problem documents.
 
 use axum::body::{Body, to_bytes};
 use axum::extract::Request;
@@ -17,7 +16,7 @@ const API_VERSION: (HeaderName, HeaderValue) = (
 /// Problem documents are short.
 const LONGEST: usize = 64 * 1024;
 
-/// Middleware: names the version of the protocol, and completes refusals.
+/// Middleware: adds the protocol version header, and Supabase's members to errors.
 pub async fn speak_as_supabase(request: Request, next: Next) -> Response {
     let mut response = next.run(request).await;
     let (name, version) = API_VERSION;

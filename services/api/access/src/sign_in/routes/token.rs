@@ -1,5 +1,5 @@
-//! Getting a session: with a password, with the refresh token of the last one, or with a code that a
-//! mailed link or GitHub brought.
+//! Issues a session for a password, a refresh token, or a code from an email link or another
+//! sign-in.
 
 use axum::Json;
 use axum::extract::{Extension, State};
@@ -66,7 +66,7 @@ async fn by_password(
     let email = required(request.email, "email")?;
     let given = required(request.password, "password")?;
     state.limits.count_login(from)?;
-    // In the one form in which it is looked up and counted.
+    // Normalize the address for the lookup and the rate limit.
     let email = mail::address(&email).ok_or_else(|| ApiError::sign_in("invalid_credentials"))?;
     let address = from.to_string();
     let account = accounts::find(&state.pools.people, &email, &address).await?;
@@ -78,7 +78,7 @@ async fn by_password(
     let hash = account
         .as_ref()
         .and_then(|it| it.encrypted_password.clone());
-    // Also without an account, so that the time taken does not tell whether there is one.
+    // Runs even without an account, so that timing does not reveal whether one exists.
     let matches = password::matches(given, hash.clone(), applicant).await?;
     let account = account.filter(|_| matches);
     let account = account.ok_or_else(|| ApiError::sign_in("invalid_credentials"))?;

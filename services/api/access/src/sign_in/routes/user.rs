@@ -1,4 +1,4 @@
-//! One's own account.
+//! The caller's own account.
 
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -70,7 +70,7 @@ async fn put(
     Ok(Json(user))
 }
 
-/// The address that somebody wants in place of theirs, if it is another one.
+/// Returns the requested email address, normalized, if it differs from the current one.
 fn another_address(wanted: Option<&str>, current: &str) -> ApiResult<Option<String>> {
     let Some(wanted) = wanted else {
         return Ok(None);
@@ -80,7 +80,7 @@ fn another_address(wanted: Option<&str>, current: &str) -> ApiResult<Option<Stri
     Ok(Some(wanted).filter(|email| email != current))
 }
 
-/// The password that an account has now.
+/// The current password of an account.
 struct Current {
     account: Option<Account>,
     owner: Applicant,
@@ -102,7 +102,7 @@ impl Current {
         })
     }
 
-    /// Whether it was given, to prove who asks. A wrong one is refused.
+    /// Whether the caller supplied the current password. A wrong one is an error.
     async fn is_given(&self, state: &AppState, given: Option<SecretString>) -> ApiResult<bool> {
         let Some(given) = given else {
             return Ok(false);
@@ -113,7 +113,7 @@ impl Current {
         }
     }
 
-    /// What is stored of a new one, which must be another one.
+    /// Hashes the new password, which must differ from the current one.
     async fn replaced_by(
         &self,
         state: &AppState,
@@ -128,8 +128,8 @@ impl Current {
         password::hash(new, self.owner).await.map(Some)
     }
 
-    /// Whether this is it. Whoever has taken a session must not find out by trying, so each wrong one
-    /// counts as in a login.
+    /// Whether `given` is the current password. Wrong ones count against the login limit, so that a
+    /// stolen session cannot be used to guess it.
     async fn is(&self, state: &AppState, given: SecretString) -> ApiResult<bool> {
         let Some(account) = &self.account else {
             return Ok(false);
@@ -147,7 +147,8 @@ impl Current {
     }
 }
 
-/// One account has few mails sent, from wherever it is used; and all together few to one receiver.
+/// Counts an email against two limits: the account's, across all IP addresses, and the recipient's,
+/// across all accounts.
 fn count_mail(state: &AppState, account: &str, receiver: &str) -> ApiResult<()> {
     const ANYWHERE: IpAddr = IpAddr::V4(Ipv4Addr::UNSPECIFIED);
     let attempts = &state.limits.mails_to;

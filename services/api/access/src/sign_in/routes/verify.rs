@@ -1,4 +1,4 @@
-//! Mailed links: opened by a browser, or used by their token.
+//! Verifies email links, which are opened in a browser or redeemed by their token.
 
 use axum::Json;
 use axum::extract::{Extension, State};

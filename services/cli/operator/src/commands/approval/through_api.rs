@@ -68,7 +68,7 @@ pub(super) async fn decide(
     Ok(())
 }
 
-/// The inbox says why a user may not vote; the refusal itself does not.
+/// Adds the reason why the user may not vote, which the inbox has but the 403 does not.
 async fn explain(remote: &Remote, id: Uuid, error: Error) -> Error {
     let is_forbidden = error
         .downcast_ref::<Refusal>()

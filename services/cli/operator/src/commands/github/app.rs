@@ -1,4 +1,4 @@
-//! A new App at GitHub: its manifest, and the address at which GitHub has it filled in.
+//! Sets up a new GitHub App: its manifest, and a link to GitHub's prefilled form.
 
 use anyhow::{Context, Result, ensure};
 use clap::Args;
@@ -8,7 +8,7 @@ use url::{Host, Url};
 
 use crate::commands::user::setting;
 
-/// What the bridge needs: events, and the least permissions.
+/// The events and the minimal permissions that the bridge needs.
 const MANIFEST: &str = include_str!("../../../../../github/app-manifest.json");
 
 /// Where the App is to be.
@@ -28,7 +28,7 @@ pub struct AppManifest {
     json: bool,
 }
 
-/// Tells how to make the App.
+/// Prints the steps for creating the App.
 pub fn show(it: &AppManifest) -> Result<()> {
     let manifest = manifest(&public_address(it.url.as_ref())?, it.name.as_deref())?;
     if it.json {
@@ -92,14 +92,13 @@ fn manifest(address: &str, name: Option<&str>) -> Result<Value> {
     Ok(manifest)
 }
 
-/// Where people look at what an API of GitHub tells: that of an Enterprise Server is below its
-/// pages.
+/// The URL of GitHub's website for an API URL. An Enterprise Server has its API below `/api/v3`.
 fn pages(api: Option<&str>) -> String {
     let server = api.and_then(|api| api.trim_end_matches('/').strip_suffix("/api/v3"));
     server.unwrap_or("https://github.com").to_owned()
 }
 
-/// The form for a new App with all that the manifest says.
+/// The URL of the form for a new App, prefilled from the manifest.
 fn form(manifest: &Value, pages: &str, organization: Option<&str>) -> Result<Url> {
     let mut form = match organization {
         Some(name) => Url::parse(&format!("{pages}/organizations/{name}/settings/apps/new")),
@@ -134,7 +133,7 @@ fn app_name(text: &str) -> Result<String, String> {
     }
 }
 
-/// As GitHub names organizations.
+/// Validates the name of a GitHub organization.
 fn organization(text: &str) -> Result<String, String> {
     let is_name = |letter: char| letter.is_ascii_alphanumeric() || letter == '-';
     match !text.is_empty() && text.chars().all(is_name) {

@@ -110,8 +110,9 @@ impl Store for PgConnection {
         Ok((is_new, is_changed))
     }
 
-    /// Deletes the collection's documents that have none of these sources. Each is deleted by itself,
-    /// since it waits for bridges that are storing its vectors, which may wait for those of another.
+    /// Deletes the collection's documents that have none of these sources. Each is deleted in its
+    /// own transaction, to avoid a deadlock with bridges that are storing vectors of several
+    /// documents.
     async fn remove_others(&mut self, name: &str, sources: &[String]) -> Result<u64> {
         let documents: Vec<(Uuid, bool)> = sqlx::query_as(
             "select k.id, not k.metadata ? 'part' from devart.knowledge_base k

@@ -1,6 +1,7 @@
 //! `devart knowledge import`: keeps a collection of documents equal to a folder.
 //!
-//! A document's source is `COLLECTION/PATH`; the later parts of a long one add `#2`, `#3` and so on.
+//! A document's source is `COLLECTION/PATH`; the later parts of a long one add `#2`, `#3` and so
+//! on.
 
 use std::path::Path;
 
@@ -12,14 +13,14 @@ use super::Import;
 use super::collection::{Collection, Store, folder_id};
 use crate::documents;
 
-/// What an import did, in files.
+/// The result of an import, as numbers of files.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Imported {
     pub new: usize,
     pub changed: usize,
     pub unchanged: usize,
     pub removed: u64,
-    /// Each as its path and the reason.
+    /// The path of each skipped file, with the reason.
     pub skipped: Vec<String>,
 }
 

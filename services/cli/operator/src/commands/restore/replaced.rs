@@ -1,7 +1,7 @@
-//! What the replaced database knows and the backup does not: revocations and erasures.
+//! Carries over the revocations and erasures that the replaced database has and the backup lacks.
 //!
-//! It may belong to another installation, so a missing row proves nothing. It may also be damaged,
-//! which must not prevent the restore.
+//! That database may belong to another installation, so a missing row proves nothing. It may also
+//! be damaged, which must not prevent the restore.
 
 use anyhow::Result;
 use sqlx::{AssertSqlSafe, PgConnection};

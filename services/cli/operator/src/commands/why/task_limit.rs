@@ -57,7 +57,7 @@ async fn in_database() -> Result<Vec<AtLimit>> {
 
 async fn through_api(remote: &Remote) -> Result<Vec<AtLimit>> {
     let setting = remote.get("/api/settings/max_tasks_in_hand").await?;
-    // Also `2.0` is a valid value.
+    // Read as a float, because `2.0` is a valid value too.
     let Some(limit) = setting["value"].as_f64().map(|limit| limit as i64) else {
         return Ok(Vec::new());
     };

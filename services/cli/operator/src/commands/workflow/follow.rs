@@ -1,4 +1,4 @@
-//! A run as a tree: what became of each template, how long it took and what it cost.
+//! Prints a run as a tree, with the status, duration and cost of each task template.
 
 use std::io::IsTerminal;
 use std::time::Duration;
@@ -19,7 +19,7 @@ use crate::remote::Remote;
 use crate::table::{decimal, plain};
 
 const BETWEEN_LOOKS: Duration = Duration::from_millis(500);
-/// With what follows them, all but the reason fits into 80.
+/// With names of this width, everything except the reason fits into 80 columns.
 const NAME_COLUMNS: usize = 35;
 
 #[derive(FromRow)]
@@ -45,16 +45,16 @@ struct Template {
     cost_usd: Decimal,
 }
 
-/// A line of the tree: what it is about, and how that stands.
+/// A line of the tree: a name and its state.
 struct Line {
     name: String,
     state: String,
 }
 
-/// Prints a run; with `follow` until it has ended, on a terminal over what was printed before.
+/// Prints a run. With `follow`, waits until it ends, redrawing in place on a terminal.
 ///
 /// # Errors
-/// There is no such run; with `follow` also when it has not ended well.
+/// When the run does not exist or, with `follow`, does not succeed.
 pub async fn show(db: &mut PgConnection, run_id: Uuid, follow: bool) -> Result<()> {
     draw(async || look(db, run_id).await, follow).await
 }
@@ -85,7 +85,7 @@ async fn draw(mut look: impl AsyncFnMut() -> Result<(Run, Vec<Line>)>, follow: b
             );
             return Ok(());
         }
-        // Elsewhere than on a terminal only the end is worth its lines.
+        // Without a terminal, only the final state is printed.
         if is_terminal {
             let now = frame(&lines, columns, rows);
             output::print(&(back_over(&before, columns) + &now));
@@ -95,14 +95,15 @@ async fn draw(mut look: impl AsyncFnMut() -> Result<(Run, Vec<Line>)>, follow: b
     }
 }
 
-/// Columns and rows of the terminal, or what one has that does not say it.
+/// The terminal's columns and rows, or 80 by 24 if they are unknown.
 fn size() -> (usize, usize) {
     let size = tcgetwinsize(std::io::stdout()).ok();
     size.filter(|it| it.ws_col > 0 && it.ws_row > 0)
         .map_or((80, 24), |it| (it.ws_col.into(), it.ws_row.into()))
 }
 
-/// As many lines as a terminal has room for, none of which it wraps. The cursor stands below them.
+/// Renders as many lines as fit on the terminal, truncated so that none wraps. The cursor ends up
+/// below them.
 fn frame(lines: &[Line], columns: usize, rows: usize) -> String {
     let room = rows.saturating_sub(1).max(1);
     let count = match lines.len() > room {
@@ -122,7 +123,8 @@ fn frame(lines: &[Line], columns: usize, rows: usize) -> String {
     shown.join("\n") + "\n"
 }
 
-/// Clears what was printed before. A terminal that has become narrower since has wrapped it.
+/// The escape sequence that clears the previous frame, whose lines have wrapped if the terminal has
+/// become narrower.
 fn back_over(before: &str, columns: usize) -> String {
     let rows = before
         .lines()
@@ -133,7 +135,7 @@ fn back_over(before: &str, columns: usize) -> String {
     }
 }
 
-/// The beginning of a text, as far as it fits into so many columns.
+/// Truncates a text to a display width of `columns`.
 fn cut(text: &str, columns: usize) -> &str {
     let ends = text
         .char_indices()
@@ -151,7 +153,7 @@ impl Line {
         line.trim_end().to_owned()
     }
 
-    /// The same for so many columns. A long name does not push away how it stands.
+    /// Renders the line within `columns`. A long name is truncated so that the state stays visible.
     fn within(&self, columns: usize) -> String {
         let short = Line {
             name: cut(&self.name, NAME_COLUMNS).to_owned(),
