@@ -1,5 +1,5 @@
--- What must be there before the first file: the record of files, and where Supabase Auth keeps the
--- accounts, what devart_owner may see of them. Run at each migrate.
+-- Runs in every migration, before the first file. Creates the record of applied files and, if
+-- Supabase Auth manages the accounts, lets devart_owner read some of their columns.
 
 create schema if not exists devart_private;
 create table if not exists devart_private.migrations (
@@ -22,13 +22,13 @@ begin
     if to_regrole('devart_owner') is null then
         create role devart_owner nologin;
     end if;
-    -- 0003_identity.sql makes the table where it is missing, and must be able to where it is not;
-    -- privileges/ownership.sql takes this right back.
+    -- 0003_identity.sql runs "create table if not exists", which needs CREATE even if the table
+    -- exists. privileges/ownership.sql revokes it afterwards.
     grant usage, create on schema auth to devart_owner;
-    -- No passwords and no tokens.
+    -- Excludes passwords and tokens.
     grant select (id, email, email_confirmed_at, last_sign_in_at), references (id) on auth.users
         to devart_owner;
-    -- Row level security is on there, and hides each row from whom no policy names.
+    -- auth.users has row level security, which hides all rows from a role without a policy.
     create policy devart_sees_accounts on auth.users for select to devart_owner using (true);
 end
 $$;

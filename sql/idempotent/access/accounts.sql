@@ -1,21 +1,22 @@
--- Accounts of people: who gets a role by itself, and what operators do with accounts.
--- (Signing in: sessions.sql and the files after it.)
+-- User accounts: the role that a new account gets, and the functions that operators manage accounts
+-- with. Sign-in is in sessions.sql and sign_in_links.sql.
 
--- What a newcomer may do whose address was confirmed just now: the role of the invitation, which is
--- used up, or new_user_role for the domains in new_user_domains; null for everybody else.
+-- Returns the role for a user whose email address was just confirmed: the role of their invitation,
+-- which this deletes, or else new_user_role if the domain is in new_user_domains. Otherwise null.
 create or replace function devart_private.role_of_newcomer(p_email text)
 returns devart.app_role language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_role devart.app_role;
-    -- What follows the last @: what comes before it may have one, too.
+    -- Split at the last @, because the local part can contain one too.
     v_domain text := lower(substring(p_email from '[^@]*$'));
 begin
     delete from devart_private.invitations i
     where i.email = lower(p_email) and i.expires_at > now()
     returning i.role into v_role;
     if v_role is null and devart_private.setting('new_user_domains') ? v_domain then
-        -- What was set by hand and is no such role is passed over.
+        -- Ignore a value that is 'admin' or not a role. A direct write to the setting could store
+        -- one.
         select r into v_role from unnest(enum_range(null::devart.app_role)) r
         where r <> 'admin' and to_jsonb(r) = devart_private.setting('new_user_role');
     end if;
@@ -30,8 +31,8 @@ begin
     insert into devart.user_roles (user_id, role)
     select new.id, r from devart_private.role_of_newcomer(new.email) r where r is not null
     on conflict do nothing;
-    -- Of several links that would have made the account, the others open it no more. Who uses one
-    -- at this moment waits for us.
+    -- Invalidate the other links that would have created this account. A transaction that is using
+    -- one of them waits for this one, so skip locked rows.
     delete from devart_private.mailed_links l where l.token_sha256 = any (array(
         select o.token_sha256 from devart_private.mailed_links o
         where o.email = lower(new.email) and o.user_id is null
@@ -40,7 +41,7 @@ begin
 end
 $$;
 
--- Once for each account, when its address is confirmed: a role that was taken away stays away.
+-- Runs once per account, when its address is confirmed, so a revoked role is not granted again.
 create or replace trigger handle_new_user after insert on auth.users
     for each row when (new.email_confirmed_at is not null)
     execute function devart_private.handle_new_user();
@@ -48,7 +49,7 @@ create or replace trigger handle_confirmed_user after update of email_confirmed_
     for each row when (old.email_confirmed_at is null and new.email_confirmed_at is not null)
     execute function devart_private.handle_new_user();
 
--- The account with this address; null when there is none.
+-- Returns the id of the account with this email address, or null.
 create or replace function devart_private.user_of(p_email text)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -56,7 +57,7 @@ set search_path = pg_catalog, pg_temp as $$
     order by u.email = lower(p_email) desc limit 1
 $$;
 
--- Whether devart keeps the accounts, and not Supabase Auth.
+-- Returns true if devart manages the accounts, and false if Supabase Auth does.
 create or replace function devart_private.keeps_accounts()
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -66,8 +67,8 @@ begin
 end
 $$;
 
--- Refuses what changes accounts where Supabase Auth keeps them: it has more to do then than devart
--- knows of, and others may use them, too. Errors: P0002.
+-- Rejects changes to accounts that Supabase Auth manages. It has related state that devart does not
+-- know about, and other applications may use the same accounts. Errors: P0002.
 create or replace function devart_private.require_own_accounts()
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -79,9 +80,9 @@ begin
 end
 $$;
 
--- Waits until nobody else changes an account, or lets somebody in. Accounts are locked before what
--- opens them: sessions, links, codes, keys; and before asking whether somebody may add to these, by
--- a further statement, since the answer may change during the wait.
+-- Locks an account against concurrent changes and sign-ins. Lock the account before its credentials
+-- (sessions, links, codes and keys). Check the permission to add a credential in a later statement,
+-- because the result can change during the wait.
 create or replace function devart_private.lock_user(p_user_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -89,7 +90,7 @@ begin
     if devart_private.keeps_accounts() then
         perform from auth.users u where u.id = p_user_id for no key update;
     else
-        -- All that devart changes of accounts that are Supabase Auth's.
+        -- The role is the only part of a Supabase Auth account that devart changes.
         perform from devart.user_roles r where r.user_id = p_user_id for no key update;
     end if;
 end
@@ -110,8 +111,8 @@ begin
 end
 $$;
 
--- Makes everything worthless that was asked for in the name of an account, or mailed to its
--- address, and not used yet.
+-- Invalidates all unused links and codes that were requested for an account or emailed to its
+-- address.
 create or replace function devart_private.withdraw_links(p_user_id uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -123,8 +124,8 @@ set search_path = pg_catalog, pg_temp as $$
     delete from devart_private.slack_link_codes c where c.user_id = p_user_id;
 $$;
 
--- Gives an account another password (Argon2id in PHC format). Whoever had the old one is out with
--- it: of whatever else opens the account, only p_session_id goes on, and GitHub.
+-- Sets an account's password (Argon2id in PHC format) and revokes any access gained with the old
+-- one. Only the session p_session_id and the linked identities (GitHub, SSO) remain valid.
 create or replace function devart_private.set_password(
     p_user_id uuid, p_encrypted_password text, p_session_id uuid
 )
@@ -132,7 +133,8 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.require_own_accounts();
-    -- First: who signs in with the old password at this moment waits here, or was before us.
+    -- Update first: a concurrent sign-in with the old password either waits for this lock or has
+    -- already created its session, which is ended below.
     update auth.users u set encrypted_password = p_encrypted_password, updated_at = now()
     where u.id = p_user_id;
     perform devart_private.end_sessions(p_user_id, p_session_id, 'others');
@@ -142,8 +144,9 @@ begin
 end
 $$;
 
--- The same by an operator: nothing that opened the account does any more. Whom GitHub knows by its
--- address is linked again. While passwords are off, this one lets an admin in for an hour.
+-- An operator's password reset: also ends all sessions and unlinks all identities. A GitHub user
+-- with the account's address is linked again at the next sign-in. While password sign-in is off, an
+-- admin can use the new password for one hour.
 create or replace function devart_private.replace_password(
     p_user_id uuid, p_encrypted_password text
 )
@@ -160,8 +163,8 @@ begin
 end
 $$;
 
--- Makes an account or changes it: gives it this role and, if there is one, this password (Argon2id
--- in PHC format), which ends its sessions.
+-- Creates or updates an account with this role. If a password is given (Argon2id in PHC format),
+-- sets it, which ends the account's sessions.
 create or replace function devart_private.put_user(
     email text, encrypted_password text, app_role devart.app_role
 )
@@ -181,7 +184,7 @@ begin
     if put_user.encrypted_password is not null then
         perform devart_private.replace_password(v_user_id, put_user.encrypted_password);
     end if;
-    -- Null for a member of another project, whose role in the installation stays as it is.
+    -- app_role is null for a member of another project, whose installation role is unchanged.
     insert into devart.user_roles as r (user_id, role)
     select v_user_id, put_user.app_role where put_user.app_role is not null
     on conflict (user_id) do update set role = excluded.role, from_group = false
@@ -196,9 +199,9 @@ set search_path = pg_catalog, pg_temp as $$
     select devart_private.put_user(email, encrypted_password, 'admin')
 $$;
 
--- Lets somebody come with this role. A second invitation replaces the first, and what others have
--- asked for with this address. token_sha256: of the link that is mailed, null for none (Supabase
--- Auth mails its own).
+-- Invites a user with this role. Replaces an earlier invitation, and any pending sign-up links for
+-- the address. token_sha256 is the hash of the emailed link's token, or null for no link (Supabase
+-- Auth sends its own).
 -- Errors: 23505 there is an account with this address.
 create or replace function devart_private.invite_user(
     email text, app_role devart.app_role, token_sha256 bytea default null
@@ -226,7 +229,7 @@ begin
 end
 $$;
 
--- What an account may do from now on; null: nothing.
+-- Sets an account's role. A null role removes it.
 create or replace function devart_private.give_role(p_user_id uuid, p_role devart.app_role)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -242,8 +245,8 @@ begin
 end
 $$;
 
--- What somebody may do from now on, who has an account or is invited; null: nothing.
--- Errors: P0002 there is neither.
+-- Sets the role of an account or an invitation. A null role removes an account's role.
+-- Errors: P0002 no account or invitation has this address.
 create or replace function devart_private.set_user_role(email text, app_role devart.app_role)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -264,8 +267,8 @@ begin
 end
 $$;
 
--- Removes an account with its sessions, and the invitation to this address. Errors: P0002 there is
--- neither.
+-- Deletes the account with this address, its sessions, and any invitation to the address.
+-- Errors: P0002 no account or invitation has this address.
 create or replace function devart_private.remove_user(email text)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -287,9 +290,9 @@ begin
 end
 $$;
 
--- Everybody with an account or an invitation, by address. (Supabase Auth has accounts without one,
--- which stand here by their id.) id: of the account or the invitation. role: null for who sees
--- nothing. known_at: where else somebody is known who may act for the account.
+-- Lists all accounts and invitations, ordered by email address. A Supabase Auth account without an
+-- address shows its id instead. id is the account's or the invitation's. role is null for a user
+-- without one. known_at lists the linked external identities that can act for the account.
 drop function if exists devart_private.list_users();
 create or replace function devart_private.list_users()
 returns table (
@@ -317,8 +320,8 @@ set search_path = pg_catalog, pg_temp as $$
     order by 2
 $$;
 
--- Gives somebody another password, and ends whatever else opens the account. Errors: P0002 there is
--- none.
+-- Resets a user's password and revokes the account's other credentials.
+-- Errors: P0002 no such account.
 create or replace function devart_private.reset_password(email text, encrypted_password text)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

@@ -1,5 +1,5 @@
--- One trigger writes the audit log, for each table whose changes are management. Hashes of keys are
--- nobody's business there.
+-- The audit log. One trigger function records administrative changes for all audited tables. It
+-- omits key hashes.
 
 -- The project whose admins may read the entry: the row's own or its parent's. Entries about the
 -- installation, and those whose parent is gone, belong to the project "default".
@@ -78,7 +78,7 @@ create or replace trigger invitations_audit after insert or update or delete
 create or replace trigger system_settings_audit after update or delete on devart.system_settings
     for each row execute function devart_private.audit();
 
--- Only what people decide; heartbeats and charges have their own records.
+-- Record only administrative changes. Heartbeats and charges have their own records.
 create or replace trigger agents_audit after insert or delete on devart.agents
     for each row execute function devart_private.audit();
 create or replace trigger agents_update_audit after update of name, capabilities, status
@@ -89,7 +89,7 @@ create or replace trigger agents_update_audit after update of name, capabilities
     )
     execute function devart_private.audit();
 
--- Who has taken note of which failed task, and when.
+-- Records which user acknowledged a failed task, and when.
 create or replace trigger acknowledged_failures_audit after insert or update
     on devart_private.acknowledged_failures
     for each row execute function devart_private.audit();
@@ -126,7 +126,7 @@ create or replace trigger service_prices_audit after insert or update or delete
     on devart.service_prices
     for each row execute function devart_private.audit();
 
--- The budgets that come and go with each task or customer are not recorded.
+-- Budgets that are created and deleted automatically with a task or customer are not recorded.
 create or replace trigger budgets_audit after insert on devart.budgets
     for each row when (not new.with_task and not (new.scope = 'customer' and new.from_default))
     execute function devart_private.audit();

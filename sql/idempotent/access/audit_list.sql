@@ -1,7 +1,7 @@
--- The audit log as admins look through it.
+-- Functions that admins read the audit log with.
 
--- Refuses who may not see what only admins do. (Policies give others no rows; a page says why.)
--- Errors: 42501.
+-- Raises an error unless the caller is an admin or an operator. Policies alone would return no
+-- rows, and the console could not say why. Errors: 42501.
 create or replace function devart_private.require_admin_to_look()
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -12,15 +12,15 @@ begin
 end
 $$;
 
--- Entries of the audit log, the newest first: at most max_rows (1 to 1000), of those before an id.
--- What is null is not asked for.
+-- Returns up to max_rows (1 to 1000) audit log entries with ids below `before`, newest first. A
+-- null filter is ignored.
 -- Errors: 22023 max_rows out of range, 42501.
 create or replace function devart.audit_entries(
     table_name text default null, row_id text default null, actor text default null,
     before bigint default null, max_rows int default 50
 )
 returns setof devart.audit_log language plpgsql stable security definer
--- Planned for what is asked for: each has its index.
+-- Plan each call for its arguments, because each filter has its own index.
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_custom_plan as $$
 declare
     v_project_id uuid := devart.current_project();

@@ -24,8 +24,8 @@ begin
 end
 $$;
 
--- The name of whatever has this id, or null. A deleted resource keeps the name in its last entry.
--- It ignores projects: pass only ids that devart has checked.
+-- Returns the name of the resource with this id, or null. A deleted resource keeps the name in its
+-- last entry. It ignores projects: pass only ids that devart has checked.
 create or replace function devart_private.audit_name_of(p_id text)
 returns text language plpgsql stable strict
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
@@ -56,7 +56,8 @@ begin
 end
 $$;
 
--- Such as "agent triage", or "deleted agent 5f3a9c1e". A user is just an email address.
+-- Returns a label such as "agent triage" or "deleted agent 5f3a9c1e". A user's label is just the
+-- email address.
 create or replace function devart_private.audit_label(p_kind text, p_id text)
 returns text language plpgsql stable strict
 set search_path = pg_catalog, pg_temp as $$
@@ -88,8 +89,9 @@ begin
 end
 $$;
 
--- Who made a change. Sign-in and the scheduler share a database role, and users link their chat
--- accounts through a bridge's role, so the entry's subject tells them apart.
+-- Returns the name of the actor that made a change. Sign-in and the scheduler share a database
+-- role, and users link their chat accounts through a bridge's role, so the entry's subject
+-- distinguishes them.
 create or replace function devart_private.audit_actor_name(p_entry devart.audit_log)
 returns text language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$

@@ -1,7 +1,7 @@
--- Signing in with GitHub: the way there and back, and whose account it is. OpenID Connect uses the
--- same trips.
+-- Sign-in with GitHub: the OAuth redirect and callback, and finding the user's account. OpenID
+-- Connect uses the same redirect state (github_trips).
 
--- Notes that a browser leaves for GitHub. It has ten minutes.
+-- Records that a browser is being redirected to GitHub. The state expires after ten minutes.
 create or replace function devart_private.leave_for_github(
     state_sha256 bytea, browser_sha256 bytea, redirect_to text, code_challenge text
 )
@@ -14,8 +14,8 @@ set search_path = pg_catalog, pg_temp as $$
             now() + interval '10 minutes')
 $$;
 
--- Where a browser that comes back wanted to go; no row unless it is the one that left, in time and
--- for the first time.
+-- Consumes the OAuth state and returns the browser's original destination. Returns no row if the
+-- state is expired, already used, or belongs to another browser.
 create or replace function devart_private.return_from_github(
     state_sha256 bytea, browser_sha256 bytea
 )
@@ -27,9 +27,10 @@ set search_path = pg_catalog, pg_temp as $$
     returning t.redirect_to, t.code_challenge
 $$;
 
--- Notes the code by which the person's page gets a session. The account is the one that this person
--- of GitHub had before, else the one with the address that GitHub has verified, else a new one, if
--- the person is invited or anybody may come. Returns why not, with a code of Supabase Auth.
+-- Stores the code that the user's browser exchanges for a session. Uses the account already linked
+-- to this GitHub user, or else the account with the address that GitHub verified. Otherwise creates
+-- an account, if the user is invited or sign-up is open. Returns a Supabase Auth error code, or
+-- null on success.
 create or replace function devart_private.sign_in_by_github(
     github_id text, email text, profile jsonb, code_sha256 bytea, code_challenge text
 )

@@ -51,7 +51,7 @@ end
 $$;
 
 -- Gives a user the highest role of their groups in each project, and removes the roles of groups
--- that they left. Roles that were granted by hand are not changed. The caller locks the account.
+-- that they left. Roles that were granted manually are not changed. The caller locks the account.
 create or replace function devart_private.apply_groups(p_user_id uuid, p_groups text[])
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$

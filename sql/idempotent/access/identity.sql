@@ -1,20 +1,20 @@
--- What a caller may do. (Accounts of people: accounts.sql.)
--- (Who is calling in the narrow sense, my_user_id and my_agent_id, is native:
--- pg_devart/src/caller.rs.)
+-- The caller's role and permissions. User accounts are in accounts.sql. The caller's identity
+-- (my_user_id, my_agent_id) comes from native functions: pg_devart/src/caller.rs.
 --
--- What policies ask is PL/pgSQL, which keeps its plan: Postgres up to 17 parses and plans the body
--- of a SQL function that it cannot inline in every statement (a quarter of what creating a task
--- took).
+-- Functions that policies call are written in PL/pgSQL, which caches plans. Postgres up to 17
+-- parses and plans the body of a non-inlined SQL function in every statement, which cost a quarter
+-- of the time to create a task.
 
--- The role of the service account that calls, by the key that it shows: no more than the person may
--- do now who gave the key out, lest anybody keeps by a script what was taken from them. With a key
--- from somebody else the account may do again what it could.
+-- Returns the role of the calling service account, capped by the current role of the user who
+-- issued the presented key. The cap stops a demoted user from keeping their access through a
+-- service account. A key from another issuer restores the account's role.
 create or replace function devart_private.role_of_script(p_account_id uuid)
 returns devart.app_role language plpgsql stable strict
 set search_path = pg_catalog, pg_temp as $$
 begin
     return (
-        -- The enum begins with who may do the most; null, of who has no issuer, does not count.
+        -- The enum begins with the highest role. greatest() ignores the null of a key without an
+        -- issuer.
         select greatest(a.role, r.role)
         from devart_private.service_account_keys k
         join devart.service_accounts a on a.id = k.account_id
@@ -25,8 +25,8 @@ begin
 end
 $$;
 
--- The role of the calling user or service account in the current project, or null if it has
--- none. It says what may be read; what may be changed, may_write says.
+-- Returns the role of the calling user or service account in the current project, or null if it has
+-- none. The role decides read access, and may_write decides write access.
 create or replace function devart.get_my_role()
 returns devart.app_role language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -41,9 +41,10 @@ $$;
 -- Replaced by sees_project.
 drop function if exists devart_private.sees_all();
 
--- Whether the caller may change what belongs to an area of work, which takes this role or a higher
--- one: the one predicate behind policies and functions. A service account needs the area among its
--- scopes as well. The area people is no account's scope: whoever names none here asks for people.
+-- Returns whether the caller can make changes in an area that require least_role or higher. Both
+-- policies and functions use this predicate. A service account also needs the area among its
+-- scopes. No service account can have the default area, 'people', so omitting the area admits only
+-- users.
 create or replace function devart.may_write(
     area devart.area default 'people', least_role devart.app_role default 'supervisor'
 )
@@ -52,7 +53,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_account_id uuid;
 begin
-    -- The enum begins with who may do the most.
+    -- The enum begins with the highest role.
     if not coalesce(devart.get_my_role() <= may_write.least_role, false) then
         return false;
     end if;
@@ -68,7 +69,7 @@ begin
 end
 $$;
 
--- Whether a person calls who manages work.
+-- Returns whether the caller is a user with the role supervisor or admin.
 create or replace function devart.is_supervisor()
 returns boolean language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -77,11 +78,12 @@ begin
 end
 $$;
 
--- Their forms without an area, beside which calls would be ambiguous.
+-- Drop the old overloads without an area, which would make calls ambiguous.
 drop function if exists devart_private.require_supervisor();
 drop function if exists devart_private.require_admin();
 
--- Says who may, to a service account also with which scope. Errors: 42501.
+-- Raises an error that names the required role and, for a service account, the required scope.
+-- Errors: 42501.
 create or replace function devart_private.refuse_writing(p_who text, p_area devart.area)
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -104,8 +106,8 @@ begin
 end
 $$;
 
--- Refuses everybody but supervisors, service accounts that have the area and operators
--- (pg_devart/src/caller/kind.rs says who is one). Errors: 42501.
+-- Raises an error unless the caller is a supervisor or admin, a service account with such a role
+-- and this scope, or an operator (defined in pg_devart/src/caller/kind.rs). Errors: 42501.
 create or replace function devart_private.require_supervisor(p_area devart.area default 'people')
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -116,7 +118,7 @@ begin
 end
 $$;
 
--- The same with admins. Errors: 42501.
+-- Like require_supervisor, but requires the admin role. Errors: 42501.
 create or replace function devart_private.require_admin(p_area devart.area default 'people')
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$

@@ -1,7 +1,7 @@
--- Forgets what stood for people and does so no more.
+-- Deletes expired invitations, links, codes, sessions and refresh tokens.
 
--- Ends sessions that have reached their maximum age, and deletes up to p_limit rows of each kind;
--- returns how many in all.
+-- Ends sessions that have reached their maximum age, and deletes up to p_limit rows of each kind.
+-- Returns the total number of rows changed.
 create or replace function devart_private.forget_old_sign_ins(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -33,7 +33,8 @@ begin
                 select o.ctid from devart_private.mailed_links o
                 where o.expires_at < now()
                 limit p_limit for update skip locked)),
-            -- Who comes an hour late is told that it is too late.
+            -- Keep expired codes for an hour, so that a late user gets "expired" instead of "not
+            -- found".
             ('sign_in_codes', array(
                 select o.ctid from devart_private.sign_in_codes o
                 where o.expires_at < now() - interval '1 hour'
@@ -50,7 +51,7 @@ begin
                 select o.ctid from devart_private.device_logins o
                 where o.expires_at < now()
                 limit p_limit for update skip locked)),
-            -- With their refresh tokens. A day is longer than any access token lasts.
+            -- The delete cascades to refresh tokens. No access token lasts longer than a day.
             ('sessions', array(
                 select o.ctid from devart_private.sessions o
                 where o.ended_at < now() - interval '1 day'
@@ -59,7 +60,7 @@ begin
                 select o.ctid from devart_private.sessions o
                 where o.refreshed_at < now() - interval '1 day' - v_idle
                 limit p_limit for update skip locked)),
-            -- Of sessions that go on.
+            -- Used refresh tokens of sessions that are still active.
             ('refresh_tokens', array(
                 select o.ctid from devart_private.refresh_tokens o
                 where o.used_at < now() - interval '30 days'
@@ -68,11 +69,12 @@ begin
                 select o.ctid from devart_private.known_addresses o
                 where o.last_used_at < now() - interval '180 days'
                 limit p_limit for update skip locked)),
-            -- Strangers can have letters written to nobody, and none is of use so late.
+            -- Dead-lettered emails. Unauthenticated callers can trigger emails to invalid
+            -- addresses, and none is useful after 30 days.
             ('outbox', array(
                 select o.ctid from devart_private.outbox o
                 where o.buried_at < now() - interval '30 days' and o.id in (
-                    -- Only the first are looked at: there is no index by time.
+                    -- Check only the oldest rows by id, because buried_at is not indexed by time.
                     select b.id from devart_private.outbox b
                     where b.topic = 'api.letter' and b.buried_at is not null
                     order by b.id limit p_limit)

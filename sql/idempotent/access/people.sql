@@ -1,8 +1,9 @@
--- People, as those see them who supervise, and what admins do about them: the same as operators do
--- on the server (accounts.sql), by the same functions.
+-- Listing users for supervisors, and managing them for admins. These wrap the functions that
+-- operators use on the server (accounts.sql).
 
--- Refuses all but admins, and what would be about themselves: so nobody locks themselves out, and
--- one admin is always left. Errors: 42501, 55000.
+-- Raises an error unless the caller is an installation admin or operator, and p_user_id is not
+-- their own account. Admins therefore cannot lock themselves out, and one admin always remains.
+-- Errors: 42501, 55000.
 create or replace function devart_private.require_admin_of(p_user_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -16,7 +17,7 @@ begin
 end
 $$;
 
--- The address of an account or an invitation. Errors: P0002 there is neither.
+-- Returns the email address of an account or an invitation. Errors: P0002 neither has this id.
 create or replace function devart_private.address_of(p_user_id uuid)
 returns text language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -38,15 +39,17 @@ begin
 end
 $$;
 
--- What somebody has given out and others should replace, as a JSON array (keys_given_out_by).
+-- Returns the keys that a user issued and that should be replaced, as a JSON array (see
+-- keys_given_out_by).
 create or replace function devart_private.keys_to_replace(p_email text)
 returns jsonb language sql
 set search_path = pg_catalog, pg_temp as $$
     select coalesce(jsonb_agg(to_jsonb(k)), '[]') from devart_private.keys_given_out_by(p_email) k
 $$;
 
--- Installation admins see every account and invitation, and the linked identities. A project's
--- admins see its members, and its supervisors see those who supervise. Not for service accounts.
+-- Lists users. Installation admins see every account and invitation, and the linked identities. A
+-- project's admins see its members, and its supervisors see its supervisors and admins. Service
+-- accounts are refused.
 -- Errors: 42501.
 create or replace function devart.users()
 returns table (
@@ -61,19 +64,20 @@ begin
         return query select l.* from devart_private.list_users() l;
         return;
     end if;
-    -- Beginning with roles: Supabase Auth may have the accounts of all customers as well.
+    -- Start from the members, because Supabase Auth may also hold every customer's account.
     return query
     select u.id, coalesce(nullif(u.email::text, ''), u.id::text), r.role, null::timestamptz,
            null::timestamptz, '{}'::text[]
     from devart_private.members_of(devart.current_project()) r
     join auth.users u on u.id = r.user_id
-    -- The enum begins with who may do the most.
+    -- The enum begins with the highest role.
     where r.role <= 'supervisor' or (select devart.get_my_role()) = 'admin'
     order by 2;
 end
 $$;
 
--- Empty where anyone may have an account: with open sign-up, or with Supabase Auth.
+-- Returns up to three admins whom a user without a role can ask for access. Returns none where
+-- anyone can have an account: with open sign-up, or with Supabase Auth.
 create or replace function devart.admins_to_ask()
 returns text[] language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -91,8 +95,8 @@ begin
 end
 $$;
 
--- Lets somebody come with this role, for seven days. Whoever serves people mails the link: an admin
--- who had it could come in somebody else's name, and approve what is their own.
+-- Invites a user with this role, for seven days. The link is emailed and never returned: an admin
+-- who had it could sign in as the invited user and approve their own requests.
 -- Errors: 22023, 23505 there is an account with this address, 42501.
 create or replace function devart.invite_user(email text, role devart.app_role)
 returns table (id uuid, invited_until timestamptz)
@@ -113,8 +117,8 @@ begin
 end
 $$;
 
--- Whoever is an admin no more lets nobody come either: else they could come back by an invitation
--- to another address of theirs.
+-- Withdraws the invitations of a user who loses the admin role. Otherwise they could regain it
+-- through an invitation to a second address.
 create or replace function devart_private.withdraw_invitations()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -135,9 +139,9 @@ create or replace trigger admin_removed after delete on devart.user_roles
     for each row when (old.role = 'admin')
     execute function devart_private.withdraw_invitations();
 
--- What somebody may do from now on, who has an account or is invited; null: nothing. Returns the
--- keys that they have given out.
--- Errors: P0002, 22023 an invitation without a role, 42501, 55000 oneself.
+-- Sets the role of an account or an invitation. A null role removes an account's role. Returns the
+-- keys that the user issued.
+-- Errors: P0002, 22023 an invitation without a role, 42501, 55000 the caller's own account.
 create or replace function devart.set_user_role(user_id uuid, role devart.app_role)
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -146,7 +150,7 @@ declare
 begin
     perform devart_private.require_admin_of(set_user_role.user_id);
     v_email := devart_private.address_of(set_user_role.user_id);
-    -- An invitation to one's own address, too.
+    -- Also reject an invitation to the caller's own address.
     perform devart_private.require_admin_of(devart_private.user_of(v_email));
     if exists (select from auth.users u where u.id = set_user_role.user_id) then
         perform devart_private.give_role(set_user_role.user_id, set_user_role.role);
@@ -160,8 +164,9 @@ begin
 end
 $$;
 
--- Removes an account with its sessions, or an invitation. Returns the keys that they have given
--- out. Errors: P0002 there is neither, or Supabase Auth keeps the accounts, 42501, 55000 oneself.
+-- Deletes an account with its sessions, or an invitation. Returns the keys that the user issued.
+-- Errors: P0002 neither exists, or Supabase Auth manages the accounts, 42501, 55000 the caller's
+-- own account.
 create or replace function devart.remove_user(user_id uuid)
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -172,7 +177,7 @@ begin
     perform devart_private.require_admin_of(remove_user.user_id);
     v_email := devart_private.address_of(remove_user.user_id);
     perform devart_private.require_admin_of(devart_private.user_of(v_email));
-    -- Before: afterwards nobody knows whose they were.
+    -- List the keys first, because deleting the user removes the link to them.
     v_keys := devart_private.keys_to_replace(v_email);
     perform devart_private.remove_user(v_email);
     return v_keys;

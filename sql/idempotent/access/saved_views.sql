@@ -1,6 +1,6 @@
--- Views of lists that people keep for themselves: what a page shows, as its address says it.
+-- Saved views: a user's own named list filters, each stored as a console page and its query string.
 
--- The person who calls, if they have a role. Errors: 42501.
+-- Returns the calling user's id. Errors: 42501 the caller is not a user with a role.
 create or replace function devart_private.person_with_role()
 returns uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -26,8 +26,8 @@ begin
 end
 $$;
 
--- Keeps a view, in place of one of the same page and name. Returns its id.
--- Errors: 23514 a text is too long, 55000 there are a hundred, 42501.
+-- Saves a view, replacing one with the same page and name. Returns its id.
+-- Errors: 23514 a value is too long, 55000 the user already has 100 views, 42501.
 create or replace function devart.save_view(page text, name text, query text)
 returns uuid language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -48,7 +48,7 @@ begin
 end
 $$;
 
--- Forgets a view of the caller's. Whether there was one. Errors: 42501.
+-- Deletes one of the caller's views. Returns whether it existed. Errors: 42501.
 create or replace function devart.delete_view(view_id uuid)
 returns boolean language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

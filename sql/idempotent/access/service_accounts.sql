@@ -1,23 +1,22 @@
--- Service accounts: who scripts are, and their keys. People make them and give their keys out; what
--- one may change, devart.may_write decides (identity.sql).
+-- Service accounts and their keys. Only users create accounts and issue keys. devart.may_write
+-- (identity.sql) decides what an account can change.
 
--- Whether a key counts is asked at each call (pg_devart/src/caller/agent_status.rs), of what
--- sessions
--- keep in memory until it changes. Always: also for what replication brings.
+-- Each call checks its key against a per-backend cache (pg_devart/src/caller/agent_status.rs),
+-- which this trigger invalidates. ENABLE ALWAYS makes it fire for replicated changes too.
 create or replace trigger service_account_keys_forget_cached after insert or update or delete
     on devart_private.service_account_keys
     for each statement execute function devart_private.forget_cached();
 alter table devart_private.service_account_keys
     enable always trigger service_account_keys_forget_cached;
 
--- Refuses who may do less than an account of this role: nobody gives out more than they have.
--- Errors: 42501.
+-- Raises an error if the caller's role is lower than p_role, so that users cannot grant more access
+-- than they have. Errors: 42501.
 create or replace function devart_private.require_role_of_account(p_role devart.app_role)
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.require_supervisor('people');
-    -- The enum begins with who may do the most.
+    -- The enum begins with the highest role.
     if devart_private.is_api_caller() and devart.get_my_role() > p_role then
         raise exception 'only %s may manage a service account with that role', p_role
             using errcode = '42501';
@@ -25,7 +24,7 @@ begin
 end
 $$;
 
--- The account, locked, for who may manage it. Errors: P0002, 42501.
+-- Locks and returns an account, if the caller can manage it. Errors: P0002, 42501.
 create or replace function devart_private.account_to_manage(p_account_id uuid)
 returns devart.service_accounts language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -44,10 +43,11 @@ begin
 end
 $$;
 
--- Makes a key for an account, which the caller has locked, and stores its hash; whoever gets it is
--- behind what the script does from now on. At most two live keys, so that one can be rotated in
--- while the other still works. Returns key_id, api_key (shown this once) and expires_at.
--- Errors: 22023 expires_at is no sensible time, 55000 two live keys already.
+-- Creates a key for an account, which the caller has locked, and stores its hash. Records the
+-- issuer in people_behind_scripts as responsible for the account's actions. An account can have two
+-- active keys, so that one can be rotated in while the other still works. Returns key_id, api_key
+-- (shown only once) and expires_at.
+-- Errors: 22023 invalid expires_at, 55000 the account already has two active keys.
 create or replace function devart_private.issue_service_key(
     p_account_id uuid, p_expires_at timestamptz
 )
@@ -75,7 +75,7 @@ begin
 end
 $$;
 
--- What may be said about an account's live keys: a JSON array of key_id, created_at and expires_at.
+-- Returns an account's active keys as a JSON array of key_id, created_at and expires_at.
 create or replace function devart_private.live_keys_of_account(p_account_id uuid)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -90,7 +90,7 @@ set search_path = pg_catalog, pg_temp as $$
       and coalesce(k.expires_at > now(), true)
 $$;
 
--- The same for who may see accounts; null for others.
+-- Like live_keys_of_account, but returns null unless the caller can read the project.
 create or replace function devart.service_account_keys(account_id uuid)
 returns jsonb language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -121,10 +121,10 @@ set search_path = pg_catalog, pg_temp as $$
     group by a.id
 $$;
 
--- Makes an account for a script, with a role that is not above the caller's. scopes: what it may
--- change as far as its role may; a viewer changes nothing. Returns its row and its first key, which
--- is shown this once. For people who supervise.
--- Errors: 23505 the name is taken, 22023 an argument makes no sense, 42501.
+-- Creates a service account with a role no higher than the caller's. scopes lists the areas that it
+-- can change, within its role, and must be empty for a viewer. Returns its row and its first key,
+-- which is shown only once. The caller must be a user with the role supervisor or admin.
+-- Errors: 23505 the name is taken, 22023 invalid argument, 42501.
 create or replace function devart.create_service_account(
     name text, role devart.app_role, scopes devart.area[] default '{}',
     expires_at timestamptz default null
@@ -163,8 +163,8 @@ begin
 end
 $$;
 
--- Gives an account a further key; the older one works until it is revoked.
--- Errors: P0002, 22023 expires_at, 55000 two live keys already, 42501.
+-- Issues a second key for an account. The older key works until it is revoked.
+-- Errors: P0002, 22023 expires_at, 55000 the account already has two active keys, 42501.
 create or replace function devart.rotate_service_key(
     account_id uuid, expires_at timestamptz default null
 )
@@ -196,7 +196,7 @@ begin
 end
 $$;
 
--- Ends a key at once. Errors: P0002 no such account, or it has no such live key, 42501.
+-- Revokes a key immediately. Errors: P0002 no such account or active key, 42501.
 create or replace function devart.revoke_service_key(account_id uuid, key_id text)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -212,8 +212,8 @@ begin
 end
 $$;
 
--- Ends an account and its keys at once. What it did stays under its id in histories, and its name
--- in the audit log. Errors: P0002, 42501.
+-- Deletes an account and its keys. Histories keep its id, and the audit log keeps its name.
+-- Errors: P0002, 42501.
 create or replace function devart.delete_service_account(account_id uuid)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -223,10 +223,11 @@ begin
 end
 $$;
 
--- The live keys that somebody has given out, by a script of theirs too, and may know: those of
--- scripts open no more than the person may do, those of agents work on. For whoever takes a role
--- away; until the end of the transaction the person gives out no more. holder: the name of the
--- script, agent or application. An application's gateway key keeps working, so it has is_agents.
+-- Lists the active keys that a user may know because they issued them, directly or through a
+-- service account. Used when a role is removed: service account keys are capped by the issuer's
+-- role, but agent keys keep working. Locks the user, who cannot issue more keys until the
+-- transaction ends. holder is the name of the service account, agent or application. is_agents is
+-- true for any key that keeps working, including an application's gateway key.
 create or replace function devart_private.keys_given_out_by(email text)
 returns table (is_agents boolean, holder text, key_id text)
 language plpgsql security definer

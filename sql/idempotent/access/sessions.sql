@@ -1,12 +1,11 @@
--- Sessions of people with the embedded issuer: how they begin, go on and end.
+-- User sessions with the embedded token issuer: starting, refreshing and ending them.
 --
 -- An access token names its session and is refused once that has ended
--- (pg_devart/src/caller/session.rs). A refresh token is used once, for the next one. Only hashes of
--- tokens are here. What a caller is to be told is an answer, never an error: an error would take
--- back what was decided about it. {"refused": code}, with the codes of Supabase Auth, or what was
--- asked for.
+-- (pg_devart/src/caller/session.rs). A refresh token is exchanged once, for the next one. Tokens
+-- are never stored in plain text. A refusal is returned as {"refused": code}, with the codes of
+-- Supabase Auth. Raising an error would roll back the refusal's effects, such as ending a session.
 
--- An account in the form of Supabase Auth.
+-- Returns an account as JSON, in Supabase Auth's format.
 create or replace function devart_private.account_document(p_user_id uuid)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -41,7 +40,7 @@ set search_path = pg_catalog, pg_temp as $$
     from auth.users u, known k where u.id = p_user_id
 $$;
 
--- What a client learns about its session.
+-- Returns the session data that is sent to the client.
 create or replace function devart_private.session_document(p_session_id uuid)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -52,7 +51,7 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.sessions s where s.id = p_session_id
 $$;
 
--- Begins a session for somebody who has proved who they are. p_address: from where.
+-- Starts a session for an authenticated user. p_address is the client's network address.
 create or replace function devart_private.begin_session(
     p_user_id uuid, p_method text, p_refresh_sha256 bytea, p_address text
 )
@@ -79,8 +78,8 @@ begin
 end
 $$;
 
--- The account behind an address of e-mail, to check a password against, and whether it was signed
--- in to from this address before.
+-- Returns the account and password hash for an email address, and whether the user has signed in
+-- from this network address before.
 drop function if exists devart_private.authenticate_password_hash(text);
 create or replace function devart_private.authenticate_password_hash(
     email text, address text default null
@@ -97,8 +96,8 @@ set search_path = pg_catalog, pg_temp as $$
     where u.id = devart_private.user_of(authenticate_password_hash.email)
 $$;
 
--- Begins a session after the password was checked against encrypted_password. If that is the
--- account's no more, whoever knows it must not get in by having been quick.
+-- Starts a session after the API has checked the password against encrypted_password. Refuses if
+-- the password has changed since, so that a sign-in cannot race a password change.
 create or replace function devart_private.sign_in_by_password(
     user_id uuid, encrypted_password text, refresh_sha256 bytea, address text
 )
@@ -134,8 +133,8 @@ begin
 end
 $$;
 
--- The session of a refresh token, locked: two that ask at once come one after the other. refused:
--- why it does not go on.
+-- Locks the session of a refresh token, which serializes concurrent refreshes. Sets refused to an
+-- error code if the session cannot be refreshed.
 create or replace function devart_private.session_to_refresh(
     p_token_sha256 bytea, out session_id uuid, out user_id uuid, out refused text
 )
@@ -165,7 +164,7 @@ begin
 end
 $$;
 
--- Notes the next refresh token of a session, and that the one before it was used.
+-- Stores a session's next refresh token and marks the previous one as used.
 create or replace function devart_private.add_refresh_token(
     p_session_id uuid, p_token_sha256 bytea, p_next_sha256 bytea, p_next_sealed bytea
 )
@@ -181,7 +180,7 @@ begin
 end
 $$;
 
--- The refresh tokens that came after one, each sealed with the one before it: a JSON array.
+-- Returns the successors of a refresh token as a JSON array, each encrypted with its predecessor.
 create or replace function devart_private.sealed_successors(p_token_sha256 bytea)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -196,12 +195,14 @@ set search_path = pg_catalog, pg_temp as $$
     select jsonb_agg(encode(s.sealed, 'hex') order by s.place) from successor s
 $$;
 
--- Replaces a refresh token by the next one, which comes with its hash and sealed with the first.
+-- Replaces a refresh token with the next one. The caller passes the new token's hash, and the new
+-- token encrypted ("sealed") with the old one.
 --
--- Each has one successor, so a session has one token that is good. One that was used already: if
--- its successor was not, the answer was lost, or two tabs asked; the successor is given again
--- (sealed). If it was used less than ten seconds ago, the newest is given, with those on the way to
--- it. Else somebody has it who should not: the session ends, for whoever is right.
+-- Each token has one successor, so a session has one valid token. If the token was already used:
+-- - and its successor was not, the response was lost or two tabs refreshed at once. The sealed
+--   successor is returned again.
+-- - less than ten seconds ago, all of its successors are returned, sealed.
+-- - otherwise, it is presumed stolen, and the session ends for every holder.
 create or replace function devart_private.refresh_session(
     token_sha256 bytea, next_sha256 bytea, next_sealed bytea
 )
@@ -233,7 +234,7 @@ begin
 end
 $$;
 
--- Ends sessions of a person: this one (local), all but this one (others), or all (global).
+-- Ends a user's sessions: this one (local), all but this one (others), or all (global).
 create or replace function devart_private.end_sessions(
     user_id uuid, session_id uuid, scope text
 )
@@ -251,16 +252,16 @@ set search_path = pg_catalog, pg_temp as $$
         order by o.id for no key update))
 $$;
 
--- Backends keep which sessions have ended until another one does. Always: also for what replication
--- brings.
+-- Invalidates the backends' cache of ended sessions. ENABLE ALWAYS makes the trigger fire for
+-- replicated changes too.
 create or replace trigger sessions_forget_cached after update of ended_at
     on devart_private.sessions
     for each row when (old.ended_at is null and new.ended_at is not null)
     execute function devart_private.forget_cached();
 alter table devart_private.sessions enable always trigger sessions_forget_cached;
 
--- Why a person's token is worth nothing to the issuer, with a code of Supabase Auth; null when it
--- is. session_id: null for tokens that were made without a session (devart token).
+-- Returns the Supabase Auth error code for an invalid user token, or null if the token is valid.
+-- p_session_id is null for tokens that were created without a session (devart token).
 create or replace function devart_private.session_problem(p_user_id uuid, p_session_id uuid)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -273,9 +274,10 @@ set search_path = pg_catalog, pg_temp as $$
     end
 $$;
 
--- Locks the account of the person who calls, for what opens doors beside the session: whoever ends
--- sessions or changes roles either finds it, or it is refused here. Comes before any other check.
--- (What my_user_id keeps in memory of sessions may be as old as the wait.)
+-- Locks the calling user's account. Call it before any other check in a function that grants access
+-- outside the session, such as a key or an invitation. A concurrent sign-out or role change then
+-- either sees the new grant or makes this call fail. The session is checked again because
+-- my_user_id's cache can be stale after the wait.
 -- Errors: 28000 the session has ended, 40001 the role has changed since the transaction's snapshot.
 create or replace function devart_private.lock_own_account()
 returns void language plpgsql
@@ -287,7 +289,7 @@ begin
         return;
     end if;
     perform devart_private.lock_user(v_user_id);
-    -- Repeatable read would go on with the role that there was: two admins could end each other.
+    -- Repeatable read would keep seeing the old role, so two admins could demote each other.
     perform from devart.user_roles r where r.user_id = v_user_id for share;
     if devart_private.session_problem(
         v_user_id, (current_setting('request.jwt.claims')::jsonb ->> 'session_id')::uuid
@@ -298,7 +300,7 @@ begin
 end
 $$;
 
--- The account that a token speaks for.
+-- Returns the account of an access token, or a refusal.
 create or replace function devart_private.signed_in_user(user_id uuid, session_id uuid)
 returns jsonb language sql stable security definer
 set search_path = pg_catalog, pg_temp as $$

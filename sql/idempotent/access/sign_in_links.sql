@@ -1,12 +1,12 @@
--- Links that are mailed to people, and codes that a page exchanges for a session.
+-- Emailed links, and the codes that a browser exchanges for a session.
 --
--- Opening a link changes nothing, since programs that look for malware open links, too: the page
--- that it leads to does, with a code that only the browser that asked can use (PKCE), or with the
--- link's own token. Answers are as in sessions.sql.
+-- Opening a link does not consume it, because malware scanners open links too. The target page
+-- consumes it, with a code that only the requesting browser can use (PKCE) or with the link's own
+-- token. Refusals are returned as in sessions.sql.
 --
--- A letter is a row of the outbox from the moment that decides it, and has no secret: the token of
--- its link is made when the API mails it (write_letter). What such a link is for is here before,
--- under a token that nobody has (docs/design/api.md).
+-- An email is written to the outbox in the transaction that causes it, and contains no secret. Its
+-- link's token is generated when the API sends it (write_letter). Until then, the pending action is
+-- stored under a placeholder hash that matches no token (docs/design/api.md).
 
 drop function if exists devart_private.ask_for_sign_up(uuid, text, text, jsonb, bytea, text);
 drop function if exists devart_private.use_link(devart_private.mailed_links, bytea, bytea, text);
@@ -15,9 +15,10 @@ drop function if exists devart_private.change_account(
     uuid, uuid, boolean, text, jsonb, text, bytea);
 drop function if exists devart_private.ask_for_email_change(uuid, text, text, bytea);
 
--- Has the API mail a letter, one of those in services/kit/src/mail/letters. place: where its link
--- leads in the end; null where no letters are mailed. link: under which what it is for is noted.
--- For every address the same is done here: whether it has an account is asked when it is mailed.
+-- Queues an email for the API to send. letter names a template in services/kit/src/mail/letters.
+-- place is the link's final redirect target, or null if email is not configured. link is the id of
+-- the pending action. The work is the same for every address: whether it has an account is checked
+-- only when the email is sent.
 create or replace function devart_private.post_letter(
     letter text, email text, place text, code_challenge text default null, link uuid default null
 )
@@ -35,14 +36,14 @@ begin
 end
 $$;
 
--- What stands for the hash of a token in a link that is noted under this id: no token has it.
+-- Returns the placeholder hash for the pending link with this id. No token has this hash.
 create or replace function devart_private.hash_of_no_token(p_id uuid)
 returns bytea language sql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
     select uuid_send(p_id) || uuid_send(p_id)
 $$;
 
--- Whether anybody may make an account.
+-- Returns whether anyone can create an account.
 create or replace function devart_private.sign_up_is_open()
 returns boolean language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -51,7 +52,7 @@ begin
 end
 $$;
 
--- Notes a link by which the person can choose a new password.
+-- Stores a password recovery link.
 create or replace function devart_private.ask_for_recovery(
     user_id uuid, token_sha256 bytea, code_challenge text
 )
@@ -65,7 +66,7 @@ set search_path = pg_catalog, pg_temp as $$
     from auth.users u where u.id = ask_for_recovery.user_id
 $$;
 
--- Notes one more link of an invitation; false where there is none.
+-- Stores another link for an invitation. Returns false if there is no valid invitation.
 create or replace function devart_private.add_invitation_link(email text, token_sha256 bytea)
 returns boolean language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -74,15 +75,15 @@ begin
     select add_invitation_link.token_sha256, 'invite', i.email, i.expires_at
     from devart_private.invitations i
     where i.email = lower(add_invitation_link.email) and i.expires_at > now()
-    -- Whoever withdraws it at this moment sees the link, or we see no invitation.
+    -- A concurrent withdrawal either sees the new link, or commits first and hides the invitation.
     for share;
     return found;
 end
 $$;
 
--- Notes that somebody wants an account with this id, and with this password if the browser that
--- asked is the one that uses the link. Nothing of it is there before, so nobody can take an address
--- that is not theirs.
+-- Stores a sign-up request and queues its email. The password applies only if the requesting
+-- browser also uses the link. No account exists until then, so a user cannot claim an address that
+-- they do not own.
 create or replace function devart_private.ask_for_sign_up(
     new_user_id uuid, email text, encrypted_password text, user_metadata jsonb,
     code_challenge text, place text
@@ -105,9 +106,9 @@ begin
 end
 $$;
 
--- Which letter somebody gets who wants an account: account_exists where there is one. Who is
--- invited gets one more link of the invitation, which nothing else uses up. Null: none, as accounts
--- are not for everybody, or one has come into being by another link.
+-- Chooses the email template for a sign-up request: account_exists if the address has an account,
+-- or invite if it is invited, so that the invitation is used through its own link. Returns null (no
+-- email) if sign-up is closed, or the request is gone because another link created the account.
 create or replace function devart_private.letter_of_sign_up(p_email text, p_link uuid)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -122,15 +123,15 @@ set search_path = pg_catalog, pg_temp as $$
         else 'signup' end
 $$;
 
--- Gives what was noted a link with this token, which lasts from now on; false where it has been
--- withdrawn.
+-- Creates a link with this token for a pending action. Its lifetime starts now. Returns false if
+-- the action was withdrawn or has expired.
 create or replace function devart_private.add_link(p_link uuid, p_token_sha256 bytea)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_link devart_private.mailed_links;
 begin
-    -- Whoever withdraws the links of an account at this moment would not see this one.
+    -- Without the lock, a concurrent withdraw_links would miss the new link.
     perform devart_private.lock_user(l.user_id)
     from devart_private.mailed_links l
     where l.token_sha256 = devart_private.hash_of_no_token(p_link);
@@ -147,9 +148,9 @@ begin
 end
 $$;
 
--- What of a letter in the outbox is to be mailed now, {"letter", "email", "place"}, with a link
--- that has this token; null: nothing any more. After a crash it may be mailed once more: each of
--- its links is good.
+-- Prepares an outbox email for sending, and creates its link with this token. Returns {"letter",
+-- "email", "place"}, or null if the email is obsolete. After a crash the email may be sent twice,
+-- and both links are valid.
 create or replace function devart_private.write_letter(outbox_id bigint, token_sha256 bytea)
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -174,13 +175,13 @@ begin
         return null;
     when v_letter = 'recovery' then
         v_user_id := devart_private.user_of(v_email);
-        -- Who still wants to get in after a day has asked again.
+        -- Skip requests older than a day. A user who still needs the link has asked again.
         v_is_wanted := v_user_id is not null and v_row.created_at > now() - interval '1 day'
             and not devart_private.is_suspended(v_user_id);
         if v_is_wanted then
             perform devart_private.ask_for_recovery(
                 v_user_id, write_letter.token_sha256, v_row.payload ->> 'code_challenge');
-            -- To the address of the account, and not to what was taken for it.
+            -- Send to the account's stored address, not to the spelling that matched it.
             select u.email into v_email from auth.users u where u.id = v_user_id;
         end if;
     when v_letter = 'invite' then
@@ -195,8 +196,9 @@ begin
 end
 $$;
 
--- The page that a link leads to gets a code, if a browser asked for it with a challenge; else it
--- gets the link's token. {"purpose", "has_code"}, or {"refused": "otp_expired"}.
+-- Opens a link without consuming it. If the link was requested with a PKCE challenge, stores a code
+-- for the target page. Otherwise the page gets the link's token. Returns {"purpose", "has_code"},
+-- or a refusal such as {"refused": "otp_expired"}.
 create or replace function devart_private.open_link(token_sha256 bytea, code_sha256 bytea)
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -223,7 +225,7 @@ begin
 end
 $$;
 
--- Takes a link away, for whoever is the first to use it; null for others.
+-- Deletes and returns a link. Returns null if it is expired or already used.
 create or replace function devart_private.take_away_link(p_token_sha256 bytea)
 returns devart_private.mailed_links language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -239,7 +241,7 @@ begin
 end
 $$;
 
--- Gives an account another address, which its owner has confirmed. False: somebody else has it.
+-- Changes an account's email address after confirmation. Returns false if the address is taken.
 create or replace function devart_private.set_email(p_user_id uuid, p_email text)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -249,9 +251,10 @@ begin
     if not found then
         return false;
     end if;
-    -- An address with an account has no invitation: whoever withdrew that would remove the account.
+    -- An account's address must have no invitation, because withdrawing it would delete the
+    -- account.
     delete from devart_private.invitations i where i.email = lower(p_email);
-    -- Among them are those that were mailed to the old address.
+    -- This includes the links that were sent to the old address.
     perform devart_private.withdraw_links(p_user_id);
     return true;
 exception when unique_violation then
@@ -259,8 +262,8 @@ exception when unique_violation then
 end
 $$;
 
--- Makes the account of somebody whose address is confirmed; returns the one that is there, if
--- somebody was quicker.
+-- Creates an account for a confirmed address and returns its id. If a concurrent transaction
+-- created the account first, returns that one.
 create or replace function devart_private.make_user(
     p_user_id uuid, p_email text, p_encrypted_password text, p_user_metadata jsonb
 )
@@ -276,8 +279,8 @@ begin
 end
 $$;
 
--- Does what a link is for, and begins a session for whoever had it. p_place: as that of
--- post_letter, for a further one, which only a change of address needs.
+-- Performs a link's action and starts a session for its user. p_place is passed to post_letter for
+-- the follow-up email, which only an address change needs.
 create or replace function devart_private.use_link(
     p_link devart_private.mailed_links, p_refresh_sha256 bytea, p_address text, p_place text
 )
@@ -295,7 +298,7 @@ begin
         v_user_id := devart_private.make_user(
             p_link.new_user_id, p_link.email, p_link.encrypted_password, p_link.user_metadata);
     elsif p_link.new_email is not null then
-        -- The old address agrees; now the new one is asked.
+        -- The old address has confirmed the change. Ask the new address next.
         perform devart_private.ask_for_email_change(v_user_id, null, p_link.new_email, p_place);
     elsif p_link.purpose = 'email_change' then
         select u.email into v_email from auth.users u where u.id = v_user_id;
@@ -308,8 +311,8 @@ begin
 end
 $$;
 
--- Uses a link by its own token. email: null, or where it was mailed to. place: as that of
--- post_letter, for a further one.
+-- Signs in with a link's own token. email, if not null, must be the link's recipient. place is
+-- passed to post_letter for any follow-up email.
 create or replace function devart_private.sign_in_by_link(
     token_sha256 bytea, purpose text, email text, refresh_sha256 bytea, address text, place text
 )
@@ -328,16 +331,15 @@ begin
     if v_link.token_sha256 is null then
         return '{"refused": "otp_expired"}';
     end if;
-    -- Whoever has the link reads mail there. Who asked for it may be somebody else, and would know
-    -- the password: the person chooses one now.
+    -- The token proves only that the user reads this mailbox. An attacker may have requested the
+    -- link and chosen the password, so discard it. The user sets a new one.
     v_link.encrypted_password := null;
     v_link.user_metadata := null;
     return devart_private.use_link(v_link, refresh_sha256, address, place);
 end
 $$;
 
--- Exchanges a code for a session, once. code_verifier: what its challenge was made of (RFC 7636,
--- S256).
+-- Exchanges a code for a session, once. code_verifier is the PKCE verifier (RFC 7636, S256).
 create or replace function devart_private.sign_in_by_code(
     code_sha256 bytea, code_verifier text, refresh_sha256 bytea, address text
 )
@@ -375,10 +377,10 @@ begin
 end
 $$;
 
--- Changes what a person may change of their own account; null leaves a thing as it is. All or
--- nothing. is_proved: the current password was given. A new password wants that or a sign-in of the
--- last quarter of an hour. A new address is asked, and before it the old one unless is_proved.
--- place: as that of post_letter. {"user"}, or refused.
+-- Updates a user's own account atomically. A null argument leaves that field unchanged. is_proved
+-- means that the current password was given. A new password requires is_proved or a sign-in within
+-- the last 15 minutes. A new address must be confirmed by email, and first by the old address
+-- unless is_proved. place is passed to post_letter. Returns {"user"}, or a refusal.
 create or replace function devart_private.change_account(
     user_id uuid, session_id uuid, is_proved boolean, encrypted_password text, user_metadata jsonb,
     new_email text, place text
@@ -419,9 +421,9 @@ begin
 end
 $$;
 
--- What a person keeps with the account: new members replace old ones, null removes one. It is in
--- each access token, so there is little room. Errors: 22023 it is too large, or nobody could read
--- it.
+-- Merges p_changes into the user's metadata. A null value removes its key. The limit is small
+-- because every access token contains the metadata. Errors: 22023 too large, or rejected by
+-- check_json.
 create or replace function devart_private.merge_user_metadata(p_user_id uuid, p_changes jsonb)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -437,9 +439,9 @@ begin
 end
 $$;
 
--- Notes a change of address, which replaces one that was asked for before, and has it confirmed by
--- letter. p_old_email: to be asked first; null: need not be asked. Without PKCE: supabase-js
--- forgets its verifier when it has changed an account.
+-- Stores an address change, replacing any pending one, and queues the confirmation email. If
+-- p_old_email is not null, that address must confirm first. PKCE is not used, because supabase-js
+-- discards its verifier after it updates an account.
 create or replace function devart_private.ask_for_email_change(
     p_user_id uuid, p_old_email text, p_new_email text, p_place text
 )

@@ -1,10 +1,9 @@
--- What Supabase Auth asks before it signs an access token, where it is set up to
+-- The hook that Supabase Auth calls before it signs an access token, if configured
 -- (supabase/README.md).
 
--- Adds the claim app_role: what the person may do, null for nothing. It is for pages, which show by
--- it what somebody can do; the database asks user_roles at each request and never this claim.
--- An odd event comes back as it is: whom to let in is not decided here, and an error would let
--- nobody in.
+-- Adds the claim app_role: the user's role, or null. It is only for user interfaces. The database
+-- reads user_roles on each request and never trusts this claim. A malformed event is returned
+-- unchanged, because the hook does not decide access and an error would block all sign-ins.
 create or replace function devart_private.custom_access_token_hook(event jsonb)
 returns jsonb language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$

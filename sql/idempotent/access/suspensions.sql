@@ -1,6 +1,7 @@
 -- Suspended users keep their account, but have no role (role_in) and no session (begin_session).
 
--- Returns the keys that the user issued. Errors: 22023, 42501, P0002, 55000 oneself.
+-- Suspends or reinstates a user. Returns the keys that the user issued.
+-- Errors: 22023, 42501, P0002, 55000 the caller's own account.
 create or replace function devart.set_user_suspended(user_id uuid, suspended boolean)
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -30,12 +31,12 @@ begin
 end
 $$;
 
--- Removing the account cascades to this row, and reinstates nobody.
+-- Skip the cascade from deleting an account, which would be logged as a reinstatement.
 create or replace trigger suspended_users_audit after insert or delete
     on devart_private.suspended_users
     for each row when (pg_trigger_depth() = 0) execute function devart_private.audit();
 
--- Empty except for operators and admins of the installation.
+-- Returns no rows unless the caller is an operator or an admin of the installation.
 create or replace function devart.suspended_users()
 returns table (user_id uuid, suspended_at timestamptz) language sql stable security definer
 set search_path = pg_catalog, pg_temp as $$

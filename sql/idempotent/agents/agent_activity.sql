@@ -1,7 +1,7 @@
--- What agents do: their keys, what they spend, and what they have worked on.
+-- Agent activity: keys, spending and recent tasks.
 
--- An agent's live keys for who may see agents, as a JSON array of key_id, created_at and
--- expires_at; null for others. Never the keys themselves.
+-- Returns an agent's active keys as a JSON array of key_id, created_at and expires_at, never the
+-- secrets. Returns null unless the caller can read the project.
 create or replace function devart.agent_keys(agent_id uuid)
 returns jsonb language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -23,9 +23,9 @@ begin
 end
 $$;
 
--- Of the last 100 tasks that an agent had: how many are done and have failed, and its attempts at
--- them since p_since, the latest 50, as a JSON array in their order. outcome: what the task became
--- after it; null: it lasts.
+-- Summarizes an agent's last 100 tasks: how many are done and failed, and its latest 50 attempts
+-- since p_since, as a JSON array in start order. outcome is the task's status after the attempt, or
+-- null while the attempt is running.
 create or replace function devart_private.work_of_agent(
     p_agent_id uuid, p_since timestamptz, out done int, out failed int, out attempts jsonb
 )
@@ -45,7 +45,7 @@ begin
         select b.task_id, t.title, b.attempt, b.at as began_at, e.at as ended_at,
                e.to_status as outcome
         from devart.tasks t
-        -- The time leaves months out.
+        -- The time condition prunes the monthly partitions.
         join devart.task_events b on b.task_id = t.id and b.at >= t.created_at
         left join lateral (
             select n.at, n.to_status from devart.task_events n
@@ -79,8 +79,9 @@ set search_path = pg_catalog, pg_temp as $$
     join devart.agents a on a.id = r.agent_id
 $$;
 
--- What these agents do, for who may see all: at most 1000 of them. active_task_count: as of now.
--- spent_today_usd: since 0:00 UTC. The others: devart_private.work_of_agent.
+-- Returns the activity of up to 1000 agents, if the caller can read the project. active_task_count
+-- is the current count, and spent_today_usd starts at 0:00 UTC. For the other columns, see
+-- devart_private.work_of_agent.
 -- Errors: 22023 too many ids.
 create or replace function devart.agent_activity(
     agent_ids uuid[], since timestamptz default now() - interval '1 hour'

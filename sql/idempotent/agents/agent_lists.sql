@@ -1,7 +1,8 @@
--- Lists of agents by status, through an index (tasks/task_lists.sql says why by a function).
+-- Lists agents by status, using an index. tasks/task_lists.sql explains why this is a function.
 
--- Ids of the agents with this status that the caller may see, newest first: at most max_rows (1 to
--- 1000), of those before an id. An agent sees itself, operators the current project's agents.
+-- Returns up to max_rows (1 to 1000) ids below `before` of the agents with this status, newest
+-- first. An agent sees only itself. Other callers see the current project's agents if they can read
+-- it.
 -- Errors: 22023 max_rows out of range.
 create or replace function devart.find_agents(
     status devart.agent_status, before uuid default null, max_rows int default 50

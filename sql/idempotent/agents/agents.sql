@@ -1,8 +1,9 @@
 -- Agents: registering, keys, activation.
 
--- Makes a key for an agent and stores its hash. At most two live keys, so that one can be rotated
--- in while the other still works. Returns key_id, api_key (shown this once) and expires_at.
--- Errors: 22023 expires_at is no sensible time, 55000 two live keys already.
+-- Creates a key for an agent and stores its hash. An agent can have two active keys, so that one
+-- can be rotated in while the other still works. Returns key_id, api_key (shown only once) and
+-- expires_at.
+-- Errors: 22023 invalid expires_at, 55000 the agent already has two active keys.
 create or replace function devart_private.issue_key(p_agent_id uuid, p_expires_at timestamptz)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -26,8 +27,8 @@ begin
 end
 $$;
 
--- Refuses who may do less than the bearer of an agent's key, who takes tasks and spends money:
--- nobody gives out more than they have. Errors: 42501.
+-- Requires write access to agents, tasks and money. An agent's key can claim tasks and spend money,
+-- and a caller must not grant more access than it has. Errors: 42501.
 create or replace function devart_private.require_giver_of_agent_keys()
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -38,9 +39,10 @@ begin
 end
 $$;
 
--- Registers an agent. Returns its row and its first API key, which is shown this once.
+-- Registers an agent. Returns its row and its first API key, which is shown only once.
 -- Errors: 23505 the name is taken, 23514 invalid name or capabilities, 22023 a capability is empty
--- or longer than 100 characters, or there are too many (check_new_lane), 42501, 55000 archived.
+-- or longer than 100 characters, or there are too many (check_new_lane), 42501, 55000 the project
+-- is archived.
 create or replace function devart.register_agent(
     name text, capabilities text[] default '{}', version text default null
 )
@@ -61,8 +63,8 @@ begin
 end
 $$;
 
--- Each single capability of an agent has its lane: heartbeats name the queues of lanes, so the
--- agent listens to them before the first task asks for one.
+-- Creates a lane for each of an agent's capabilities. Heartbeat responses list the lanes' queues,
+-- so the agent subscribes to them before the first task arrives.
 create or replace function devart_private.agents_make_lanes()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -90,8 +92,8 @@ begin
 end
 $$;
 
--- Gives an agent a further key; the older one works until it is revoked.
--- Errors: P0002, 22023 expires_at, 55000 two live keys already, 42501.
+-- Issues a second key for an agent. The older key works until it is revoked.
+-- Errors: P0002, 22023 expires_at, 55000 the agent already has two active keys, 42501.
 create or replace function devart.rotate_agent_key(
     agent_id uuid, expires_at timestamptz default null
 )
@@ -105,7 +107,7 @@ begin
 end
 $$;
 
--- Ends a key at once. Errors: P0002 the agent has no such live key, 42501.
+-- Revokes a key immediately. Errors: P0002 the agent has no such active key, 42501.
 create or replace function devart.revoke_agent_key(agent_id uuid, key_id text)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -122,7 +124,7 @@ begin
 end
 $$;
 
--- Takes these tasks back from an agent that was taken out of service. Returns how many.
+-- Requeues these tasks of a deactivated agent. Returns how many.
 create or replace function devart_private.take_tasks_back(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -138,9 +140,9 @@ begin
 end
 $$;
 
--- Takes an agent out of service, giving its tasks back to the queue, or puts it in again. A task
--- that cannot be given back keeps no agent in service: its lease ends.
--- Errors: P0002, 42501, 22023 a lane of its own would be one too many (check_new_lane).
+-- Deactivates an agent and requeues its tasks, or reactivates it. A task that cannot be requeued
+-- does not block the deactivation: its lease expires instead.
+-- Errors: P0002, 42501, 22023 recreating its lanes would exceed the limit (check_new_lane).
 create or replace function devart.set_agent_activation(agent_id uuid, active boolean)
 returns devart.agents language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -158,7 +160,7 @@ begin
     active_task_count = case when set_agent_activation.active then a.active_task_count else 0 end
     where a.id = set_agent_activation.agent_id
     returning a.* into v_agent;
-    -- A lane of its own may be gone: nobody needed it.
+    -- The agent's lanes may have been deleted as unused while it was deactivated.
     if set_agent_activation.active then
         perform devart_private.lane_of(array[c], 'capabilities', v_agent.project_id)
         from unnest(v_agent.capabilities) c;
@@ -173,7 +175,7 @@ begin
 end
 $$;
 
--- The agent that presents this key, or null when the key is unknown, wrong, expired or revoked.
+-- Returns the agent that owns this key, or null if the key is unknown, wrong, expired or revoked.
 create or replace function devart_private.authenticate_agent_key(key_id text, key_sha256 bytea)
 returns uuid language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off

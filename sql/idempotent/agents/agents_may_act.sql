@@ -1,7 +1,7 @@
--- Whether an agent may act is asked at each of its calls (pg_devart/src/caller/agent_status.rs), of
--- what sessions keep in memory until one of these tables changes in what decides it.
+-- Each call by an agent checks its status and key against a per-backend cache
+-- (pg_devart/src/caller/agent_status.rs). These triggers invalidate that cache.
 
--- By row and on condition: heartbeats write the status, too, and change nothing here.
+-- A conditional row trigger, because heartbeats also write the status and must not clear the cache.
 create or replace trigger agents_forget_cached_update after update of status on devart.agents
     for each row when (
         (old.status = 'DEACTIVATED') is distinct from (new.status = 'DEACTIVATED'))
@@ -11,15 +11,15 @@ create or replace trigger agents_forget_cached after insert or delete on devart.
 create or replace trigger agent_api_keys_forget_cached after insert or update or delete
     on devart_private.agent_api_keys
     for each statement execute function devart_private.forget_cached();
--- Always: also for what replication brings.
+-- Fire for replicated changes too.
 alter table devart.agents enable always trigger agents_forget_cached_update;
 alter table devart.agents enable always trigger agents_forget_cached;
 alter table devart_private.agent_api_keys enable always trigger agent_api_keys_forget_cached;
 
--- An agent that was taken out of service makes no more calls: what it holds is due at once, and
--- maintain() ends it; a settlement that comes later counts. Not what people granted to a task,
--- which the next agent takes up. One that cannot be changed keeps no agent in service: it is put
--- off.
+-- Expires a deactivated agent's holds immediately, because it can make no more calls. maintain()
+-- then ends them, and a late settlement still counts. A budget increase that was approved for a
+-- task is kept for the next agent. A hold that cannot be updated is deferred and does not block the
+-- deactivation.
 create or replace function devart_private.agents_after_deactivation()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -33,8 +33,8 @@ begin
     return null;
 end
 $$;
--- At the end of the transaction: whoever deactivates an agent takes its tasks back, and tasks are
--- locked before holds.
+-- Deferred to commit to keep the lock order: deactivation also requeues the agent's tasks, and
+-- tasks are locked before holds.
 drop trigger if exists agents_after_deactivation on devart.agents;
 create constraint trigger agents_after_deactivation after update of status on devart.agents
     deferrable initially deferred

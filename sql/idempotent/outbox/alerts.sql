@@ -1,11 +1,10 @@
--- Alerts: what people must be told. Whoever has one to tell knows no bridge: it goes out over each
--- topic `<bridge>.alert` that some sidecar delivers, and is kept for those who look at pages.
+-- Alerts for users. The code that raises an alert does not choose a bridge: the alert is sent to
+-- each enabled `<bridge>.alert` topic, and stored for the console.
 
--- Keeps an alert in devart.alerts, and sends it: one message of the outbox for each enabled topic
--- that takes alerts. Alerts of one key are delivered in order. p_payload: a JSON object; the
--- message is that with the member kind. What was put into the setting by hand and is no such topic
--- is passed over: nothing there may hinder the charge that has something to tell.
--- Alerts about the installation belong to the project "default".
+-- Stores an alert in devart.alerts and writes one outbox message for each enabled alert topic.
+-- Alerts with the same key are delivered in order. The message is p_payload, a JSON object, plus
+-- the field kind. Invalid topics in the setting are ignored, so that a bad direct write cannot fail
+-- the charge that raised the alert. Alerts about the installation belong to the project "default".
 drop function if exists devart_private.alert(text, text, jsonb);
 create or replace function devart_private.alert(
     p_kind text, p_key text, p_payload jsonb, p_project_id uuid default devart.default_project()
@@ -26,7 +25,7 @@ set search_path = pg_catalog, pg_temp as $$
     where t.topic <> 'telegram.alert' or p_project_id = devart.default_project()
 $$;
 
--- Forgets at most p_limit alerts that are older than 30 days. Returns how many.
+-- Deletes up to p_limit alerts that are older than 30 days. Returns how many.
 create or replace function devart_private.forget_old_alerts(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$

@@ -1,5 +1,6 @@
--- Tells other systems about tasks that have just reached a final status. The extension calls this
--- (pg_devart/src/tasks/finished.rs) only while one of these topics is enabled, once per batch.
+-- Queues webhooks and traces for tasks that have just reached a final status. The extension calls
+-- this (pg_devart/src/tasks/finished.rs) once per batch, and only while one of these topics is
+-- enabled.
 create or replace function devart_private.tasks_finished(p_ids uuid[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$

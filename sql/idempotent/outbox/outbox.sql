@@ -1,17 +1,16 @@
--- The way out: rows for bridges, written in the transaction that decides, delivered at least once
--- after it.
+-- The transactional outbox: messages for bridges, written in the transaction that causes them and
+-- delivered at least once after it commits.
 --
--- A row waits until next_attempt_at, is leased by a worker of its topic's bridge, and is then
--- deleted (delivered), given a later next_attempt_at (retry) or buried (given up; an operator
--- replays or purges it). A lost lease lets it wait again.
+-- A row waits until next_attempt_at and is then leased by a worker of its topic's bridge. It is
+-- then deleted (delivered), given a later next_attempt_at (retry), or dead-lettered (buried_at is
+-- set, and an operator replays or purges it). If the lease expires, the row can be claimed again.
 --
--- Of each topic and key only the first row (smallest id) that is not buried may be leased. Rows
--- found behind it are parked (next_attempt_at infinity), so that claims do not meet them again, and
--- set free when the first one leaves. Whoever parks, or lets a first row leave, holds the key's
--- lock: neither can then overlook what the other has not yet committed.
+-- For each topic and key, only the first row (smallest id) that is not dead-lettered can be leased.
+-- Rows found behind it are parked (next_attempt_at is infinity), so that claims do not scan them
+-- again. The next row is unparked when the first one leaves. Parking a row and removing a first row
+-- both require the key's lock, so neither can miss the other's uncommitted change.
 
--- Writes a message for a topic that some sidecar delivers, and gives its id; does nothing for a
--- disabled topic, and gives null.
+-- Writes a message and returns its id. If the topic is disabled, does nothing and returns null.
 create or replace function devart_private.put_message(p_topic text, p_key text, p_payload jsonb)
 returns bigint language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -27,7 +26,7 @@ begin
 end
 $$;
 
--- The same for who need not know it again.
+-- Like put_message, for callers that do not need the id.
 create or replace function devart_private.enqueue(p_topic text, p_key text, p_payload jsonb)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -36,7 +35,7 @@ begin
 end
 $$;
 
--- From now on messages of this topic are written.
+-- Adds a topic to outbox_topics, so that its messages are written.
 create or replace function devart_private.enable_topic(p_topic text)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -47,9 +46,9 @@ begin
 end
 $$;
 
--- The one rule on who delivers what: topic `<bridge>.<what>` belongs to the login
--- devart_bridge_<bridge>, and `api.<what>` to that of the API. Operators may do all. The session's
--- user counts, since in a definer function the current one is always the owner.
+-- Checks that the caller can deliver a topic. `<bridge>.<what>` belongs to the login
+-- devart_bridge_<bridge>, and `api.<what>` to the API's login. Operators can deliver any topic. It
+-- checks session_user, because in a definer function current_user is always the owner.
 create or replace function devart_private.require_bridge_of(p_topic text)
 returns void language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -77,15 +76,14 @@ begin
 end
 $$;
 
--- The number of the lock of a key (devart_private.take_lock). No search_path of its own, so that it
--- becomes part of the query that calls it.
+-- Returns the lock number for a key (devart_private.take_lock). It sets no search_path, so that it
+-- can be inlined into the calling query.
 create or replace function devart_private.outbox_key_lock(p_topic text, p_key text)
 returns bigint language sql immutable parallel safe as $$
     select pg_catalog.hashtextextended(p_topic || e'\n' || p_key, 0)
 $$;
 
--- Takes the locks of the rows' keys, in one order for everybody. p_topic null: whatever their
--- topic.
+-- Locks the keys of these rows, in a consistent order. A null p_topic matches any topic.
 create or replace function devart_private.lock_outbox_keys(p_topic text, p_ids bigint[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -100,10 +98,10 @@ begin
 end
 $$;
 
--- Whether a row may be leased before all others of its key: it is the first, and nobody works on
--- one behind it. Such a one was the first when it was leased, so only rows of transactions that
--- committed later are before it: a look at the next few rows finds it. No search_path of its own
--- either; callers pin theirs.
+-- Returns whether a row is next for its key: it is the first row, and no later row is leased. A
+-- leased later row was first when it was claimed, so only rows that committed afterwards precede
+-- it, and checking the next few rows finds it. It sets no search_path, so that it can be inlined.
+-- Callers pin theirs.
 create or replace function devart_private.outbox_key_turn(p_topic text, p_key text, p_id bigint)
 returns table (is_its_turn boolean) language sql stable rows 1 as $$
     select not exists (
@@ -119,8 +117,8 @@ returns table (is_its_turn boolean) language sql stable rows 1 as $$
     )
 $$;
 
--- Sets the first row of each key free, if it is parked. Under the keys' locks. Returns whether
--- there was one.
+-- Unparks the first row of each key if it is that row's turn. The caller holds the keys' locks.
+-- Returns whether any row was unparked.
 create or replace function devart_private.free_outbox_keys(p_topic text, p_keys text[])
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set enable_bitmapscan = off
@@ -139,7 +137,8 @@ begin
 end
 $$;
 
--- The first row of each of these keys has left (null: of none): the next one may go.
+-- Unparks the next row of each key after its first row has left, and wakes the bridge. Does nothing
+-- if p_keys is null.
 create or replace function devart_private.let_next_outbox_rows_go(p_topic text, p_keys text[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -150,10 +149,10 @@ begin
 end
 $$;
 
--- Of rows with a key, which the caller has locked: those that may be leased. Parks the others. Rows
--- whose key's lock another has are skipped: waiting for it could be a deadlock, as that one may
--- wait for a row of ours.
--- (Dropped: it may have had another result.)
+-- Takes keyed rows that the caller has locked, returns those that can be leased, and parks the
+-- others. Skips a row if another transaction holds its key's lock. Waiting could deadlock, because
+-- that transaction may be waiting for one of these rows.
+-- The function is dropped first because an older version may have another result type.
 drop function if exists devart_private.sift_outbox_keys(text, bigint[]);
 create function devart_private.sift_outbox_keys(
     p_topic text, p_ids bigint[], out first bigint[], out parked int, out skipped int
@@ -183,16 +182,16 @@ begin
     )
     select count(*), array_agg(distinct p.key) into parked, v_keys from parked_rows p;
     skipped := cardinality(p_ids) - cardinality(v_locked);
-    -- The first row may have been parked behind one that is parked now, its lease having expired.
+    -- The first row may have been parked behind a row whose lease expired and that was just parked.
     perform devart_private.free_outbox_keys(p_topic, v_keys);
 end
 $$;
 
--- Leases up to p_limit due rows of a topic (1 to 1000) for p_lease, the longest due first. Fewer
--- rows than asked for mean that no more are due. attempt: how often delivering the row has failed
--- so far. All rows have the same lease_token. p_since passes over what was due before it: the dead
--- entries of delivered rows, which a long transaction of somebody else keeps in the index, and also
--- what became visible there since.
+-- Leases up to p_limit (1 to 1000) due rows of a topic for p_lease, earliest due first. Fewer rows
+-- than requested means that no more are due. attempt is the number of failed deliveries so far. All
+-- rows get the same lease_token. p_since skips rows that were due before it. That avoids the dead
+-- index entries of delivered rows, which a long transaction elsewhere can retain, but it also skips
+-- any row that has since become visible in that range.
 -- Errors: 42501 another bridge's topic, 22023 limit or lease out of bounds.
 drop function if exists devart_private.claim_outbox(text, int, interval);
 create or replace function devart_private.claim_outbox(
@@ -204,7 +203,7 @@ returns table (
 )
 language plpgsql security definer
 set search_path = pg_catalog, pg_temp
--- The plan is the one for a full table, also when it was made while the table was empty.
+-- Use the plan for a full table, even if the plan is cached while the table is empty.
 set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_bitmapscan = off
 set jit = off set max_parallel_workers_per_gather = 0 as $$
 #variable_conflict use_column
@@ -225,7 +224,7 @@ begin
         perform devart_private.refuse_argument(
             'limit', 'must be 1 to 1000 rows and lease 1 second to 1 day');
     end if;
-    -- More than one round only when rows had to be parked.
+    -- The loop repeats only if rows had to be parked.
     for v_round in 1 .. 50 loop
         select coalesce(array_agg(d.id) filter (where d.key is null), '{}'),
                coalesce(array_agg(d.id) filter (where d.key is not null), '{}')
@@ -252,7 +251,8 @@ begin
             where o.id = any (v_free)
             returning o.id, o.key, o.payload, o.attempt, o.created_at, o.next_attempt_at
         )
-        -- What nobody could read is no message of any topic: its bridge buries it.
+        -- An unreadable payload is not a valid message for any topic, so its bridge dead-letters
+        -- it.
         select l.id, l.key, devart.readable_json(l.payload), l.attempt, l.created_at,
                l.next_attempt_at, v_token
         from leased l order by l.id;
@@ -261,14 +261,14 @@ begin
         exit when v_left = 0 or v_parked = 0;
     end loop;
     if v_is_contended then
-        -- Nobody else may come back for what was skipped.
+        -- Wake the workers, because nothing else may trigger a claim of the skipped rows.
         perform devart_private.wake(p_topic);
     end if;
 end
 $$;
 
--- Deletes delivered rows. Returns the ids of those that were still the caller's; of the others
--- somebody else holds the lease. An expired lease is good as long as nobody took the row.
+-- Deletes delivered rows. Returns the ids of those whose lease token still matched. An expired
+-- lease is accepted as long as no other worker has claimed the row.
 create or replace function devart_private.acknowledge_outbox(
     p_topic text, p_ids bigint[], p_tokens uuid[]
 )
@@ -293,10 +293,11 @@ begin
 end
 $$;
 
--- Takes failures down: each row is tried again after its delay in seconds (taken for 0 to 30 days,
--- lest one delay without sense stops the batch), or buried when that is null or when it has now
--- failed p_max_attempts times: then it keeps the time of the next attempt, after buried_at. Returns
--- the rows that were still the caller's, and whether they are buried.
+-- Records failed deliveries. Each row is retried after its delay in seconds, clamped to between 0
+-- and 30 days so that one invalid delay cannot fail the batch. A row is dead-lettered if its delay
+-- is null or it has failed p_max_attempts times. In the second case next_attempt_at is still set
+-- from the delay. Returns the rows whose lease token still matched, and whether each was
+-- dead-lettered.
 create or replace function devart_private.fail_outbox(
     p_topic text, p_ids bigint[], p_tokens uuid[], p_errors text[], p_delays float8[],
     p_max_attempts int
@@ -331,7 +332,7 @@ begin
 end
 $$;
 
--- Lets leases that have not expired last p_lease from now on. Returns the ids of those rows.
+-- Extends unexpired leases to p_lease from now. Returns the ids of those rows.
 -- Errors: 42501 another bridge's topic, 22023 lease out of bounds.
 create or replace function devart_private.extend_outbox(
     p_topic text, p_ids bigint[], p_tokens uuid[], p_lease interval
@@ -353,7 +354,7 @@ begin
 end
 $$;
 
--- Gives leases back unused; the rows are due at once. Returns how many.
+-- Releases unused leases, so that the rows can be claimed immediately. Returns how many.
 create or replace function devart_private.return_outbox(
     p_topic text, p_ids bigint[], p_tokens uuid[]
 )
@@ -375,8 +376,8 @@ begin
 end
 $$;
 
--- How much of a topic waits (parked and retried rows too), is leased and is buried, and the age in
--- seconds of the oldest row that is not delivered; 0 when there is none.
+-- Counts a topic's waiting (including parked and retrying), leased and dead-lettered rows.
+-- oldest_seconds is the age of the oldest row that is not dead-lettered, or 0 if there is none.
 create or replace function devart_private.outbox_depth(
     p_topic text, out waiting bigint, out leased bigint, out buried bigint,
     out oldest_seconds float8

@@ -1,7 +1,8 @@
--- The outbox for admins who are not on the server: what operators do by `devart outbox`, by the
--- same functions (outbox_operators.sql).
+-- Outbox management for admins through the API. These wrap the functions that operators use with
+-- `devart outbox` (outbox_operators.sql).
 
--- Single rows after an id, the oldest first: at most max_rows (1 to 1000). only_topic null: of all.
+-- Returns up to max_rows (1 to 1000) rows with ids above `after`, oldest first. A null only_topic
+-- matches all topics.
 -- Errors: 22023 max_rows out of range, 42501.
 create or replace function devart.outbox_rows(
     only_topic text default null, only_buried boolean default false, after bigint default 0,
@@ -26,7 +27,7 @@ begin
 end
 $$;
 
--- Refuses what would be about every buried row, or about too many at once. Errors: 22023, 42501.
+-- Requires an installation admin, and either a topic or at most 1000 ids. Errors: 22023, 42501.
 create or replace function devart_private.check_buried_rows(p_topic text, p_ids bigint[])
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -40,8 +41,8 @@ begin
 end
 $$;
 
--- Lets buried rows be delivered again: some by their ids, or up to 1000 of a topic. Returns how
--- many. Errors: 22023, 42501.
+-- Requeues dead-lettered rows: those with these ids, or up to 1000 of a topic. Returns how many.
+-- Errors: 22023, 42501.
 create or replace function devart.replay_outbox(topic text default null, ids bigint[] default null)
 returns int language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -51,7 +52,7 @@ begin
 end
 $$;
 
--- Deletes buried rows, chosen in the same way. Returns how many. Errors: 22023, 42501.
+-- Deletes dead-lettered rows, selected as in replay_outbox. Returns how many. Errors: 22023, 42501.
 create or replace function devart.purge_outbox(topic text default null, ids bigint[] default null)
 returns int language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

@@ -1,6 +1,6 @@
--- What operators see of the outbox, and do about buried rows: `devart outbox`.
+-- Functions behind `devart outbox`: operators inspect the outbox, and replay or purge dead letters.
 
--- A row's state in a word.
+-- Returns a row's state: buried (dead-lettered), leased or waiting.
 create or replace function devart_private.outbox_state(p_row devart_private.outbox)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -11,9 +11,10 @@ set search_path = pg_catalog, pg_temp as $$
     end
 $$;
 
--- Each topic that has rows: how many wait, are leased and are buried, how old the oldest one is
--- that is not buried, and why the newest failure failed. Pages ask this, and most of all while a
--- bridge is away and its rows are many: nothing is called for each row.
+-- For each topic that has rows, returns the counts of waiting, leased and dead-lettered rows, the
+-- creation time of the oldest row that is not dead-lettered, and the newest failed row's error. The
+-- console calls this most when a bridge is down and has a large backlog, so it calls no function
+-- per row.
 create or replace function devart_private.outbox_topics()
 returns table (
     topic text, waiting bigint, leased bigint, buried bigint, oldest_at timestamptz, last_error text
@@ -35,8 +36,8 @@ $$;
 
 drop function if exists devart_private.outbox_rows(text, boolean, int);
 
--- Single rows after an id, the oldest first. p_topic null: of all topics. due_at is null for a row
--- that waits behind another of its key.
+-- Returns rows with ids above p_after, oldest first. A null p_topic matches all topics. due_at is
+-- null for a row that is parked behind another with the same key.
 create or replace function devart_private.outbox_rows(
     p_topic text, p_only_buried boolean, p_limit int, p_after bigint default 0
 )
@@ -45,7 +46,7 @@ returns table (
     due_at timestamptz, last_error text, payload jsonb
 )
 language plpgsql stable security definer
--- Planned for what is asked for: the few buried rows have an index of their own.
+-- Plan each call for its arguments, because the few dead-lettered rows have their own index.
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_custom_plan as $$
 begin
     return query
@@ -58,8 +59,8 @@ begin
 end
 $$;
 
--- The rows that are buried now, of p_topic (null: of any): what a command over all of them is
--- about, though more may be buried while it is at work.
+-- Returns the ids of the rows of p_topic (null for any) that are currently dead-lettered. A bulk
+-- command works on this snapshot, because more rows may be dead-lettered while it runs.
 create or replace function devart_private.buried_outbox_ids(p_topic text)
 returns bigint[] language sql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -68,9 +69,10 @@ set search_path = pg_catalog, pg_temp as $$
     where o.buried_at is not null and (p_topic is null or o.topic = p_topic)
 $$;
 
--- Lets up to 1000 buried rows be delivered again, with all their attempts: those of p_ids and of
--- p_topic, null meaning any. What something newer for GitHub has taken the place of is deleted
--- instead. Returns how many; call again until it is 0.
+-- Requeues up to 1000 dead-lettered rows that match p_ids and p_topic (null matches any), and
+-- resets their attempt counts. A superseded GitHub message is deleted instead or, if it is a
+-- review, sent as a plain comment. Returns how many were requeued. Call it again until it returns
+-- 0.
 create or replace function devart_private.replay_outbox(p_topic text, p_ids bigint[])
 returns int language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -85,8 +87,8 @@ declare
 begin
     perform devart_private.lock_outbox_keys(null, v_ids);
     v_ids := devart_private.valid_words(v_ids);
-    -- It comes first in its key again. While somebody works on a later row of it, it is parked
-    -- behind that one.
+    -- The row becomes the first of its key again. If a later row of that key is leased, park this
+    -- one until that row leaves.
     update devart_private.outbox o
     set buried_at = null, attempt = 0, next_attempt_at = case when exists (
             select from devart_private.outbox l
@@ -104,8 +106,9 @@ $$;
 
 drop function if exists devart_private.purge_outbox(text, bigint[]);
 
--- Deletes up to 1000 rows: the buried ones of p_topic (null: of any), or those of p_ids, unless
--- p_only_buried whatever their state. Returns how many; call again until it is 0.
+-- Deletes up to 1000 rows of p_topic (null for any). Without p_ids, deletes only dead-lettered
+-- rows. With p_ids, deletes those rows in any state unless p_only_buried is set. Returns how many.
+-- Call it again until it returns 0.
 create or replace function devart_private.purge_outbox(
     p_topic text, p_ids bigint[], p_only_buried boolean default false
 )

@@ -1,9 +1,11 @@
--- What devart has told others about a task: people by alerts, agents by RabbitMQ, GitHub.
+-- Lists the messages sent about a task: alerts to users, RabbitMQ notifications to agents, and
+-- messages to GitHub.
 --
--- Delivered messages are deleted, and there is one for most changes of most tasks: instead of a
--- record of each, the history tells which there were, and the outbox which of them are still there.
+-- Most task changes send a message, and delivered messages are deleted. Instead of storing a record
+-- of each, this derives the messages from the task's history and looks in the outbox for the
+-- undelivered ones.
 
--- The topics that messages were written for at a time, as far back as the audit log goes.
+-- Returns the topics that were enabled at a given time, as far back as the audit log goes.
 create or replace function devart_private.topics_at(p_at timestamptz)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -14,9 +16,9 @@ set search_path = pg_catalog, pg_temp as $$
     ), devart_private.setting('outbox_topics'))
 $$;
 
--- The newest 50 invitations of agents to a task (rabbitmq/bridge_rabbitmq.sql). Of those that wait, the
--- next 10000 are looked through, as there may be a million while a bridge is away: what is newer
--- than these is behind them.
+-- Returns the newest 50 RabbitMQ notifications for a task (rabbitmq/bridge_rabbitmq.sql). It scans
+-- only the next 10000 waiting rows, because a million can pile up while the bridge is down. A
+-- notification that is newer than all of those is assumed to be waiting behind them.
 create or replace function devart_private.invitations_to_task(p_task_id uuid)
 returns table (kind text, attempt int, at timestamptz, state text) language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -58,9 +60,10 @@ set search_path = pg_catalog, pg_temp as $$
     from written w
 $$;
 
--- The newest 100 messages about a task, the newest first, for who may see all. bridge: null when it
--- is only shown on pages. payload: of people's an alert's, of GitHub's what task_pull_request has.
--- state: waiting, sent or given_up. Errors: P0002 no such task.
+-- Returns the newest 100 messages about a task, newest first, if the caller can read the project.
+-- bridge is null for an alert that only the console shows. payload is the alert's payload or, for
+-- GitHub, the entry from task_pull_request. state is waiting, sent or given_up (dead-lettered).
+-- Errors: P0002 no such task.
 create or replace function devart.task_messages(task_id uuid)
 returns table (bridge text, kind text, payload jsonb, at timestamptz, state text)
 language plpgsql stable security definer

@@ -1,6 +1,6 @@
--- How many connections each login may have at most, so that no part of devart can take those of
--- the others: shares of max_connections. An operator may change them (alter role ... connection
--- limit n): a login that has a limit keeps it, so a high one takes it off.
+-- Limits each login to a share of max_connections, so that one service cannot starve the others. An
+-- operator can change a limit (alter role ... connection limit n). An existing limit is never
+-- overwritten, so set a high one to lift it.
 
 do $$
 declare
@@ -21,7 +21,7 @@ begin
         begin
             execute format('alter role %I connection limit %s', v_login.name, v_login.most);
         exception when insufficient_privilege then
-            -- A role that the platform keeps for itself, as Supabase does.
+            -- The platform reserves this role, as Supabase does.
             raise notice 'the login % keeps its connection limit', v_login.name;
         end;
     end loop;

@@ -1,6 +1,6 @@
--- What sessions of Grafana's login begin with. The login may change that for itself, or lose it by
--- `alter role devart_grafana reset all`: what is missing comes back. What an operator has set to
--- another value stays.
+-- Session defaults for Grafana's login. The login can change its own defaults or clear them with
+-- `alter role devart_grafana reset all`, so this restores any that are missing. It keeps a value
+-- that an operator has changed.
 
 do $$
 declare
@@ -9,11 +9,11 @@ begin
     for v_setting in
         select d.name, d.value
         from (values
-            -- Whoever may edit a dashboard may write any SQL: neither a change nor a query without
-            -- end by mistake.
+            -- Dashboard editors can write any SQL. Guard against accidental writes and endless
+            -- queries.
             ('default_transaction_read_only', 'on'),
             ('statement_timeout', '30s'),
-            -- Why: docs/design/authorization.md.
+            -- For the reasons, see docs/design/authorization.md.
             ('enable_seqscan', 'off'),
             ('max_parallel_workers_per_gather', '0'),
             ('jit', 'off')) d (name, value)

@@ -1,5 +1,5 @@
--- Who may touch what at all; the policies then say which rows. Starts from nothing, so that a grant
--- removed here is gone after the next migrate.
+-- Privileges on schemas, tables and functions. The policies then restrict the rows. Everything is
+-- revoked first, so a grant that is removed here is gone after the next migration.
 
 revoke all on all tables in schema devart, devart_private
     from public, anon, authenticated, devart_agent, authenticator, devart_operator;
@@ -14,16 +14,16 @@ grant execute on all functions in schema devart_private to service_role, devart_
 grant select, insert, update, delete on all tables in schema devart
     to service_role, devart_operator;
 grant execute on all functions in schema devart to service_role, devart_operator;
--- These change by their functions only: stops wait for what begins at the same moment, accounts of
--- scripts come with a key, without its wait nobody would wake a task, documents are cut, what was
--- published stays as it is, and a sandbox has a quota and money.
+-- Only functions may change these tables: a stop must wait for work that starts concurrently, a
+-- service account is created with a key, a task without its wait would never wake, documents are
+-- split into chunks, published items are immutable, and a sandbox has a quota and a cost.
 revoke insert, update, delete
     on devart.stops, devart.service_accounts, devart.task_waits, devart.knowledge_base,
        devart.marketplace_items, devart.agent_sandboxes, devart.sandbox_uses
     from service_role, devart_operator;
 
--- Everybody with a token. Without one there is nothing to call; who tries is told so by the name of
--- what they called.
+-- All callers with a token. anon can call nothing, but has schema usage so that its permission
+-- error names the function.
 grant usage on schema devart to anon, authenticated, devart_agent;
 grant execute on function
     devart.uuid_v7(), devart.my_id(), devart.my_user_id(), devart.my_account_id(),
@@ -35,8 +35,8 @@ grant execute on function
     devart.render_template(text, jsonb), devart.readable_json(jsonb)
     to authenticated, devart_agent;
 
--- Projects. Routing keys and links contain a project's name, and rows refer to its id without a
--- foreign key, so nobody renames or deletes one.
+-- Projects change only through functions, because routing keys and links contain a project's name,
+-- and rows refer to its id without a foreign key.
 revoke insert, update, delete on devart.projects from service_role, devart_operator;
 grant select on devart.projects to authenticated, devart_agent;
 grant execute on function devart.my_projects() to authenticated, devart_agent;
@@ -50,7 +50,7 @@ grant execute on function
 grant execute on function devart_private.check_json(jsonb, text, int), devart_private.refuse_title()
     to authenticated, devart_agent;
 
--- People
+-- Users and service accounts
 grant select on
     devart.tasks, devart.task_dependencies, devart.task_events, devart.charges, devart.agents,
     devart.service_registry, devart.approvals, devart.approval_votes, devart.approval_delegations,
@@ -72,7 +72,8 @@ grant insert (title, description, priority, payload, parent_task_id, service_id,
               traceparent, timeout_seconds, needs_approval, request_digest, status, project_id,
               concurrency_key, concurrency_limit, customer, conversation)
     on devart.tasks to authenticated, devart_agent;
--- Not run_at: it decides the status, whose history only update_task and its like may write.
+-- run_at is excluded: it determines the status, and only functions such as update_task may write
+-- the status history.
 grant update (title, description, priority, payload, service_id, required_capabilities,
               max_retries, estimated_cost_usd, timeout_seconds)
     on devart.tasks to authenticated;
@@ -110,7 +111,7 @@ grant execute on function
     devart.emit_event(text, jsonb, text, uuid), devart.task_pull_request(uuid),
     devart.github_feedback(text, int, jsonb, jsonb, jsonb, uuid, uuid, boolean),
     devart.approval_trust(devart.approvals),
-    -- Those with vectors by their names: where that type is, installations differ.
+    -- These omit their signatures, because the schema of the vector type varies by installation.
     devart.match_knowledge, devart.query_embeddings, devart.search_knowledge(text, int, jsonb),
     devart.knowledge_with_words(text, jsonb, int), devart.prepare_search(text),
     devart.search_terms(text),
@@ -273,7 +274,7 @@ grant execute on function
     devart_private.agent_states, devart_private.ready_lanes, devart_private.repeat_heartbeats
     to authenticator;
 
--- Supabase Auth, where it keeps the accounts: what it asks before it signs a token
+-- Supabase Auth, if it manages the accounts, calls this hook before it signs a token
 do $$
 begin
     if to_regrole('supabase_auth_admin') is not null then
@@ -285,7 +286,8 @@ begin
 end
 $$;
 
--- Bridges: each may work on the outbox, where the rule in outbox/outbox.sql leaves it its own topics.
+-- Every bridge can call the outbox functions. require_bridge_of (outbox/outbox.sql) restricts it to
+-- its own topics.
 do $$
 declare
     v_role name;
@@ -317,7 +319,7 @@ grant execute on function
     devart_private.retired_lanes(), devart_private.forget_retired_lanes(text[])
     to devart_bridge_rabbitmq;
 
--- The bridge to Telegram hands over what people do there, and shows them what they are asked
+-- The Telegram bridge passes on user actions and shows approval requests
 grant execute on function
     devart_private.take_telegram_update(bigint, bigint, bigint, bigint, text, jsonb),
     devart_private.take_telegram_turn(bigint, uuid, int),
@@ -347,14 +349,14 @@ grant execute on function
     devart_private.record_webhooks
     to devart_bridge_notify;
 
--- The bridge to GitHub brings what pull requests change, who may write there, and what was missed
+-- The GitHub bridge reports changed files, repository permissions and missed deliveries
 grant execute on function
     devart_private.store_github_files(text, int, text, jsonb, boolean, text),
     devart_private.answer_for_asker(text, text, text, text),
     devart_private.github_missed(jsonb), devart_private.begin_redelivery(text)
     to devart_bridge_github;
 
--- The bridge that embeds takes texts and brings vectors
+-- The embedding bridge claims texts and stores their vectors
 grant execute on function
     devart_private.use_embedder(text, text[], text[], text, numeric, text[]),
     devart_private.claim_embeddings(boolean, int, interval),
@@ -362,14 +364,14 @@ grant execute on function
     devart_private.return_embeddings(text, bytea[], text, boolean, float8, boolean, boolean)
     to devart_bridge_openai;
 
--- Who makes sandboxes is told what is wanted, and says what is there
+-- The sandbox runner reads the desired state and reports the actual state
 grant execute on function
     devart_private.lead_sandboxes(text, uuid, text, text),
     devart_private.desired_sandboxes(text, uuid, uuid),
     devart_private.report_sandboxes(text, uuid, jsonb), devart_private.sandbox_token(uuid, uuid)
     to devart_bridge_kubernetes;
 
--- Who tells pages what changes: asks what a role may see, and judges rows as that role
+-- The realtime service looks up what a role can read, and checks rows as that role
 revoke all on all tables in schema devart, devart_private from devart_realtime;
 revoke all on all functions in schema devart, devart_private from devart_realtime;
 revoke all on schema devart, devart_private from devart_realtime;
@@ -445,7 +447,7 @@ grant execute on function
     devart.request_allowance, devart.store_personal_prompts
     to authenticated;
 
--- The gateway begins and finishes calls for callers whose key it presents, and reads no table
+-- The gateway begins and finishes calls on behalf of the key that it presents. It reads no table
 revoke all on all tables in schema devart, devart_private from devart_gateway;
 revoke all on all functions in schema devart, devart_private from devart_gateway;
 revoke all on schema devart, devart_private from devart_gateway;
@@ -486,7 +488,7 @@ grant execute on function
 grant execute on function devart_private.tool_authorization, devart_private.tool_callback_target
     to authenticator;
 
--- Relationships that PostgREST embeds by
+-- Relationships for PostgREST's resource embedding
 grant execute on function
     devart.agents(devart.tasks), devart.task_events(devart.tasks), devart.task_steps(devart.tasks),
     devart.charges(devart.tasks), devart.tasks(devart.task_events), devart.tasks(devart.task_steps),
@@ -504,9 +506,9 @@ revoke all on schema devart, devart_private from devart_scaler;
 grant usage on schema devart to devart_scaler;
 grant execute on function devart.backlog(text[]) to devart_scaler;
 
--- Grafana: the columns that dashboards/grafana shows, and those that the views it reads are made
--- of. Nothing that people or agents wrote (titles, payloads, results, errors, details), no keys, no
--- tokens.
+-- Grafana can read the columns that dashboards/grafana shows, and those behind the views that it
+-- reads. It cannot read content from users or agents (titles, payloads, results, errors, details),
+-- keys or tokens.
 revoke all on all tables in schema devart, devart_private from devart_grafana;
 revoke all on all functions in schema devart, devart_private from devart_grafana;
 revoke all on schema devart, devart_private from devart_grafana;

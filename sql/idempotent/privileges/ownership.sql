@@ -1,11 +1,11 @@
--- Hands everything to devart_owner: definer functions run with its rights, which end at devart's
--- own tables, and not with those of the superuser who installed the extension. A dump does not
--- record the owners of extension members, so this runs again after a restore.
+-- Makes devart_owner the owner of everything. Definer functions then run with its privileges, which
+-- cover only devart's tables, instead of those of the superuser who installed the extension. A dump
+-- does not record the owners of extension members, so this runs again after a restore.
 
 alter schema devart owner to devart_owner;
 alter schema devart_private owner to devart_owner;
 
--- Where Supabase Auth keeps the accounts, only 0003_identity.sql needed this (sql/prepare.sql).
+-- With Supabase Auth, only 0003_identity.sql needed this privilege (granted in sql/prepare.sql).
 do $$
 begin
     if (select n.nspowner <> 'devart_owner'::regrole from pg_namespace n where n.nspname = 'auth')

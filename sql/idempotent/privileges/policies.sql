@@ -1,6 +1,6 @@
--- Row level security (docs/operations/access.md): one permissive policy per role and action. What
--- people may change, devart.may_write decides by its area, for service accounts too. (select f())
--- makes Postgres evaluate f once per statement instead of once per row.
+-- Row level security (docs/operations/access.md): one permissive policy per role and action.
+-- devart.may_write decides by area what users and service accounts can change. (select f()) makes
+-- Postgres evaluate f once per statement instead of once per row.
 
 do $$
 declare
@@ -14,7 +14,7 @@ begin
     loop
         execute format('alter table %s enable row level security', v_table);
     end loop;
-    -- Policies have no "create or replace": begin from none.
+    -- Policies have no "create or replace", so drop them all first.
     for v_policy in
         select p.policyname, p.schemaname, p.tablename from pg_policies p
         where p.schemaname = 'devart'
@@ -26,8 +26,9 @@ begin
 end
 $$;
 
--- Whether an agent works on the task or on its parent, or made it; with a token for one task:
--- whether it is that one, or a child of it. A definer, since a policy on tasks cannot read tasks.
+-- Returns whether the task is assigned to the calling agent, was created by it, or is a child of a
+-- task that it is running. With a task token: whether it is that task or one of its children. This
+-- is a definer function because a policy on tasks cannot query tasks.
 create or replace function devart.is_my_task(task_id uuid)
 returns boolean language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -41,7 +42,7 @@ begin
 end
 $$;
 
--- Whether the agent works on the task at this moment; with a token for one task: on this one.
+-- Returns whether the calling agent is running the task, or the task token is for this task.
 create or replace function devart.is_my_task_in_progress(task_id uuid)
 returns boolean language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -55,7 +56,7 @@ begin
 end
 $$;
 
--- What the agent works on at this moment; with a token for one task: this one.
+-- Returns the tasks that the calling agent is running, or the one task of a task token.
 create or replace function devart.my_tasks_in_progress()
 returns setof uuid language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -85,7 +86,8 @@ create policy tasks_edit on devart.tasks for update to authenticated
         and status not in ('IN_PROGRESS', 'WAITING', 'DONE', 'SKIPPED', 'CANCELLED'));
 create policy tasks_delete on devart.tasks for delete to authenticated
     using ((select devart.may_write('tasks')) and status <> 'IN_PROGRESS');
--- Children of what it works on as well: an earlier attempt, by another agent, may have made them.
+-- Includes the children of the agent's running tasks, which another agent's earlier attempt may
+-- have created.
 create policy tasks_read_own on devart.tasks for select to devart_agent
     using (agent_id = (select devart.my_agent_id()) or created_by = (select devart.my_agent_id())
            or id = (select devart.my_task_id())
@@ -94,7 +96,7 @@ create policy tasks_create_child on devart.tasks for insert to devart_agent
     with check (
         devart.is_my_task_in_progress(parent_task_id)
         and status in ('BLOCKED', 'AWAITING_APPROVAL', 'SCHEDULED', 'TODO')
-        -- As create_task names them.
+        -- With a task token, the key must have the prefix that create_task adds.
         and (idempotency_key is null
              or coalesce(idempotency_key ^@ (devart.my_task_id()::text || ':'), true))
     );
@@ -106,7 +108,7 @@ create policy task_dependencies_create on devart.task_dependencies for insert to
     with check ((select devart.may_write('tasks')));
 create policy task_dependencies_read_own on devart.task_dependencies for select to devart_agent
     using (devart.is_my_task(task_id));
--- Only what the agent made itself: it may see others' children of its task, not hold them up.
+-- Only for tasks that the agent created. It can see other children of its task, but not block them.
 create policy task_dependencies_create_own on devart.task_dependencies for insert to devart_agent
     with check (
         exists (
@@ -242,7 +244,7 @@ create policy agents_read on devart.agents for select to authenticated
 create policy agents_read_self on devart.agents for select to devart_agent
     using (id = (select devart.my_agent_id()));
 
--- sandboxes, and what was done in them
+-- sandboxes and their uses
 create policy agent_sandboxes_read on devart.agent_sandboxes for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy agent_sandboxes_read_own on devart.agent_sandboxes for select to devart_agent
@@ -326,7 +328,7 @@ create policy github_rules_read on devart.github_rules for select to authenticat
 create policy marketplace_items_read on devart.marketplace_items for select to authenticated
     using ((select devart.get_my_role()) is not null);
 
--- knowledge: what strangers wrote only for agents that work on something from outside anyway
+-- knowledge: an agent sees untrusted documents only if it already works on untrusted input
 create policy knowledge_base_read on devart.knowledge_base for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy knowledge_base_search on devart.knowledge_base for select to devart_agent

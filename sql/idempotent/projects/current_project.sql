@@ -1,6 +1,6 @@
 -- The project of a request, and the roles of users in projects (docs/design/authorization.md).
 
--- Without a search_path of its own, so that Postgres replaces a call with the constant.
+-- Sets no search_path, so that Postgres inlines a call as the constant.
 create or replace function devart.default_project()
 returns uuid language sql immutable parallel safe
 return '00000000-0000-0000-0000-000000000001'::uuid;
@@ -40,8 +40,8 @@ set search_path = pg_catalog, pg_temp as $$
     group by a.user_id
 $$;
 
--- The project of a user who names none: "default" if they have a role there, else the first that
--- they joined.
+-- The project of a user whose request names none: "default" if they have a role there, otherwise
+-- the first project that they joined, preferring one that is not archived.
 create or replace function devart_private.home_project(p_user_id uuid)
 returns uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -57,7 +57,8 @@ begin
 end
 $$;
 
--- One error for both cases, so that it does not reveal which projects exist. Errors: 42501.
+-- Raises the same error for a missing project and for a non-member, so that it does not reveal
+-- which projects exist. Errors: 42501.
 create or replace function devart_private.refuse_project(p_name text)
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -67,8 +68,8 @@ begin
 end
 $$;
 
--- The API passes the project's name in the claims, PostgREST in the headers, and a SQL client in
--- the setting devart.project. Errors: 42501.
+-- Returns the request's project. The API passes the project's name in the claims, PostgREST in the
+-- headers, and a SQL client in the setting devart.project. Errors: 42501.
 create or replace function devart.current_project()
 returns uuid language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -79,7 +80,7 @@ declare
     v_own uuid;
     v_named uuid;
 begin
-    -- A shortcut for plain SQL clients: PL/pgSQL sets up each expression anew in each transaction.
+    -- A fast path for plain SQL clients: PL/pgSQL initializes each expression once per transaction.
     if concat(
         devart.my_id(), current_setting('devart.project', true),
         current_setting('request.headers', true)) = ''
@@ -115,9 +116,9 @@ begin
 end
 $$;
 
--- Makes a project the current one until the transaction ends, for maintenance and bridges, which
--- act on rows of any project. Returns the previous one. It does not move an agent or a service
--- account, nor a request whose claims name a project.
+-- Makes a project the current one until the transaction ends, and returns the previous one. For
+-- maintenance and bridges, which act on rows of any project. It cannot change the project of an
+-- agent, a service account, or a request whose claims name a project.
 create or replace function devart_private.enter_project(p_project_id uuid)
 returns uuid language plpgsql
 set search_path = pg_catalog, pg_temp as $$

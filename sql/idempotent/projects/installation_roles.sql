@@ -13,7 +13,7 @@ begin
 end
 $$;
 
--- may_write for what belongs to the installation.
+-- Like may_write, for resources that belong to the whole installation.
 create or replace function devart.may_administer(
     area devart.area default 'people', least_role devart.app_role default 'admin'
 )
@@ -25,7 +25,7 @@ begin
 end
 $$;
 
--- Refuses all but operators and the installation's admins. Errors: 42501.
+-- Raises an error unless the caller is an operator or an installation admin. Errors: 42501.
 create or replace function devart_private.require_installation_admin(
     p_area devart.area default 'people'
 )

@@ -29,8 +29,9 @@ begin
 end
 $$;
 
--- A new task locks no project, which would slow down every creation. This waits for the tasks that
--- are being created, and holds up later ones until the transaction ends. Errors: 55P03.
+-- Waits for tasks that are being created, and blocks new ones until the transaction ends. It locks
+-- the table because creating a task does not lock its project, which would slow down every insert.
+-- Errors: 55P03.
 create or replace function devart_private.await_new_tasks()
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set lock_timeout = '2s' as $$
@@ -42,7 +43,8 @@ exception when lock_not_available then
 end
 $$;
 
--- A row in any table but these makes a project non-empty, so a new table is safe by default.
+-- Deletes an empty project. A row in any table outside v_deleted makes a project non-empty, so a
+-- new table is safe by default.
 -- Errors: 42501, 55000 it is "default" or not empty.
 create or replace function devart.delete_project(name text)
 returns void language plpgsql security definer
@@ -101,8 +103,8 @@ begin
     where v_id = any (s.shared_with);
     perform devart_private.sync_webhook_topic();
     delete from devart.projects p where p.id = v_id;
-    -- The admins of the installation can still read its history. Without the mark, its admins would
-    -- read as admins of the installation.
+    -- Move the project's audit log to "default", where installation admins can still read it.
+    -- Without the mark, entries about its admins would look like entries about installation admins.
     update devart.audit_log l
     set project_id = devart.default_project(), before = l.before || m.mark,
         after = l.after || m.mark

@@ -46,7 +46,7 @@ begin
 end
 $$;
 
--- Grants a role by hand, so that no group takes it away.
+-- Grants a role directly (from_group = false), so that group synchronization does not remove it.
 create or replace function devart_private.put_member(
     p_project_id uuid, p_user_id uuid, p_role devart.app_role
 )

@@ -82,7 +82,8 @@ begin
         perform devart_private.refuse_argument(
             'name', 'The project "default" cannot be renamed.', '55000');
     end if;
-    -- RabbitMQ's queues have the name in theirs, and must not pass to a later project.
+    -- RabbitMQ queue names contain the project's name. Retire the queues, so that a later project
+    -- with the old name does not inherit them.
     insert into devart_private.retired_lanes (routing_key)
     select devart_private.lane_key(p_id, l.required_capabilities) from devart_private.lanes l
     where l.project_id = p_id and devart_private.task_messages_wanted()
@@ -115,7 +116,7 @@ begin
 end
 $$;
 
--- changes: name, prompt_role, archived.
+-- Updates a project. changes can contain name, prompt_role and archived.
 -- Errors: 22023, 23505 the name is taken, 42501, 55000 "default" cannot be archived or renamed.
 create or replace function devart.update_project(name text, changes jsonb)
 returns devart.projects language plpgsql security definer
@@ -153,7 +154,8 @@ begin
 end
 $$;
 
--- role is null for an agent, and for a billing user who is not a member.
+-- Lists the caller's projects. role is null for an agent, and for a billing user who is not a
+-- member.
 create or replace function devart.my_projects()
 returns table (
     id uuid, name text, role devart.app_role, prompt_role devart.app_role, created_at timestamptz,

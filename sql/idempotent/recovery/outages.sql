@@ -1,9 +1,9 @@
--- After an outage, agents and gateways get time to renew what they could not.
+-- After an outage, agents and gateways get time to renew their leases and holds.
 
--- Gives the leases and holds that were open when the scheduler last ran one lease period from now,
--- unless another replica has run it meanwhile. The API calls this before maintain() when it has
--- started, or has lost the database. p_interval_seconds: its interval between two rounds.
--- ran_at may be five seconds behind.
+-- Extends the leases and holds that were open when the scheduler last ran to one lease period from
+-- now. Does nothing if another replica has run the scheduler recently. The API calls this before
+-- maintain() after it starts or loses its database connection. p_interval_seconds is its interval
+-- between two rounds. ran_at can lag by five seconds.
 create or replace function devart_private.extend_after_outage(p_interval_seconds float8)
 returns int language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

@@ -1,6 +1,6 @@
 -- `devart recovery`: pausing, resuming and releasing the work of a restored database.
 
--- The reason of its pauses and dead letters, by which resume_restored_work finds them.
+-- The reason stored on recovery's pauses and dead letters. resume_restored_work finds them by it.
 create or replace function devart_private.restore_reason()
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -14,7 +14,8 @@ set search_path = pg_catalog, pg_temp as $$
     select '2999-01-01 00:00+00'::timestamptz
 $$;
 
--- tasks and runs are unfinished, and their effects need a decision. The others are still paused.
+-- tasks and runs count the unfinished restored work whose effects need a decision. pauses and
+-- messages count the pauses that remain and the messages that are still held.
 create or replace function devart_private.recovery_status(
     out tasks bigint, out runs bigint, out pauses bigint, out messages bigint
 )
@@ -44,7 +45,7 @@ set search_path = pg_catalog, pg_temp as $$
             devart.default_project())
 $$;
 
--- Makes the starts that schedules have missed, so that their runs are paused with the others.
+-- Starts the runs that schedules have missed, so that they are paused with the others.
 create or replace function devart_private.start_missed_schedules()
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -63,8 +64,8 @@ begin
 end
 $$;
 
--- Makes users approve the restored tasks that need approval again, and warns them in the requests
--- that were pending. The approvals of actions and steps end by still_counts.
+-- Requires a new approval for restored tasks that need one, and adds a warning to pending requests.
+-- still_counts invalidates the approvals of actions and steps.
 create or replace function devart_private.reopen_restored_approvals()
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -146,9 +147,9 @@ begin
 end
 $$;
 
--- Records a user's word that a task, or all work if p_task_id is null, had no effect after the
--- backup. It resumes, and its requests about steps that never began are withdrawn.
--- Errors: P0002 the task is not in doubt.
+-- Records a user's confirmation that a task, or all work if p_task_id is null, had no effect after
+-- the backup. Resumes that work and withdraws its approval requests for steps that never began.
+-- Errors: P0002 the task was not restored, or was already released.
 create or replace function devart_private.release_restored_work(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$

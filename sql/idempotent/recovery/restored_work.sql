@@ -1,4 +1,4 @@
--- A restored task may have gone on after the backup, so its effects need a user's decision.
+-- A restored task may have continued after the backup, so its effects need a user's decision.
 
 -- When the task, or the work that it descends from or is a fork of, was restored. Null if it is new
 -- or was released. The nearest ancestor decides, which is the one with the newest id.
@@ -50,7 +50,7 @@ declare
     v_second jsonb;
 begin
     if p_decision ->> 'verdict' <> 'run' or p_call.effect <> 'once'
-       -- What an approver has sent back stays so after a release.
+       -- If an approver rejected this call, the rejection still applies after a release.
        or devart_private.restored_at(p_call.task_id) is null and not exists (
            select from devart.task_steps s
            where s.task_id = p_call.task_id and s.key = devart_private.tool_step_key(p_call)

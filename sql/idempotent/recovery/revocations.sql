@@ -1,7 +1,7 @@
 -- Repeating the revocations that a restore undid.
 
--- Revokes one thing that the replaced database had revoked, if it is valid here. Returns whether it
--- was. A role is lowered to p_role, or removed if that is null.
+-- Revokes one credential or role that the replaced database had revoked, if it is still valid here.
+-- Returns whether anything changed. A role is lowered to p_role, or removed if that is null.
 create or replace function devart_private.revoke_again(
     p_kind text, p_id text, p_project_id uuid, p_role devart.app_role
 )

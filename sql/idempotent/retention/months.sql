@@ -1,11 +1,11 @@
--- History and ledger by month: devart.task_events and devart.charges are partitioned by time. Parts
--- are made ahead, and an old one is replaced by what stays of it (docs/operations/retention.md;
--- why so: docs/design/maintenance.md).
+-- Monthly partitions of the history (devart.task_events) and the ledger (devart.charges).
+-- Partitions are created in advance. An expired one is replaced by a table of the rows that must be
+-- kept (docs/operations/retention.md; for the reasons, docs/design/maintenance.md).
 --
--- What stays is read in batches (thin_months), beside traffic. To exchange parts wants the whole
--- table for a moment, and so is a transaction of its own (change_months).
+-- thin_months copies those rows in batches, alongside normal traffic. Swapping partitions briefly
+-- locks the whole table, so change_months does it in its own transaction.
 
--- The parts of devart.<p_table>, but for that of rows without one.
+-- Returns the partitions of devart.<p_table>, except the default partition.
 create or replace function devart_private.months_of(p_table text)
 returns table (part regclass, starts_at timestamptz, ends_at timestamptz) language plpgsql stable
 set search_path = pg_catalog, pg_temp set timezone = 'UTC' set datestyle = 'ISO, YMD'
@@ -19,29 +19,29 @@ begin
         select c.oid::regclass as part, pg_get_expr(c.relpartbound, c.oid) as bounds
         from pg_inherits i join pg_class c on c.oid = i.inhrelid
         where i.inhparent = format('devart.%I', p_table)::regclass
-        offset 0 -- Lest each use of the bounds spells them out again.
+        offset 0 -- Stops the planner from calling pg_get_expr for each use of bounds.
     ) p
     where p.bounds <> 'DEFAULT';
 end
 $$;
 
--- The column by which it is partitioned.
+-- Returns the table's partition key column.
 create or replace function devart_private.time_column(p_table text)
 returns name language sql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
     select case p_table when 'charges' then 'created_at' when 'task_events' then 'at' end::name
 $$;
 
--- The columns of the primary key that each part has. The whole table can have none: it would have
--- to begin with the time.
+-- Returns the primary key columns of each partition. The parent table has no primary key, because
+-- it would have to include the time column.
 create or replace function devart_private.key_of_parts(p_table text)
 returns text language sql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
     select case p_table when 'charges' then 'id' when 'task_events' then 'task_id, id' end
 $$;
 
--- Makes a table like the parts of devart.<p_table>, which can become one. Its indexes and whatever
--- holds for all rows are there from the beginning: nothing is read when it takes its place.
+-- Creates a table that can become a partition of devart.<p_table>. It has its indexes and validated
+-- constraints from the start, so attaching it needs no scan for them.
 create or replace function devart_private.make_part(p_table text, p_name text)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -55,7 +55,7 @@ begin
 end
 $$;
 
--- Gives it those constraints of the whole table that are valid, or those that are not.
+-- Copies the parent's check constraints to the table: the validated ones or the NOT VALID ones.
 create or replace function devart_private.add_constraints(
     p_table text, p_name text, p_are_valid boolean
 )
@@ -68,7 +68,7 @@ begin
         select k.conname, pg_get_constraintdef(k.oid) as definition from pg_constraint k
         where k.conrelid = format('devart.%I', p_table)::regclass and k.contype = 'c'
           and k.convalidated = p_are_valid
-          -- A table may be from before they were added at its beginning.
+          -- The table may already have it. One created by an older version may not.
           and not exists (
               select from pg_constraint o
               where o.conrelid = format('devart_private.%I', p_name)::regclass
@@ -80,8 +80,8 @@ begin
 end
 $$;
 
--- Puts it in its place. Constraints that are not valid come only now: a row from before them stays
--- as it is.
+-- Attaches the table as a partition. NOT VALID constraints are added only at this point, so that
+-- older rows that violate them can be kept.
 create or replace function devart_private.attach_part(
     p_table text, p_name text, p_starts_at timestamptz, p_ends_at timestamptz
 )
@@ -98,9 +98,9 @@ begin
 end
 $$;
 
--- Makes the part of the month that begins then. Rows that came before it was made go there, unless
--- they are too many to move while others wait: then that month has no part, and its rows stay with
--- those of others like it. Returns whether it was made.
+-- Creates the partition for the month that begins at p_starts_at, and moves that month's rows into
+-- it from the default partition. If there are too many to move while holding the lock, the month
+-- gets no partition and its rows stay in the default one. Returns whether it was created.
 create or replace function devart_private.make_month(p_table text, p_starts_at timestamptz)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp set timezone = 'UTC' as $$
@@ -129,7 +129,7 @@ begin
 end
 $$;
 
--- Makes the parts of this month and the next where they are missing. Returns how many.
+-- Creates any missing partitions for this month and the next. Returns how many.
 create or replace function devart_private.make_months(p_table text)
 returns int language sql
 set search_path = pg_catalog, pg_temp set timezone = 'UTC' as $$
@@ -140,7 +140,7 @@ set search_path = pg_catalog, pg_temp set timezone = 'UTC' as $$
         select from devart_private.months_of(p_table) m where m.starts_at <= s and m.ends_at > s)
 $$;
 
--- The oldest month that has not been replaced by what stays of it.
+-- Returns the oldest partition that has not been thinned yet.
 create or replace function devart_private.next_month(p_table text)
 returns table (part regclass, starts_at timestamptz, ends_at timestamptz) language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -153,8 +153,9 @@ begin
 end
 $$;
 
--- Whether a month that ends then may go. Both tables wait until the tasks are gone that ended in
--- it, and the holds; the ledger as long as a setting says, and until it is added up for analytics.
+-- Returns whether the month that ends at p_ends_at can be thinned. Both tables wait until retention
+-- has processed that month's tasks and holds. The ledger also waits for retention_days_charges, and
+-- until the month is rolled up for analytics.
 create or replace function devart_private.month_is_due(p_table text, p_ends_at timestamptz)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -176,8 +177,8 @@ begin
 end
 $$;
 
--- Reads the next p_limit rows of the history after this one, by its key, and keeps those of tasks
--- that are there. Returns how many it read, and the last.
+-- Reads the next p_limit history rows after the given key, and copies those whose task still
+-- exists. Returns the number of rows read and the last key.
 create or replace function devart_private.thin_task_events(
     p_part regclass, p_limit int, p_place_uuid uuid, p_place_number bigint,
     out rows_read int, out place_uuid uuid, out place_number bigint
@@ -201,10 +202,10 @@ begin
 end
 $$;
 
--- The same of the ledger, by id: keeps the rows of tasks and holds that are there, and of others
--- sums by day, for each set of windows, so that spent and held stay what the ledger says. A sum has
--- an id of the time of its rows: nobody takes it for new. (Amounts so large that a sum might not
--- fit stay.)
+-- Like thin_task_events, for the ledger, in id order. Copies the rows whose task or hold still
+-- exists. The others become daily sums per set of budget windows, so that spent and held totals
+-- still match the ledger. A sum gets an id from the time of its rows, so it is not mistaken for a
+-- new charge. Amounts large enough to overflow a sum are copied as they are.
 create or replace function devart_private.thin_charges(
     p_part regclass, p_limit int, p_place_uuid uuid, p_place_number bigint,
     out rows_read int, out place_uuid uuid, out place_number bigint
@@ -256,8 +257,8 @@ begin
 end
 $$;
 
--- Makes the table for what stays of a month. It says itself that its rows are of that month, so
--- that they need not be looked through while others wait.
+-- Creates the table for a month's kept rows. A check constraint on the month lets it be attached
+-- without a scan while the lock is held.
 create or replace function devart_private.make_successor(
     p_table text, p_starts_at timestamptz, p_ends_at timestamptz
 )
@@ -272,8 +273,8 @@ begin
 end
 $$;
 
--- Reads the next rows of the oldest month that is due, of each table, and writes what stays of them
--- into the table that will take its place. Returns how many it read.
+-- For each table, reads the next batch of the oldest month that is due, and writes the rows to keep
+-- into its replacement table. Returns the number of rows read.
 create or replace function devart_private.thin_months(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -308,8 +309,7 @@ begin
 end
 $$;
 
--- Drops a month that was read, and puts what stays of it in its place. Whoever writes waits for
--- that long.
+-- Drops a fully read partition and attaches its replacement. This blocks writers until commit.
 create or replace function devart_private.replace_month(p_table text)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -338,9 +338,9 @@ begin
 end
 $$;
 
--- Once a minute for each table: makes parts that are missing, and replaces a month that was read.
--- Returns whether it did anything; then whoever calls commits at once, since others wait for the
--- table. Who cannot have it in a moment gives up until the next minute, and lets the others go on.
+-- Once a minute for each table, creates missing partitions or replaces a fully read one. Returns
+-- true if it did either. The caller must then commit immediately, because the table is locked. If
+-- the lock is not available quickly, gives up until the next minute.
 create or replace function devart_private.change_months()
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp set lock_timeout = '100ms' as $$
@@ -350,7 +350,7 @@ begin
     update devart_private.monthly_tables t set looked_at = now()
     where t.table_name = (
         select o.table_name from devart_private.monthly_tables o
-        -- (Later: the clock went back.)
+        -- A time in the future means that the clock went back.
         where o.looked_at not between now() - interval '1 minute' and now() + interval '1 minute'
         order by o.looked_at limit 1)
     returning t.* into v_table;

@@ -103,7 +103,7 @@ begin
 end
 $$;
 
--- Deletes those of the tasks that have expired, and then the parents that only they kept.
+-- Deletes the expired tasks among p_ids, and then any parents that were kept only for them.
 create or replace function devart_private.expire_tasks(
     p_erasure devart_private.erasures, p_ids uuid[]
 )

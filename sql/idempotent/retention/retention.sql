@@ -1,8 +1,8 @@
--- Retention: what has ended goes after the time that the settings retention_days_* say, in bounded
--- batches (docs/operations/retention.md). Failures stay, and so does what they, or anything that
--- is open, may still read; and what has money set aside.
+-- Retention: deletes finished work after the periods in the retention_days_* settings, in bounded
+-- batches (docs/operations/retention.md). It keeps failed work, results that failed or unfinished
+-- work may still read, and tasks with open holds.
 
--- What ended before this may go.
+-- Returns the cutoff for a retention setting. Rows that ended before it can be deleted.
 create or replace function devart_private.retention_begin(p_setting text)
 returns timestamptz language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -11,9 +11,9 @@ begin
 end
 $$;
 
--- Whether the clock has gone on evenly for a day. One that jumps ahead, as that of a machine that
--- was moved or restored may, would let everything go at once: so people have a day to set it right.
--- The same after a day without maintain().
+-- Returns whether the clock has been steady for a day. A clock that jumps ahead, as on a moved or
+-- restored machine, would expire everything at once, so retention pauses for a day to let an
+-- operator fix it. It also pauses after a day without maintain().
 create or replace function devart_private.clock_is_steady()
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -38,9 +38,9 @@ begin
 end
 $$;
 
--- The next p_limit ids of devart.<p_table> of a round that goes from the newest that may go to the
--- oldest: so children come before their parents. An hour after a round the next one begins.
--- ended_before: what ended before this may go.
+-- Returns the next p_limit ids of devart.<p_table> in the current retention round. A round goes
+-- from the newest eligible row to the oldest, so children come before their parents. Rounds start
+-- at least an hour apart. ended_before is the round's cutoff.
 create or replace function devart_private.next_of_round(
     p_table text, p_limit int, out ids uuid[], out ended_before timestamptz
 )
@@ -56,18 +56,20 @@ begin
         return;
     end if;
     if p_table = 'workflow_runs' then
-        -- A run goes after its tasks: a round that came before theirs would find nothing.
+        -- Runs are deleted after their tasks, so a round ahead of the tasks' round would find
+        -- nothing.
         select least(v_begin, r.gone_before) into v_begin
         from devart_private.retention_rounds r where r.table_name = 'tasks';
     end if;
-    -- A later one: the clock went back, or the setting is longer now. That ends a round, too.
+    -- A stored cutoff that is later than the current one also ends the round: the clock went back,
+    -- or the retention period was lengthened.
     if v_round.place is null or v_round.ended_before > v_begin then
         if not isfinite(v_begin)
            or v_round.ended_before between v_begin - interval '1 hour' and v_begin then
             return;
         end if;
-        -- What was spent on them is in the sums first, which ask what kind of tasks they are; also
-        -- in those of the day when it is over (recount_day).
+        -- Wait until the tasks' charges are rolled up, because the sums need each task's kind. That
+        -- includes the recount after the day ends (recount_day).
         if not devart_private.roll_up_charges((v_begin at time zone 'UTC')::date + 1)
            or (v_begin at time zone 'UTC')::date > (
                select p.recounted_to from devart_private.ledger_progress p) then
@@ -90,15 +92,15 @@ begin
 end
 $$;
 
--- Whether a task that ended so is of no use to others any more, whatever it is.
+-- Returns whether the status is final and not FAILED, so that retention can delete the task.
 create or replace function devart_private.is_settled(p_status devart.task_status)
 returns boolean language sql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
     select p_status in ('DONE', 'SKIPPED', 'CANCELLED')
 $$;
 
--- Whether the tasks of a run may go: it has expired, and so have all forks that read its results.
--- Failed runs expire only if p_failed_before is given.
+-- Returns whether a run's tasks can be deleted: the run has expired, and so have all forks that
+-- read its results. Failed runs expire only if p_failed_before is given.
 drop function if exists devart_private.run_may_go(uuid, timestamptz);
 create or replace function devart_private.run_may_go(
     p_run_id uuid, p_ended_before timestamptz, p_failed_before timestamptz default null
@@ -116,7 +118,8 @@ begin
 end
 $$;
 
--- Without such a run, the failures of its schedule before and after it would count as consecutive.
+-- Returns whether this run did not fail but its schedule's previous run did. Such a run is kept,
+-- because the failures before and after it would otherwise count as consecutive.
 create or replace function devart_private.separates_failures(p_run devart.workflow_runs)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -127,8 +130,8 @@ begin
 end
 $$;
 
--- Refuses to go on from a run whose results may have gone, all or some of them: what comes next
--- would read none. The caller has locked it. Errors: 55000.
+-- Refuses to continue from a run if any of its results may have been deleted, because later tasks
+-- could not read them. The caller has locked the run. Errors: 55000.
 create or replace function devart_private.refuse_forgotten_run(p_run_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -157,9 +160,9 @@ begin
 end
 $$;
 
--- Of these tasks those that may go: they ended before this time and did not fail; no money is set
--- aside for them; their parent, their run and what depends on them read them no more; and no child
--- of theirs stays. Tasks that failed before p_failed_before count as ended too.
+-- Returns the tasks among p_ids that can be deleted: they ended before p_ended_before without
+-- failing, they have no open hold, their parent, run and dependents can no longer read them, and
+-- none of their children is kept. Tasks that failed before p_failed_before count as ended too.
 drop function if exists devart_private.tasks_that_may_go(uuid[], timestamptz);
 create or replace function devart_private.tasks_that_may_go(
     p_ids uuid[], p_ended_before timestamptz, p_failed_before timestamptz default null
@@ -189,7 +192,7 @@ begin
               and (t.workflow_run_id is null
                    or devart_private.run_may_go(t.workflow_run_id, p_ended_before, p_failed_before))
         ), above (id) as (
-            -- A child stays.
+            -- Tasks with a child that is kept, and their ancestors.
             select e.id from ended e
             where exists (
                 select from devart.tasks c
@@ -202,8 +205,8 @@ begin
 end
 $$;
 
--- Deletes these tasks, which the caller has locked, with all that tells of them but the ledger, and
--- the history that months have kept of them. Returns how many.
+-- Deletes these tasks, which the caller has locked, with their related rows except the ledger.
+-- Deletes their history only from months that are thinned or being thinned. Returns how many.
 create or replace function devart_private.forget_tasks(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -217,12 +220,12 @@ begin
     perform devart_private.close_totals_of(p_ids);
     delete from devart.approvals a where a.subject_id = any (p_ids);
     delete from devart.task_flags f where f.task_id = any (p_ids);
-    -- Nothing below them is left, whose matter it would be, too.
+    -- Editor records also apply to descendants, but none of those remain.
     delete from devart_private.task_editors e where e.task_id = any (p_ids);
     select m.thinned_to, m.place_uuid is not null into v_thinned_to, v_is_being_thinned
     from devart_private.monthly_tables m where m.table_name = 'task_events';
     delete from devart.task_events e where e.task_id = any (p_ids) and e.at < v_thinned_to;
-    -- The rest of the history goes with its month, but its errors and reasons go now.
+    -- The remaining history is dropped with its month, but its errors and reasons are cleared here.
     update devart.task_events e set detail = null
     where e.task_id = any (p_ids) and e.detail is not null;
     if v_is_being_thinned then
@@ -238,7 +241,7 @@ begin
 end
 $$;
 
--- Looks at the next p_limit tasks and deletes those that may go. Returns how many went.
+-- Examines the next p_limit tasks and deletes the expired ones. Returns how many were deleted.
 create or replace function devart_private.forget_old_tasks(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -252,8 +255,8 @@ begin
         return 0;
     end if;
     v_ids := devart_private.tasks_that_may_go(v_next.ids, v_next.ended_before);
-    -- With what depends on them, which is changed, too: where somebody has that locked, who may
-    -- wait for us, a task stays for another round.
+    -- Also lock the dependents, which the deletion updates. Waiting for a lock could deadlock, so a
+    -- task is left for the next round if it or a dependent is locked.
     v_locked := array(
         select t.id from devart.tasks t
         where t.id = any (v_ids || devart_private.dependents_of(v_ids))
@@ -282,7 +285,8 @@ begin
 end
 $$;
 
--- Deletes runs, of the next p_limit, whose tasks may go and have gone. Returns how many.
+-- Examines the next p_limit runs and deletes the expired ones that have no tasks left. Returns how
+-- many.
 create or replace function devart_private.forget_old_runs(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -304,7 +308,8 @@ begin
 end
 $$;
 
--- Deletes holds, of the next p_limit, that are closed; the ledger tells of them. Returns how many.
+-- Examines the next p_limit holds and deletes the old closed ones. The ledger keeps their amounts.
+-- Returns how many.
 create or replace function devart_private.forget_old_holds(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$

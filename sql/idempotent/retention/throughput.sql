@@ -1,15 +1,16 @@
--- How many tasks ended in each hour. Each part of the history is read once, a minute later.
+-- Hourly counts of finished tasks. Each history row is counted once, a minute after it is written.
 
--- For who reads a short time of the history. It is written in the order of time, so that this index
--- costs an append next to nothing, and takes no room. Here, since months make their parts by it
--- (months.sql), and the whole table is younger than its first part.
+-- Supports queries over a short time range of the history. Rows are written in time order, so a
+-- BRIN index is tiny and nearly free on insert. It is created here because new partitions copy
+-- their indexes from the parent (months.sql), and the parent table is newer than its first
+-- partition.
 create index if not exists task_events_at_idx on devart.task_events
     using brin (at) with (pages_per_range = 32, autosummarize = on);
 
 drop function if exists devart_private.ended_between(timestamptz, timestamptz);
 
--- Tasks that were done or failed after one time and up to another, by the hour. Beside a long
--- history Postgres would start processes for it, each time that somebody looks at the Overview.
+-- Counts by hour the tasks that completed or failed after p_after and up to p_to. Parallelism is
+-- off, because with a long history Postgres would start workers on each load of the Overview.
 create or replace function devart_private.ended_between(p_after timestamptz, p_to timestamptz)
 returns table (hour timestamptz, done bigint, failed bigint, project_id uuid) language sql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -21,8 +22,9 @@ set max_parallel_workers_per_gather = 0 as $$
     group by 1, e.project_id
 $$;
 
--- Counts those of the next hour at most, up to a minute ago. (What commits later than that
--- is in no sum: nothing is decided by it.) Returns how many.
+-- Adds up to one more hour of history to task_hours, stopping one minute ago. Rows that commit
+-- later than that are never counted, which is acceptable because no decision depends on the counts.
+-- Returns the number of task_hours rows written.
 create or replace function devart_private.count_ended_tasks()
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -50,8 +52,8 @@ begin
 end
 $$;
 
--- The last p_hours hours, this one included, the oldest first: what ended, and what was spent. What
--- is not in the sums yet is read from history and ledger.
+-- Returns finished tasks and spending for the last p_hours hours, including this one, oldest first.
+-- Rows that are not aggregated yet are read from the history and the ledger.
 create or replace function devart_private.last_hours(p_hours int)
 returns table (hour timestamptz, done bigint, failed bigint, spent_usd numeric)
 language sql stable

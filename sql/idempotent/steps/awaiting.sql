@@ -1,18 +1,18 @@
--- What an agent leaves its task for: an event, a time, the task's children. Each of these functions
--- answers null when the task waits from now on, and has left the agent; and what became of it when
--- it is over, which the next attempt is told:
+-- Functions that suspend a task until an event, a time, or the end of its children. Each returns
+-- null if the task is now waiting and the agent has lost its lease. Once the wait is over, the same
+-- call in the next attempt returns the outcome:
 --   {"reason": "event", "name", "key", "payload", "at", "by"}
 --   {"reason": "time", "at"}
 --   {"reason": "children", "children": [{"task_id", "title", "status", "result", "last_error"}]}
---   {"reason": "expired", "of": "event", "payload": what was to be said otherwise}
--- It is kept under step, the wait's name among the task's steps: a task that waits for the same
--- several times gives each wait its own.
+--   {"reason": "expired", "of": "event", "payload": the argument `otherwise`}
+-- The outcome is stored as a step of the task, under the name in the argument `step`. A task that
+-- waits for the same thing several times must give each wait its own name.
 --
--- Lock order: a task that begins to wait, then the event. Who emits an event locks that, then the
--- tasks that wait already.
+-- Lock order: a task that begins to wait, then the event. An emitter locks the event, then the
+-- tasks that are already waiting.
 
--- Refuses a wait that makes no sense. p_step: null for the default, which may be too long. Errors:
--- 22023.
+-- Validates a wait's arguments and returns its step key. If p_step is null, uses p_default,
+-- shortened with a hash if it is too long. Errors: 22023.
 create or replace function devart_private.wait_key(p_step text, p_default text, p_at timestamptz)
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -29,11 +29,11 @@ begin
 end
 $$;
 
--- Waits until an event is emitted, or was: the first one under this name and key counts. otherwise:
--- the payload that counts when it does not come until expires_at.
--- Errors: P0002 no such task, 42501 another agent's, 55P03 not the current lease, 22023 an
--- argument, 55000 it would wait while one of its steps runs, 53400 the agent left as many tasks as
--- it may (max_tasks_waiting_per_agent).
+-- Waits for the first event with this name and key, which may already have been emitted.
+-- `otherwise` is the payload to return if none arrives before expires_at.
+-- Errors: P0002 no such task, 42501 another agent's task, 55P03 not the current lease, 22023
+-- invalid argument, 55000 one of the task's steps is running, 53400 the agent has reached
+-- max_tasks_waiting_per_agent.
 create or replace function devart.await_event(
     task_id uuid, lease_token uuid, name text,
     expires_at timestamptz default now() + interval '7 days',
@@ -101,7 +101,7 @@ set search_path = pg_catalog, pg_temp as $$
         'at', p_event.at, 'by', p_event.emitted_by)
 $$;
 
--- Who reads what somebody from outside wrote is from outside from then on.
+-- Marks a task as external (untrusted) when it receives an external event.
 create or replace function devart_private.mark_by_event(p_task_id uuid, p_event devart.events)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -114,14 +114,14 @@ $$;
 
 drop function if exists devart.emit_event(text, jsonb, text);
 
--- Says that something happened. The first emit under a name and key wakes the tasks that wait for
--- it, and is kept for 30 days for those that will; later ones are counted and change nothing.
--- Answers whether it was the first, and how many tasks it woke within seven seconds: the rest go on
--- with the next calls of maintain(). What an agent emits that has work from outside in hand is from
--- outside as well, and so is who hears about it.
--- For agents, and for whoever manages tasks; events whose name begins with "people." are for the
--- latter only, so that whoever waits for one knows that no agent sent it.
--- Errors: 22023 an argument, 42501.
+-- Emits an event. The first emit with a name and key wakes the tasks that wait for it, and is kept
+-- for 30 days for later waits. Repeats are only counted. Returns whether it was the first, and how
+-- many tasks it woke within seven seconds. maintain() wakes the rest. An event from an agent that
+-- works on untrusted input is external, and so is every task that receives it.
+--
+-- Agents and callers who can write tasks may emit events. Agents cannot emit names that begin with
+-- "people.", so a waiting task knows that no agent sent such an event.
+-- Errors: 22023 invalid argument, 42501.
 create or replace function devart.emit_event(
     name text, payload jsonb default null, key text default '', task_id uuid default null
 )
@@ -179,8 +179,8 @@ begin
 end
 $$;
 
--- Whether what the calling agent says comes from outside, as what it would write into any of the
--- tasks that it has in hand. And the one repository that this comes from.
+-- Returns the trust of the calling agent's output: external if output to any of its running tasks
+-- would be. Also returns the source repository, if there is exactly one.
 create or replace function devart_private.origin_of_agent(
     out trust devart.task_trust, out repository text
 )
@@ -199,7 +199,7 @@ begin
 end
 $$;
 
--- Waits until this time. Errors: as await_event; 22023 names expires_at.
+-- Waits until this time. Errors: as in await_event. 22023 names the field expires_at.
 create or replace function devart.sleep_until(
     task_id uuid, lease_token uuid, at timestamptz, step text default null
 )
@@ -226,9 +226,9 @@ begin
 end
 $$;
 
--- Waits until no child of the task is open any more: each is DONE, SKIPPED, FAILED or CANCELLED.
--- Tells of a thousand, oldest first; results only as far as they take a megabyte together.
--- Errors: as await_event.
+-- Waits until every child of the task is DONE, SKIPPED, FAILED or CANCELLED. Returns up to 1000
+-- children, oldest first, and includes their results up to a total of 1 MiB.
+-- Errors: as in await_event.
 create or replace function devart.await_children(
     task_id uuid, lease_token uuid, expires_at timestamptz default now() + interval '7 days',
     step text default null
@@ -261,8 +261,8 @@ begin
 end
 $$;
 
--- Whether a child is open that had ended when this wait for them did: it was retried. Those that
--- were made later are waited for later.
+-- Returns whether a child that had finished when this wait ended has been retried and is
+-- unfinished. Children that were created after that belong to a later wait.
 create or replace function devart_private.has_retried_child(p_task_id uuid, p_step_key text)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -274,7 +274,7 @@ set max_parallel_workers_per_gather = 0 as $$
           and c.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED'))
 $$;
 
--- A task is told what its children gave: with any from outside it is so itself.
+-- Marks a task as external if any of its children is, because it receives their results.
 create or replace function devart_private.mark_by_children(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -291,7 +291,7 @@ begin
 end
 $$;
 
--- As an object with the member children.
+-- Returns a summary of the task's children, as a JSON object with the field `children`.
 create or replace function devart_private.children_in_short(p_task_id uuid)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -310,7 +310,7 @@ set search_path = pg_catalog, pg_temp as $$
     ) c
 $$;
 
--- The first child that is open, of those after p_after.
+-- Returns the first unfinished child with an id above p_after.
 create or replace function devart_private.open_child(p_task_id uuid, p_after uuid)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set enable_bitmapscan = off
@@ -322,10 +322,10 @@ set enable_sort = off set jit = off set max_parallel_workers_per_gather = 0 as $
     order by t.id limit 1
 $$;
 
--- A child of a task that waits for its children has ended (pg_devart/src/tasks/history.rs). Unless
--- it was the open one that the wait names, another is open, and nothing is to be done: so the end
--- of each of ten thousand children costs the same. The parent is locked only if it is free; else,
--- and when two end at once that do not see each other, look_after_parents does it.
+-- Called when a child of a waiting task ends (pg_devart/src/tasks/history.rs). The wait tracks one
+-- unfinished child (open_child). If any other child ends, there is nothing to do, so the cost per
+-- child is constant even with ten thousand children. look_after_parents handles the cases that this
+-- misses: the parent is locked, or two children end concurrently without seeing each other.
 create or replace function devart_private.child_ended(p_task_id uuid, p_child uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -342,8 +342,8 @@ begin
 end
 $$;
 
--- Finds another open child for these tasks, which the caller has locked, where the one that they
--- name has ended; those that have none go on. Returns how many went.
+-- For each of these tasks, which the caller has locked, picks another unfinished child if the
+-- tracked one has ended. Wakes the tasks that have none left. Returns how many were woken.
 create or replace function devart_private.look_at_children(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -355,7 +355,8 @@ begin
     for v_wait in
         select w.* from devart.task_waits w where w.task_id = any (p_ids) and w.kind = 'children'
     loop
-        -- From the one that was open on; then all, as one that had ended may be tried again.
+        -- Search forward from the tracked child, then from the start, because an earlier child may
+        -- have been retried.
         v_open := coalesce(
             (select t.id from devart.tasks t
              where t.id = v_wait.open_child
@@ -367,7 +368,8 @@ begin
                 + devart_private.wake_task(v_wait.task_id, '{"reason": "children"}')::int;
             continue;
         end if;
-        -- Seldomer the longer it waits: this is for ends that did not see each other.
+        -- Check less often as the wait gets longer. The check only catches ends that child_ended
+        -- missed.
         update devart.task_waits w
         set open_child = v_open,
             look_at = clock_timestamp() + greatest(interval '1 second', least(
@@ -378,7 +380,7 @@ begin
 end
 $$;
 
--- Looks at up to p_limit tasks that wait for their children. Returns how many went.
+-- Checks up to p_limit tasks that wait for their children. Returns how many were woken.
 create or replace function devart_private.look_after_parents(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -393,7 +395,7 @@ begin
 end
 $$;
 
--- Wakes these tasks, which wait for an event that came. Returns how many went.
+-- Wakes those of these tasks whose event has been emitted. Returns how many.
 create or replace function devart_private.wake_for_events(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp
@@ -420,7 +422,7 @@ begin
 end
 $$;
 
--- Goes on with events that so many tasks wait for that emit_event could not wake them all.
+-- Wakes the remaining tasks of events that had too many waiters for emit_event to wake in time.
 create or replace function devart_private.go_on_with_events(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp
@@ -452,7 +454,7 @@ begin
 end
 $$;
 
--- Ends the waits of these tasks, whose time has come. Returns how many went.
+-- Ends the expired waits of these tasks. Returns how many tasks were woken.
 create or replace function devart_private.end_these_waits(p_ids uuid[])
 returns int language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -466,7 +468,7 @@ set search_path = pg_catalog, pg_temp as $$
     from devart.task_waits w where w.task_id = any (p_ids)
 $$;
 
--- Every wait ends. Returns how many tasks went.
+-- Ends up to p_limit expired waits. Returns how many tasks were woken.
 create or replace function devart_private.end_waits(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -476,7 +478,7 @@ begin
         from devart.task_waits w join devart.tasks t on t.id = w.task_id
         where w.expires_at <= clock_timestamp()
           and w.task_id <> all ((select devart_private.put_off('end_these_waits'))::uuid[])
-          -- Its event came in time (go_on_with_events).
+          -- Skip a wait whose event arrived in time. go_on_with_events will wake it.
           and not exists (
               select from devart.events e
               where e.name = w.event_name and e.key = w.event_key and e.project_id = w.project_id
@@ -486,8 +488,8 @@ begin
 end
 $$;
 
--- Forgets events after 30 days, and those that nobody waits for any more and that never came.
--- Returns how many.
+-- Deletes events, emitted or not, that have been untouched for 30 days and have no waiters. Returns
+-- how many.
 create or replace function devart_private.forget_old_events(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$

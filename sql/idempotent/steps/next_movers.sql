@@ -1,10 +1,10 @@
--- What moves a task on is in its row, as the constraint tasks_after_status_change sees to it
--- (pg_devart/src/tasks/next_mover.rs), or in another one, which says what the task waits for.
--- Nobody deletes that while the task waits for nothing else.
+-- Every unfinished task must have something that will advance it. That is either in the task's row,
+-- which the constraint tasks_after_status_change enforces (pg_devart/src/tasks/next_mover.rs), or
+-- in a wait or approval row. These triggers prevent deleting the last such row of a waiting task.
 
--- Its argument names the column with the task's id. Devart's own functions are not asked: they may
--- end one question and begin the next a moment later, and maintain() has constraints checked at
--- once. Errors: 23514.
+-- The trigger argument names the column with the task's id. devart's own functions are exempt: they
+-- can end one wait just before they begin the next, and maintain() makes constraints immediate.
+-- Errors: 23514.
 create or replace function devart_private.keep_next_mover()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off

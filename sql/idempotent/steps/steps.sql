@@ -1,7 +1,7 @@
--- Steps: what an agent saved inside its task. (Beginning, completing and failing one is native:
--- pg_devart/src/steps.)
+-- Steps: results that an agent saves within a task. Beginning, completing and failing a step are
+-- native functions: pg_devart/src/steps.
 
--- They go with their task.
+-- Deletes a deleted task's steps, logs, tool calls and other dependent rows.
 create or replace function devart_private.tasks_after_delete_steps()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -21,8 +21,8 @@ $$;
 create or replace trigger tasks_after_delete_steps after delete on devart.tasks
     for each row execute function devart_private.tasks_after_delete_steps();
 
--- What is left of a task's estimate: less what its saved steps have cost, of the service that it
--- names. That is not paid again. Asked by its next claim (pg_devart/src/money/claim.rs).
+-- Returns a task's estimate minus the cost of its saved steps on the task's service, which are not
+-- paid for again. The task's next claim calls this (pg_devart/src/money/claim.rs).
 create or replace function devart_private.estimate_left(p_task_id uuid)
 returns numeric language sql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -35,8 +35,9 @@ set max_parallel_workers_per_gather = 0 as $$
     from devart.tasks t where t.id = p_task_id
 $$;
 
--- An agent (p_agent_id null: with its token for one task) has saved this step that may have read
--- what strangers said: so does whoever reads the step. Called by pg_devart/src/steps/complete.rs.
+-- Marks a saved step as external if its agent may have read untrusted input, so that the mark
+-- passes to any reader of the step. p_agent_id is null for a task token. Called by
+-- pg_devart/src/steps/complete.rs.
 create or replace function devart_private.mark_step(p_task_id uuid, p_key text, p_agent_id uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -75,8 +76,8 @@ begin
 end
 $$;
 
--- What was made of a task's old content is no answer to the new one. A step for once stays: it has
--- happened.
+-- Editing a task's content invalidates its saved steps. `once` steps are kept, because their
+-- effects have already happened.
 create or replace function devart_private.tasks_after_edit_steps()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

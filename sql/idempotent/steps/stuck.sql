@@ -1,9 +1,8 @@
--- Tasks that nothing moves on. There should be none, ever: each open task has a lease, a place in
--- the queue, a time, something that it waits for and that does not wait for it, or people who are
--- asked.
+-- Finds stuck tasks. There should be none: every unfinished task has a lease, a place in a queue, a
+-- scheduled time, a pending approval, or a wait that is not circular.
 
--- The tasks of a state whose time came more than five minutes ago: maintain() does not run, or
--- meets an error with them (devart_private.put_off_rows says which).
+-- Returns tasks whose deadline passed more than five minutes ago. Either maintain() is not running,
+-- or it fails on them (see devart_private.put_off_rows).
 create or replace function devart_private.overdue_tasks()
 returns table (task_id uuid, since timestamptz, problem text) language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -27,7 +26,7 @@ set search_path = pg_catalog, pg_temp as $$
           where w.task_id = t.id and w.expires_at < now() - interval '5 minutes')
 $$;
 
--- A function, lest a plan begins with all tasks that are done.
+-- A separate function, so that the planner cannot start by scanning all finished tasks.
 create or replace function devart_private.is_open_dependency(p_task_id uuid)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -36,8 +35,8 @@ begin
 end
 $$;
 
--- The tasks that wait for something that is not there. Each is looked at by itself: those that do
--- not wait are many more.
+-- Returns tasks that wait for something that does not exist. Hash and merge joins are off so that
+-- each waiting task is checked by index, because most tasks are not waiting.
 create or replace function devart_private.tasks_without_mover()
 returns table (task_id uuid, since timestamptz, problem text) language plpgsql stable
 set search_path = pg_catalog, pg_temp

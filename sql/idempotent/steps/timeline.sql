@@ -1,7 +1,7 @@
--- A task as a waterfall: each status it was in, its steps and its children, with their money.
+-- A task's timeline: the statuses that it has been in and its children, with their costs.
 
--- Each status that a task was in, the latest max_rows (1000 at most): since when, until when (null:
--- it is in it), and, while an agent worked on it, what that attempt has spent and holds.
+-- Returns a task's latest max_rows (at most 1000) statuses with their start and end times. until is
+-- null for the current status. IN_PROGRESS rows include the attempt's spent and held amounts.
 create or replace function devart.task_phases(task_id uuid, max_rows int default 500)
 returns table (
     id bigint, status devart.task_status, since timestamptz, until timestamptz, attempt int,
@@ -31,8 +31,8 @@ set search_path = pg_catalog, pg_temp as $$
     order by l.id
 $$;
 
--- The first max_rows (1000 at most) children of a task, with what they and all below them have
--- spent and hold.
+-- Returns the first max_rows (at most 1000) children of a task. The spent and held amounts include
+-- each child's descendants.
 create or replace function devart.task_children(task_id uuid, max_rows int default 200)
 returns table (
     id uuid, title text, status devart.task_status, agent_id uuid, created_at timestamptz,

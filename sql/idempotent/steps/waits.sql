@@ -1,11 +1,11 @@
--- Waits: an agent leaves its task until something happens, and the task comes back to the queue
--- with what did. Meanwhile it holds no lease, no money and no agent.
+-- Waits: an agent suspends its task until something happens, and the task is then requeued with the
+-- outcome. A waiting task holds no lease, no money and no agent.
 --
--- What may be waited for is a function of its own, which calls begin_wait: await_event and its like
--- (awaiting.sql), request_approval. Whatever ends a wait calls wake_task. The outcome is kept
--- with the task's steps, so that an agent that asks again is answered from there.
+-- Each kind of wait has its own function, which calls begin_wait: await_event, sleep_until and
+-- await_children (awaiting.sql), and request_approval. wake_task ends a wait. The outcome is stored
+-- with the task's steps, so that a repeated call returns it from there.
 
--- What became of the task's wait under this key; null while nothing has.
+-- Returns the stored outcome of the task's wait with this key, or null if there is none yet.
 create or replace function devart_private.outcome_of_wait(p_task_id uuid, p_step_key text)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -13,9 +13,9 @@ set search_path = pg_catalog, pg_temp as $$
     where s.task_id = p_task_id and s.key = p_step_key and s.effect = 'wait'
 $$;
 
--- The first running step of the current attempt whose result would be lost without the lease. The
--- gateway finishes the calls of tool servers, which have their hold from the start, without one.
--- A tool call that has yielded does not count.
+-- Returns the first running step of the current attempt whose result would be lost without the
+-- lease. Calls to tool servers, which have a hold from the start, do not count, because the gateway
+-- finishes them without a lease. Neither does a tool call that has yielded.
 create or replace function devart_private.running_step(p_task_id uuid)
 returns text language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -31,8 +31,8 @@ begin
 end
 $$;
 
--- Refuses to let a task go, which the caller has locked, while a step of this attempt runs: what
--- that gives, and was perhaps paid for, could not be kept any more. Errors: 55000.
+-- Refuses to suspend a task while a step of this attempt is running, because the step's result,
+-- which may have been paid for, could not be saved. The caller has locked the task. Errors: 55000.
 create or replace function devart_private.refuse_running_step(p_task_id uuid)
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -48,16 +48,16 @@ begin
 end
 $$;
 
--- Whether an agent may leave one task more for long: no more than max_tasks_waiting_per_agent at
--- once, else one that may have few in hand takes all there are, and puts them to sleep. Every way
--- in which it does so asks here: a wait (begin_wait), a call whose money is not there
--- (dispatch_task), and a failure that is to be tried again later than devart would (retry_late).
--- Counts no further than that, and only here, so claims cost what they did.
+-- Returns whether an agent is below max_tasks_waiting_per_agent. Without this limit, an agent that
+-- may run only a few tasks could claim all of them and put them to sleep. Every way to suspend a
+-- task checks it: a wait (begin_wait), an over-budget call (dispatch_task), and a retry that is
+-- delayed beyond the normal backoff (retry_late). Counting stops at the limit and happens only
+-- here, so it adds no cost to claims.
 --
--- Nothing is locked, so that the waits of an agent do not queue. Transactions that are open at once
--- do not see each other's waits (of serializable ones one fails with 40001): each may go up to the
--- limit, and what begins after them is refused. Over HTTP, where each has one wait, an agent comes
--- past the limit by as many as it begins in the same moment.
+-- It takes no lock, so that an agent's waits do not serialize. Concurrent transactions do not see
+-- each other's waits (under serializable isolation, one fails with 40001). Each can reach the
+-- limit, and later ones are refused. Over HTTP, with one wait per transaction, an agent can exceed
+-- the limit by the number of its concurrent requests.
 create or replace function devart_private.may_leave_another(p_agent_id uuid)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set enable_bitmapscan = off
@@ -66,7 +66,7 @@ set max_parallel_workers_per_gather = 0 as $$
 declare
     v_most int := devart_private.setting_number('max_tasks_waiting_per_agent');
 begin
-    -- Operators, who may let any task wait, are no agents.
+    -- The limit does not apply to operators, who can suspend any task.
     if coalesce(devart.my_agent_id(), devart.my_task_id()) is null then
         return true;
     end if;
@@ -86,8 +86,9 @@ $$;
 
 drop function if exists devart_private.refuse_another_wait(uuid);
 
--- Whether a failed task, which the caller has locked, is tried again only after so many seconds, as
--- its agent asks: it is longer than devart would let it wait (pg_devart/src/tasks/fail.rs).
+-- Records an agent's request to retry a failed task after p_seconds, which is longer than the
+-- normal backoff (pg_devart/src/tasks/fail.rs). Returns false if the agent is at its limit of
+-- waiting tasks. The caller has locked the task.
 create or replace function devart_private.retry_late(
     p_task_id uuid, p_agent_id uuid, p_seconds float8
 )
@@ -104,11 +105,12 @@ begin
 end
 $$;
 
--- The task leaves its agent and waits: WAITING, for an approval AWAITING_APPROVAL.
--- p_step_key: under which the outcome is kept, if it is. p_expires_at: every wait ends.
--- p_otherwise: what the agent is told then. Errors: P0002 no such task, 42501 another agent's,
--- 55P03 not the current lease, 22023 an argument, 55000 a step runs, 53400 too many tasks wait that
--- the agent left; the task stays in its hand.
+-- Suspends a task: ends its lease and sets it to WAITING, or to AWAITING_APPROVAL for an approval.
+-- p_step_key, if not null, is the key for the stored outcome. Every wait expires, at p_expires_at,
+-- and the agent then receives p_otherwise.
+-- Errors: P0002 no such task, 42501 another agent's task, 55P03 not the current lease, 22023
+-- invalid argument, 55000 a step is running, 53400 the agent has too many waiting tasks, and keeps
+-- this one.
 create or replace function devart_private.begin_wait(
     p_task_id uuid, p_lease_token uuid, p_kind devart.wait_kind, p_step_key text,
     p_expires_at timestamptz, p_otherwise jsonb default null, p_event_name text default null,
@@ -131,7 +133,7 @@ begin
                    'max_tasks_waiting_per_agent).',
                    devart_private.setting_number('max_tasks_waiting_per_agent')), '53400');
     end if;
-    -- Before the status: it is refused without anything to wait for.
+    -- Insert the wait first, because the status change is rejected if there is nothing to wait for.
     insert into devart.task_waits (
         task_id, kind, step_key, expires_at, otherwise, event_name, event_key, approval_id,
         agent_id, project_id
@@ -148,7 +150,7 @@ begin
 end
 $$;
 
--- Keeps what became of a wait with the steps of its task, which the caller has locked.
+-- Stores a wait's outcome as a step of its task, which the caller has locked.
 create or replace function devart_private.keep_outcome(
     p_task_id uuid, p_step_key text, p_outcome jsonb, p_since timestamptz default now()
 )
@@ -166,10 +168,10 @@ set search_path = pg_catalog, pg_temp as $$
             finished_at = excluded.finished_at
 $$;
 
--- Ends the wait of a task that its agent left: it goes back to the queue with p_wake, which says
--- why ({"reason": "event|time|children|approval|expired", ...}) and is what the agent is answered.
--- In any other state nothing happens. Returns whether it went: one that somebody approved who has
--- left since waits for people from then on, and only for them (pg_devart/src/tasks/runnable.rs).
+-- Ends a task's wait and requeues it. p_wake is the outcome that the agent receives: {"reason":
+-- "event|time|children|approval|expired", ...}. Does nothing if the task is not waiting. Returns
+-- whether it was requeued. A task whose approver has since left is not: its wait ends, and it
+-- awaits a new approval instead (pg_devart/src/tasks/runnable.rs).
 create or replace function devart_private.wake_task(p_task_id uuid, p_wake jsonb)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -199,9 +201,9 @@ begin
 end
 $$;
 
--- Called by the history (pg_devart/src/tasks/history.rs) for each task that leaves WAITING or
--- AWAITING_APPROVAL, however: nothing is asked any more. An approval that somebody decides just now
--- is left to them.
+-- Deletes a task's wait and expires the wait's pending approval. The history trigger
+-- (pg_devart/src/tasks/history.rs) calls this whenever a task leaves WAITING or AWAITING_APPROVAL.
+-- An approval that is being decided concurrently is skipped.
 create or replace function devart_private.end_agents_wait(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off

@@ -1,4 +1,4 @@
--- Why a task is not done: what it waits for, since when, until when, and who can move it on.
+-- devart.why: explains what a task is waiting for, since and until when, and what can advance it.
 
 -- The line of an error that says what happened. That is the first line, unless the error is a bare
 -- Python traceback, which ends with the exception.
@@ -17,7 +17,7 @@ set search_path = pg_catalog, pg_temp as $$
     select to_char(p_at at time zone 'UTC', 'YYYY-MM-DD HH24:MI "UTC"')
 $$;
 
--- Who can move something on, as why tells it; so many of them at most.
+-- Adds the kind to each entry of a JSON array, in the format of the field `movers` of devart.why.
 create or replace function devart_private.movers(p_kind text, p_movers jsonb)
 returns jsonb language sql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -25,9 +25,9 @@ set search_path = pg_catalog, pg_temp as $$
     from jsonb_array_elements(p_movers) m
 $$;
 
--- Whether a task waits for itself: for its children, of which one waits for it, directly or not. No
--- dependency shows such a circle, and nothing in it moves until that wait ends. Looked for from the
--- task up to those that wait for it, who are few.
+-- Returns whether a task waits for itself: it waits for its children, and one of them waits for it,
+-- directly or indirectly. Dependencies alone do not show such a cycle, and it is stuck until the
+-- wait expires. The search goes from the task to its waiters, because they are few.
 create or replace function devart_private.waits_for_itself(p_task_id uuid)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp
@@ -44,8 +44,8 @@ begin
 end
 $$;
 
--- The tasks that wait for this one, which is open: what depends on it, and a parent that waits for
--- its children.
+-- Returns the tasks that wait for this unfinished task: its dependents, and its parent if that is
+-- waiting for its children.
 create or replace function devart_private.who_wait_for(p_task_id uuid)
 returns setof uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp
@@ -61,7 +61,7 @@ begin
 end
 $$;
 
--- The living agents that can do the task, and whether people have paused them.
+-- Returns the online agents with the task's required capabilities, and whether each is paused.
 create or replace function devart_private.able_agents(p_task devart.tasks)
 returns table (id uuid, name text, status devart.agent_status, is_paused boolean)
 language sql stable
@@ -73,8 +73,8 @@ set search_path = pg_catalog, pg_temp as $$
       and a.capabilities @> p_task.required_capabilities
 $$;
 
--- When this agent is offered the task again that it gave back (tasks/declined_tasks.sql); null if it
--- did not, or is by now.
+-- Returns when a task that this agent declined will be offered to it again
+-- (tasks/declined_tasks.sql). Returns null if it did not decline the task, or that time has passed.
 create or replace function devart_private.offered_again_at(p_task_id uuid, p_agent_id uuid)
 returns timestamptz language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -82,10 +82,10 @@ set search_path = pg_catalog, pg_temp as $$
     where d.task_id = p_task_id and d.agent_id = p_agent_id and d.until > clock_timestamp()
 $$;
 
--- Its form without p_at_limit.
+-- Drop the old overload without p_at_limit.
 drop function if exists devart_private.agents_for(devart.tasks);
 
--- The agents that could take the task now, ten at most; for an agent that asks: itself, if so.
+-- Returns up to ten agents that could claim the task now. A calling agent sees only itself.
 create or replace function devart_private.agents_for(p_task devart.tasks, p_at_limit uuid[])
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -136,7 +136,7 @@ set search_path = pg_catalog, pg_temp as $$
           and devart_private.offered_again_at(p_task.id, a.id) is null)
 $$;
 
--- Each of these says it of a task in one state: a sentence, and members of why's answer.
+-- Each why_* function explains a task in one status, and returns fields of devart.why's result.
 create or replace function devart_private.why_todo(p_task devart.tasks)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -145,10 +145,10 @@ declare
     v_why_at_limit jsonb := case
         when v_at_limit <> '{}' then devart_private.why_at_limit(p_task, v_at_limit) end;
     v_agents jsonb := devart_private.agents_for(p_task, v_at_limit);
-    -- Null when there are none.
+    -- Null if no online agent has the required capabilities.
     v_are_paused boolean := (
         select bool_and(a.is_paused) from devart_private.able_agents(p_task) a);
-    -- Null unless all that are not paused have given it back.
+    -- Null unless every unpaused agent has declined the task.
     v_again timestamptz := (
         select case when bool_and(o.at is not null) then min(o.at) end
         from devart_private.able_agents(p_task) a
@@ -182,7 +182,7 @@ begin
 end
 $$;
 
--- Its other reason is for tasks of workflows: workflows/run_turns.sql.
+-- A workflow's task can also be blocked until its turn: workflows/run_turns.sql.
 create or replace function devart_private.why_blocked(p_task devart.tasks)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -338,11 +338,15 @@ set search_path = pg_catalog, pg_temp as $$
                 ': ' || rtrim(devart_private.error_summary(p_task.last_error), '.')) end)
 $$;
 
--- Says of a task why it is not done, for whoever sees it: why, a sentence; status; since and until;
--- movers, those who can move it on, ten at most, each with its kind: agent, task, event, time,
--- money, people; stops: what people stopped or paused it by; trust: whether strangers may have
--- written what it says. approval_id, when people are asked; starved_since, when no living agent can
--- take it; concurrency, for an unfinished task with a concurrency key.
+-- Explains why a task is not done, to any caller who can see it. The result has these fields:
+-- - why: a sentence. Also status, since and until.
+-- - movers: what can advance the task. Each has a kind (agent, task, event, time, money or people),
+--   and at most ten agents or tasks are listed.
+-- - stops: the stops and pauses that apply to it.
+-- - trust: whether it may contain untrusted input.
+-- - approval_id: if an approval is pending.
+-- - starved_since: if no online agent can claim it.
+-- - concurrency: for an unfinished task with a concurrency key.
 -- Errors: P0002 no such task, 42501.
 create or replace function devart.why(task_id uuid)
 returns jsonb language plpgsql stable security definer
@@ -395,7 +399,7 @@ begin
 end
 $$;
 
--- The stops and pauses that keep a task from going on.
+-- Returns the stops and pauses that apply to a task.
 create or replace function devart_private.stops_of_task(p_task devart.tasks)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -428,8 +432,9 @@ set search_path = pg_catalog, pg_temp as $$
     from jsonb_array_elements(p_stops) s
 $$;
 
--- For lists: whom or what a task waits for that is AWAITING_APPROVAL or WAITING, in a word: people,
--- money, event, time, children or question. Null for an agent that may not see the task.
+-- For lists: returns one word for what an AWAITING_APPROVAL or WAITING task is waiting for:
+-- 'people', 'money', 'event', 'time', 'children' or 'question'. Null for an agent that cannot see
+-- the task.
 create or replace function devart.waits_for(task_id uuid)
 returns text language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$

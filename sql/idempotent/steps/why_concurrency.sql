@@ -1,6 +1,6 @@
--- What devart.why says about a task's concurrency key.
+-- The part of devart.why that explains a task's concurrency key.
 
--- Up to ten tasks of a key that the caller may see: those that run, or those that are offered.
+-- Returns up to ten running, or offered, tasks of a key that the caller can see.
 create or replace function devart_private.tasks_of_key(p_key_id uuid, p_are_running boolean)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -14,7 +14,7 @@ set search_path = pg_catalog, pg_temp as $$
         limit 10))
 $$;
 
--- The member concurrency of why's answer, and the reason if the task waits for a slot.
+-- Returns the field `concurrency` of devart.why, and the reason if the task is waiting for a slot.
 create or replace function devart_private.why_concurrency(p_task devart.tasks)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$

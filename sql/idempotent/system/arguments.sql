@@ -1,6 +1,5 @@
--- How functions refuse an argument: the message is for users, and DETAIL is a JSON object that
--- names the argument, {"field": "<name>"}, for programs. (Native functions:
--- pg_devart/src/error.rs.)
+-- Argument validation. An error's message is for users. Its DETAIL is for programs: a JSON object
+-- that names the argument, {"field": "<name>"}. For native functions, see pg_devart/src/error.rs.
 
 -- Raises "<p_field> <p_problem>", or p_problem alone if it starts with a capital letter.
 -- Errors: p_errcode. A function that runs with its caller's rights cannot call this one and writes
@@ -17,8 +16,8 @@ begin
 end
 $$;
 
--- Refuses a time that not every part of devart can reckon with (pg_devart/core/src/moment.rs, which
--- says the range in words); null passes. Errors: 22023.
+-- Rejects a time outside the range that all of devart supports (pg_devart/core/src/moment.rs).
+-- Accepts null. Errors: 22023.
 create or replace function devart_private.check_moment(p_field text, p_at timestamptz)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -30,7 +29,7 @@ begin
 end
 $$;
 
--- Refuses a text that is empty or longer than so many characters; null passes. Errors: 22023.
+-- Rejects text that is empty or longer than p_most characters. Accepts null. Errors: 22023.
 create or replace function devart_private.check_length(p_field text, p_value text, p_most int)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -56,7 +55,7 @@ begin
 end
 $$;
 
--- Refuses an array that not every client can read; null passes. Errors: 22023.
+-- Rejects an array that some clients could not decode. Accepts null. Errors: 22023.
 create or replace function devart_private.check_list(p_field text, p_list anyarray)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -69,7 +68,7 @@ begin
 end
 $$;
 
--- Refuses a length that no page of a list has. Errors: 22023.
+-- Rejects a page size outside 1 to 1000. Errors: 22023.
 create or replace function devart_private.check_max_rows(p_max_rows int)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -80,8 +79,8 @@ begin
 end
 $$;
 
--- Refuses members of changes that cannot be changed, changes that have none, and values that nobody
--- could read. Errors: 22023.
+-- Checks that p_changes is an object with only the fields in p_fields, and that each value passes
+-- check_json. Errors: 22023.
 create or replace function devart_private.check_changes(p_changes jsonb, p_fields text[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -96,8 +95,8 @@ begin
         perform devart_private.refuse_argument(
             left(v_unknown, 100), 'is not a field that can be changed');
     end if;
-    -- Each is written out before its column's type is asked, and some kilobytes of exponents are
-    -- gigabytes then.
+    -- Each value is converted to text before its column's type checks it, and a few kilobytes of
+    -- numbers with exponents can expand to gigabytes.
     perform devart_private.check_json(c.value, c.key, 1048576) from jsonb_each(p_changes) c;
 end
 $$;

@@ -1,13 +1,13 @@
--- What the API calls most, in one round trip: each function takes the caller's role and claims on
--- and calls its namesake in devart. Nothing is decided here; what the caller may do is checked at
--- that call, under the caller's role.
+-- Single-round-trip wrappers for the API's most frequent calls. Each function assumes the caller's
+-- role and claims, then calls the function of the same name in the schema devart. The wrappers make
+-- no decisions: the inner call checks permissions under the caller's role.
 --
--- The role and the claims are set for the transaction only, so called outside of BEGIN and COMMIT
--- they end with the statement, whatever becomes of it or of whoever sent it, and the connection's
--- next user has neither. Inside of a transaction they stay until its end. One transaction has one
--- caller: PL/pgSQL asks once per transaction whether the role may call the function.
+-- The role and claims are transaction-local. Outside BEGIN and COMMIT they end with the statement,
+-- even if it fails or the client disconnects, so the connection's next user never inherits them.
+-- Inside a transaction they last until it ends. Use one caller per transaction, because PL/pgSQL
+-- checks a function's execute privilege only once per transaction.
 --
--- Errors: those of the namesake; 42501 or 22023 for a role that the login may not take on.
+-- Errors: those of the wrapped function; 42501 or 22023 for a role that the login cannot assume.
 
 -- Priorities are text here: a login without rights on the schema devart cannot name its types.
 drop function if exists devart_private.create_task_as(
@@ -63,7 +63,7 @@ begin
     return query select * from devart.complete_task(
         task_id => task_id, lease_token => lease_token, result => result);
     if pg_current_xact_id_if_assigned() is null then
-        -- Makes a repetition wait for the standbys, as in begin_idempotent.
+        -- Makes a repeated request wait for the standbys, as in begin_idempotent.
         perform pg_logical_emit_message(true, 'devart.repeated', '');
     end if;
 end
@@ -239,8 +239,9 @@ begin
 end
 $$;
 
--- unused: only if no call went out with the hold. To say that one does, and that nobody else's may,
--- and to give the money back is one step: who is killed in between has spent nothing.
+-- With `unused`, releases the hold only if no call was dispatched with it. Marking it as
+-- dispatched, which excludes other callers, and releasing it happen in one transaction, so a caller
+-- that is killed between the two is not charged.
 drop function if exists devart_private.release_charge_as(text, text, uuid);
 create or replace function devart_private.release_charge_as(
     caller_role text, caller_claims text, hold_id uuid, unused boolean default false
@@ -250,7 +251,8 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     caller_claims := set_config('request.jwt.claims', caller_claims, true);
     caller_role := set_config('role', caller_role, true);
-    -- In a condition of its own: only agents may call it, also where it would not be reached.
+    -- A separate IF, because only agents can execute mark_dispatched, and Postgres checks that
+    -- privilege even if a combined condition would short-circuit.
     if unused then
         if not devart.mark_dispatched(hold_id => hold_id, first => true) then
             return false;

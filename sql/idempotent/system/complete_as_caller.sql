@@ -1,4 +1,4 @@
--- The API's batch of completions. It takes the caller on like the functions of as_caller.sql.
+-- Batch completion for the API. It assumes the caller's role like the functions in as_caller.sql.
 
 -- Completes the tasks, and returns the error of complete_task for each item (numbered from 1) that
 -- was not completed. An item that would have to wait for a lock gets 55P03 without a detail.
@@ -13,7 +13,7 @@ set search_path = pg_catalog, pg_temp set lock_timeout = '100ms' as $$
 declare
     v_remaining int[];
 begin
-    -- Makes a batch of repetitions wait for the standbys, as in begin_idempotent.
+    -- Makes a batch of repeated requests wait for the standbys, as in begin_idempotent.
     perform pg_logical_emit_message(true, 'devart.repeated', '');
     caller_claims := set_config('request.jwt.claims', caller_claims, true);
     caller_role := set_config('role', caller_role, true);
@@ -39,7 +39,7 @@ begin
         v_remaining := array(
             select i from generate_subscripts(task_ids, 1) i order by task_ids[i], i);
     end if;
-    -- One by one, locks are not taken in the usual order, so no wait may last.
+    -- Completing items one by one breaks the usual lock order, so keep lock waits very short.
     perform set_config('lock_timeout', '5ms', true);
     foreach item in array v_remaining loop
         begin

@@ -1,7 +1,7 @@
--- What the API asks for many agents at once (docs/design/fleet.md).
+-- Functions that the API calls for many agents at once (docs/design/fleet.md).
 
--- The lanes in which tasks wait. Reads the newest 8 tasks of each priority. The fingerprint changes
--- with those, and with the stops.
+-- Returns the lanes that have queued tasks. Reads the newest 8 tasks of each priority. The
+-- fingerprint changes when those tasks or the stops change.
 create or replace function devart_private.ready_lanes()
 returns table (id int, project_id uuid, required_capabilities text[], tasks int, fingerprint bigint)
 language plpgsql stable security definer
@@ -53,8 +53,8 @@ begin
 end
 $$;
 
--- For each waiting claim, in order: what its agent can do, and whether it should wait. must_claim:
--- claim_tasks would refuse it or replay it.
+-- For each waiting claim, in order, returns its agent's capabilities and whether it should keep
+-- waiting. must_claim means that claim_tasks would refuse or replay the claim.
 create or replace function devart_private.claimants_as(
     agent_ids uuid[], caller_claims text[], claim_keys uuid[]
 )
@@ -87,7 +87,8 @@ $$;
 
 -- Records, in one statement, the heartbeats that only repeat the last one: the detail is the same,
 -- and lists exactly the leases that the agent holds. There is then nothing for agent_heartbeat to
--- check or decide. Returns its answer for each of those, and null for the others. Skips locks.
+-- check or decide. Returns agent_heartbeat's result for each of those, and null for the others.
+-- Skips locked rows.
 create or replace function devart_private.repeat_heartbeats(p_agent_ids uuid[], p_details jsonb[])
 returns jsonb[] language plpgsql security definer
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -144,9 +145,9 @@ begin
 end
 $$;
 
--- Returns agent_heartbeat's answer for each item, in order. Null means that the item changed
--- nothing and must be sent alone: it failed, met a lock, or has enough tasks to delay the others.
--- Tasks are locked agent by agent and not by id, so no wait may last.
+-- Returns agent_heartbeat's result for each item, in order. Null means that the item changed
+-- nothing and must be sent alone: it failed, hit a lock, or has enough tasks to delay the others.
+-- Tasks are locked agent by agent instead of in id order, so lock waits must be very short.
 create or replace function devart_private.agent_heartbeats_as(
     agent_ids uuid[], caller_claims text[], details text[]
 )

@@ -1,8 +1,10 @@
--- Idempotency-Key: the first request's answer is kept for a day and given again.
--- Both functions run in the transaction of the change, so key, change and answer commit together.
+-- Idempotency-Key: the first request's response is stored for a day and replayed. begin_idempotent
+-- and finish_idempotent run in the request's transaction, so the key, the change and the response
+-- commit together.
 
 -- A user's keys are per project. Outside "default", the principal becomes user:<uuid>@<project id>.
--- A name that is no project is kept out of "default" too; the request is then refused.
+-- An unknown project name also gets a suffix, to keep it out of "default". That request is refused
+-- later.
 create or replace function devart_private.principal_in_project(p_principal text)
 returns text language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -21,8 +23,8 @@ begin
 end
 $$;
 
--- What the principal may do, when it is a person's (user:<uuid>) or a script's (service:<uuid>,
--- whose key the request's claims name); null for agents.
+-- Returns the role of a user (user:<uuid>) or a service account (service:<uuid>, whose key is named
+-- in the request's claims). Returns null for an agent.
 create or replace function devart_private.role_of_principal(p_principal text)
 returns devart.app_role language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -33,17 +35,17 @@ set search_path = pg_catalog, pg_temp as $$
         devart_private.role_of_script(substring(p_principal from '^service:(.*)')::uuid))
 $$;
 
--- Whether the principal may still ask what it asked when it had the role p_role. (Whether an agent
--- may act, its call says: pg_devart/src/caller/agent_status.rs.)
+-- Returns whether the principal still has at least p_role, its role at the original request. An
+-- agent's status is checked by its call instead: pg_devart/src/caller/agent_status.rs.
 create or replace function devart_private.may_still_ask(p_principal text, p_role devart.app_role)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    -- The enum begins with who may do the most.
+    -- The enum begins with the highest role.
     select p_role is null
         or coalesce(devart_private.role_of_principal(p_principal) <= p_role, false)
 $$;
 
--- Who has a task in hand, and under which lease (sealed); null when nobody has.
+-- Returns a running task's agent and sealed lease token, or null if the task is not running.
 create or replace function devart_private.hand_of(p_task_id uuid)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -51,7 +53,7 @@ set search_path = pg_catalog, pg_temp as $$
     from devart.tasks t where t.id = p_task_id and t.status = 'IN_PROGRESS'
 $$;
 
--- What an erasure puts in the place of a key whose response it has removed.
+-- Returns the value that an erasure replaces a key with when it removes the stored response.
 create or replace function devart_private.erased_key(p_key text)
 returns text language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -62,14 +64,15 @@ $$;
 
 drop function if exists devart_private.begin_idempotent(text, text, bytea);
 
--- Reserves the key and returns null; or returns the answer kept for it, status and body.
--- A second request with the same key waits here until the first one is decided. An answer that let
--- something begin (a call, a step that is for once) is given only while that may begin, and to an
--- agent only while it has the task that it was for; if the request names a lease, or a hold that
--- was made under one, under that lease.
--- Errors: 23505 the key was used with another request, 42501 the principal may do less now than
--- when it asked, 55000 with the code stopped or paused: people stopped what began, 55P03 the lease
--- is lost.
+-- Reserves the key and returns null, or returns the stored response's status and body. A concurrent
+-- request with the same key waits here until the first one commits or rolls back.
+--
+-- A response that allowed work to start (a call, or a `once` step) is replayed only while that work
+-- is still allowed. An agent gets it only while it holds the task. If the request names a lease, or
+-- a hold made under one, the agent must still have that same lease.
+-- Errors: 23505 the key was used with another request, 42501 the principal's role is lower than at
+-- the original request, 55000 the response was erased or (with the code stopped or paused) the work
+-- was stopped, 55P03 the lease is lost.
 create or replace function devart_private.begin_idempotent(
     principal text, key text, request_hash bytea, names_lease boolean default false
 )
@@ -121,8 +124,8 @@ begin
 end
 $$;
 
--- Keeps the answer, and what the change let begin. That people stopped it is not kept: the same
--- request can succeed when they resume it.
+-- Stores the response and the work that the request allowed to start. A refusal due to a stop or
+-- pause is not stored, because the same request can succeed after a resume.
 create or replace function devart_private.finish_idempotent(
     principal text, key text, status int, body jsonb
 )

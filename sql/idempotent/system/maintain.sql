@@ -1,10 +1,10 @@
--- What time causes. maintain() may be called from anywhere, at any rate: one caller at a time
--- works, the others return at once, and each step is bounded, by rows and by time.
+-- Scheduled maintenance. maintain() can be called from anywhere, at any rate: one caller works at a
+-- time, the others return immediately, and each step is bounded by rows and by time.
 --
--- Each step that locks anything is a transaction of its own (docs/design/maintenance.md), and
--- keeps to the lock order for itself.
+-- Each step that takes locks runs in its own transaction (docs/design/maintenance.md), and follows
+-- the lock order on its own.
 
--- Lets these tasks go, which wait for nothing any more.
+-- Queues these tasks, which have nothing left to wait for.
 create or replace function devart_private.promote_tasks(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -17,7 +17,7 @@ begin
 end
 $$;
 
--- Lets tasks go whose time has come.
+-- Queues scheduled tasks that are due.
 create or replace function devart_private.promote_due_tasks(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -31,8 +31,8 @@ begin
 end
 $$;
 
--- Lets BLOCKED tasks go that depend on nothing open: inserted so, without what they depend on, or
--- left so by an earlier version. Whoever inserts has a minute to say what they depend on.
+-- Queues BLOCKED tasks that have no unfinished dependency. They were inserted without their
+-- dependencies, or left that way by an earlier version. A direct insert has one minute to add them.
 create or replace function devart_private.promote_stuck_tasks(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -47,7 +47,7 @@ begin
 end
 $$;
 
--- These tasks are scheduled for a time that never comes: they have failed, and people see why.
+-- Fails these tasks, whose run_at is out of range, with an error that explains why.
 create or replace function devart_private.fail_endless_tasks(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -64,7 +64,7 @@ begin
 end
 $$;
 
--- Sets tasks aside whose time never comes, from before there was a rule about it.
+-- Fails tasks that are scheduled for the year 3000 or later. They predate the check on run_at.
 create or replace function devart_private.set_endless_tasks_aside(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -78,8 +78,8 @@ begin
 end
 $$;
 
--- Takes these tasks back from workers whose lease expired. One that keeps losing its workers fails
--- instead.
+-- Requeues these tasks, whose leases have expired. A task that has already been requeued
+-- max_rescues times fails instead.
 create or replace function devart_private.rescue_tasks(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -117,8 +117,8 @@ begin
 end
 $$;
 
--- Ends attempts that ran for longer than their task allows, whatever their workers say: each counts
--- as a failure, with the backoff of report_task_failure.
+-- Ends attempts that exceeded their task's timeout_seconds, even if the lease is still being
+-- renewed. Each counts as a failure, with the backoff of report_task_failure.
 create or replace function devart_private.time_out_tasks(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -165,7 +165,8 @@ begin
 end
 $$;
 
--- What agents do where it differs from what is stored: silent ones are OFFLINE.
+-- Returns the agents whose actual status or task count differs from the stored one. An agent
+-- without a recent heartbeat is OFFLINE.
 create or replace function devart_private.changed_agents()
 returns table (id uuid, tasks int, status devart.agent_status) language plpgsql stable
 set search_path = pg_catalog, pg_temp
@@ -194,8 +195,8 @@ begin
 end
 $$;
 
--- Writes it of these agents, but for those that somebody has locked, as their heartbeats do, which
--- write the same.
+-- Updates the status and task count of these agents. Skips locked agents: the lock usually belongs
+-- to a heartbeat, which writes the same values.
 create or replace function devart_private.refresh_agents(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -222,8 +223,8 @@ begin
 end
 $$;
 
--- Forgets keys that name no row: those of HTTP requests after a day, those of charges when no hold
--- that was made under them can be open any more.
+-- Deletes old idempotency keys: those of HTTP requests after a day, and those of charges after 31
+-- days, when no hold made under them can still be open. Also deletes stale put_off_rows.
 create or replace function devart_private.forget_old_requests()
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -248,7 +249,7 @@ begin
 end
 $$;
 
--- How long ago maintain() last did all of its work, in seconds; up to five more than it is.
+-- Returns the seconds since maintain() last completed all steps. It can be up to five too high.
 create or replace function devart_private.seconds_since_maintenance()
 returns float8 language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -259,8 +260,8 @@ begin
 end
 $$;
 
--- Does a step of maintain(), with plans that are kept: a round that finds nothing to do is mostly
--- what it takes to look. Returns how much it did.
+-- Runs one step of maintain() and returns how many items it processed. The calls are static so that
+-- their plans are cached: an idle round consists mostly of checking for work.
 create or replace function devart_private.do_step(p_step text)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -339,12 +340,14 @@ begin
 end
 $$;
 
--- Does the next steps, up to the first that changes or locks anything, for which the transaction is
--- then over: call it again while it answers left, how many steps come with the next call. Returns
--- how much each step did. A row that meets an error is put off (row_by_row.sql); put_off tells
--- of how many that is so. A step that fails as a whole is taken back and told in failed, with its
--- SQLSTATE; the others are done all the same. busy: somebody else is at it. seconds_since_success:
--- how long ago all of it was last done. The lock is one that only devart's own functions can take.
+-- Runs the next steps, up to and including the first that changes or locks a row. The caller must
+-- then commit, and call again while the result contains `left`. The result has each step's count,
+-- and:
+-- - left: the number of steps that remain for the next call.
+-- - put_off: the number of rows that are deferred after an error (row_by_row.sql).
+-- - failed: the SQLSTATE of each step that failed and was rolled back. The others still run.
+-- - busy: another caller holds the lock, which only devart's own functions can take.
+-- - seconds_since_success: the time since all steps last succeeded.
 create or replace function devart_private.maintain()
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -383,7 +386,7 @@ begin
     end if;
     begin
         if devart_private.change_months() then
-            -- The rest is done by the next call: others wait for whole tables until this one ends.
+            -- Leave the rest to the next call, because whole tables are locked until this commits.
             return jsonb_build_object(
                 'months_changed', true, 'left', cardinality(v_steps),
                 'seconds_since_success', devart_private.seconds_since_maintenance());
@@ -396,14 +399,15 @@ begin
     end;
     select m.* into v_begun from devart_private.maintenance m;
     v_first := coalesce(array_position(v_steps, v_begun.next_step), 1);
-    -- What fails at the commit would do so again and again, and no other step be done.
+    -- A deferred constraint that failed at commit would fail on every call and block all other
+    -- steps.
     set constraints all immediate;
     while v_left is null and v_first + cardinality(v_counts) <= cardinality(v_steps) loop
-        -- One savepoint for many steps: what is taken back with one that fails had found nothing to
-        -- do, since who changes anything is the last of a call.
+        -- One savepoint covers many steps. Earlier steps that are rolled back with a failed one did
+        -- nothing, because a step that changes anything is the last of its call.
         begin
             foreach v_step in array v_steps[v_first + cardinality(v_counts):] loop
-                -- (Whoever locks a row has a transaction id.)
+                -- Locking a row also assigns a transaction id.
                 if v_counts <> '{}' and (
                     pg_current_xact_id_if_assigned() is not null or clock_timestamp() > v_until
                 ) then
@@ -413,7 +417,7 @@ begin
                 v_counts := v_counts || devart_private.do_step(v_step);
             end loop;
         exception
-        -- Nothing else has room, either: whoever asked must know.
+        -- The other steps would fail too, and the caller must find out.
         when disk_full then raise;
         when query_canceled or others then
             if sqlstate = '57014' and not devart_private.is_out_of_time() then

@@ -1,7 +1,8 @@
 -- Whether the database can serve a program.
 
--- Why the database cannot serve a program that was built for these files of sql/incremental; null
--- when it can. A running program goes on with a newer schema, but none starts with it.
+-- Returns why the database cannot serve a program that was built for these files of
+-- sql/incremental, or null if it can. A running program tolerates a newer schema, but none starts
+-- on one.
 create or replace function devart_private.readiness(migrations text[])
 returns text language sql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -21,16 +22,16 @@ set search_path = pg_catalog, pg_temp as $$
     end
 $$;
 
--- The same as yes or no, for whoever knows no file.
+-- Like readiness, as a boolean and without comparing migration files.
 create or replace function devart_private.is_ready()
 returns boolean language sql stable security definer
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.readiness('{}') is null
 $$;
 
--- Whether the disk has room for new pages: writes half a megabyte into a table of its own, so that
--- it waits for nobody (truncating one would, for whoever dumps the database), and takes it back.
--- For whoever was refused for want of room (53100) and wants to know whether that is over.
+-- Returns whether the disk has room for new pages, so that a caller that got 53100 (disk full) can
+-- detect recovery. Writes about half a megabyte into a new table and rolls back. A new table needs
+-- no lock, whereas truncating an existing one would wait for a running dump.
 create or replace function devart_private.can_grow()
 returns boolean language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

@@ -1,9 +1,9 @@
--- Work on many rows of which one may be bad: it is put off, with its reason, and the others are
--- done. What works so is a function of devart_private, p_step, that takes ids and says how many it
--- did.
+-- Batch processing that isolates failing rows. A row that fails is deferred with its error, and the
+-- others are processed. p_step names a function in devart_private that takes an array of ids and
+-- returns how many it processed.
 
--- The rows that p_step leaves alone for now. Whoever looks for work leaves them out by
--- id <> all ((select devart_private.put_off('step'))::uuid[]), which asks only if there is any.
+-- Returns the rows that are currently deferred for p_step. Exclude them with `id <> all ((select
+-- devart_private.put_off('step'))::uuid[])`, which calls this only if there is a candidate row.
 create or replace function devart_private.put_off(p_step text)
 returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -14,7 +14,7 @@ begin
 end
 $$;
 
--- Whether an error is about the moment, not about the row: another attempt may overcome it.
+-- Returns whether an error is transient instead of caused by the row, so that a retry may succeed.
 create or replace function devart_private.is_of_the_moment(p_sqlstate text)
 returns boolean language sql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
@@ -22,8 +22,8 @@ set search_path = pg_catalog, pg_temp as $$
         or p_sqlstate in ('55P03', '55006')
 $$;
 
--- Whether statement_timeout is over, rather than that somebody has cancelled the statement. It ends
--- a statement once: what catches that may go on, and should not for long.
+-- Returns whether statement_timeout has elapsed, to distinguish a timeout from a cancel request.
+-- The timeout fires only once per statement, so code that catches it must finish soon.
 create or replace function devart_private.is_out_of_time()
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -31,11 +31,10 @@ set search_path = pg_catalog, pg_temp as $$
         + nullif(current_setting('statement_timeout')::interval, '0'), false)
 $$;
 
--- Does p_step with these rows: with all at once and, if that fails, with one after the other, each
--- taken back for itself; those for which no time is left come with the next call. If all at once
--- took longer than a statement may, the next calls do one after the other. The caller has chosen
--- them without what is put off. Returns how many were done. Errors: those of the moment
--- (is_of_the_moment).
+-- Runs p_step on these rows as one batch. If that fails, runs it on each row in its own
+-- subtransaction, for up to two seconds, and leaves the rest for the next call. If the batch hits
+-- statement_timeout, the next calls go row by row. The caller must exclude deferred rows. Returns
+-- how many were processed. Errors: transient ones (is_of_the_moment).
 create or replace function devart_private.do_rows(p_step text, p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -74,8 +73,8 @@ begin
 end
 $$;
 
--- Does p_step with this row, or puts it off: for a minute, and for twice as long each time, up to
--- an hour. Errors: as do_rows.
+-- Runs p_step on one row. On failure, defers the row for a minute, doubling each time up to an
+-- hour. Errors: as in do_rows.
 create or replace function devart_private.do_row(p_step text, p_id uuid)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$

@@ -1,6 +1,5 @@
--- Operators may write most tables past devart's functions. Each column of times or of JSON there
--- that has no domain is checked by pg_devart/src/direct_writes.rs, which task triggers call by
--- themselves.
+-- Validates direct writes, which operators can make to most tables. pg_devart/src/direct_writes.rs
+-- checks each time or JSON column that has no domain. The triggers on tasks call it themselves.
 
 do $$
 declare
@@ -15,11 +14,11 @@ begin
           and a.atttypid = any ('{timestamptz, date, tstzrange[], jsonb}'::regtype[])
         group by c.oid order by c.relname
     loop
-        -- Triggers go by their names: this one first, lest another stumbles over such a value.
+        -- Triggers fire in name order. This one runs first, so that no other sees an invalid value.
         execute format(
             'create or replace trigger admit_insert before insert on %s
              for each row execute function devart_private.check_row_by_hand()', v_table);
-        -- Not before: that would lock each row first, whichever columns change.
+        -- A BEFORE trigger would lock each row first, whichever columns change.
         execute format(
             'create or replace trigger admit_update after update of %s on %s
              for each row execute function devart_private.check_row_by_hand()', v_columns, v_table);

@@ -1,11 +1,11 @@
--- Settings: their defaults, what they are now, and the one way to change them.
+-- Settings: their defaults, their current values, and the functions that change them.
 --
--- A setting is its row in devart.system_settings, or its default where that row was deleted: for
--- SQL by setting() and setting_number(), for native functions by pg_devart/src/settings.rs, which
--- read the same two tables. Its schema is JSON Schema, in which "unit" says of a number what it
--- counts.
+-- A setting's value is its row in devart.system_settings, or its default if that row was deleted.
+-- SQL reads it with setting() and setting_number(), and native functions read the same two tables
+-- in pg_devart/src/settings.rs. Each setting has a JSON Schema, in which "unit" gives a number's
+-- unit.
 
--- Who never set a setting gets the default of a new version, too.
+-- When a new version changes a default, settings that were never set follow it.
 create or replace function devart_private.settings_follow_default()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -183,7 +183,7 @@ on conflict (key) do update
     where (d.value, d.description, d.schema)
         is distinct from (excluded.value, excluded.description, excluded.schema);
 
--- Gives each setting without a row its row back (p_key null: all of them).
+-- Recreates the missing row of a setting, or of all settings if p_key is null.
 create or replace function devart_private.restore_settings(p_key text default null)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -195,20 +195,20 @@ $$;
 
 select devart_private.restore_settings();
 
--- What is said of a setting is what this version says, whoever set it.
+-- Descriptions and schemas always follow this version, even for settings that were changed.
 update devart.system_settings s set description = d.description, schema = d.schema
 from devart_private.setting_defaults d
 where d.key = s.key and (s.description, s.schema) is distinct from (d.description, d.schema);
 
--- Sessions keep what claims ask at each turn (pg_devart/src/pg/cached.rs). Always: also for what
--- replication brings.
+-- Invalidates the backends' cache of the settings that every claim reads
+-- (pg_devart/src/pg/cached.rs). ENABLE ALWAYS makes the trigger fire for replicated changes too.
 create or replace trigger system_settings_forget_cached after insert or update or delete
     on devart.system_settings
     for each statement execute function devart_private.forget_cached();
 alter table devart.system_settings enable always trigger system_settings_forget_cached;
 
--- Sessions keep a default under the table of values: a statement there that changes nothing makes
--- them forget it.
+-- Backends cache defaults under devart.system_settings, so a no-op update of that table invalidates
+-- them.
 create or replace function devart_private.setting_defaults_after_change()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -233,8 +233,8 @@ begin
 end
 $$;
 
--- A setting that is a number; null when there is no such setting. What breaks its schema, as only a
--- change by hand can, counts as the default, as it does in native functions.
+-- Returns a numeric setting, or null if there is no such setting. A value that violates its schema,
+-- which only a direct write can store, is replaced by the default, as in native functions.
 create or replace function devart_private.setting_number(p_key text)
 returns numeric language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -254,8 +254,8 @@ $$;
 
 drop function if exists devart_private.schema_violation(jsonb, jsonb);
 
--- Every setting as it is now, for who may see settings: also those whose row was deleted.
--- default_value: null for one that this version does not know any more.
+-- Returns all current settings, including those whose row was deleted, if the caller can read the
+-- project. default_value is null for a setting that this version does not define.
 create or replace function devart.settings()
 returns table (
     key text, value jsonb, default_value jsonb, unit text, description text, schema jsonb,
@@ -275,9 +275,9 @@ begin
 end
 $$;
 
--- Whose business a setting is: people's, unless it is named here, where it says how work is done
--- and nothing else. A script that decided who may come, how people are asked, what they are told or
--- how long there are traces would give itself rights.
+-- Returns the area that controls a setting. The settings listed here only tune how work runs, and
+-- service accounts can change them. All others are for users only: a service account that
+-- controlled sign-up, approvals, alerts or retention could extend its own privileges.
 create or replace function devart_private.area_of_setting(p_key text)
 returns devart.area language sql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -290,8 +290,8 @@ set search_path = pg_catalog, pg_temp as $$
     ) then 'settings' else 'people' end::devart.area
 $$;
 
--- Refuses who may not change this setting, and what is none; gives the setting its row back.
--- Errors: 42501, P0002.
+-- Checks that the caller can change this setting, recreates its row if it is missing, and locks and
+-- returns the row. Errors: 42501, P0002 no such setting.
 create or replace function devart_private.setting_to_change(p_key text)
 returns devart.system_settings language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -310,8 +310,8 @@ end
 $$;
 
 -- Changes a setting, as an admin or operator.
--- Errors: 42501 not an admin, P0002 no such key, 22023 naming what of the value breaks the
--- setting's schema: value.2.
+-- Errors: 42501 not an admin, P0002 no such key, 22023 the value violates the setting's schema (the
+-- error names the path, such as value.2).
 create or replace function devart.set_setting(key text, value jsonb)
 returns devart.system_settings language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -322,7 +322,7 @@ begin
     if set_setting.value is null then
         perform devart_private.refuse_argument('value', 'must be given');
     end if;
-    -- The schema of today: the row's own is as old as the row.
+    -- Prefer this version's schema, because the row's own copy may be outdated.
     v_misfit := devart_private.misfit(
         coalesce((select d.schema from devart_private.setting_defaults d
                   where d.key = set_setting.key), v_setting.schema),
@@ -339,8 +339,9 @@ begin
 end
 $$;
 
--- Gives a setting its default back, as an admin or operator, and from now on that of new versions.
--- Errors: 42501 not an admin, P0002 no such key, or one without a default.
+-- Resets a setting to its default, as an admin or operator. It then follows the defaults of future
+-- versions.
+-- Errors: 42501 not an admin, P0002 no such key, or the setting has no default.
 create or replace function devart.reset_setting(key text)
 returns devart.system_settings language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

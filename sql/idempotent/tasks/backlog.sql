@@ -1,8 +1,8 @@
--- The number that an autoscaler sizes a group of agents by.
+-- The metric that an autoscaler uses to size a group of agents.
 
--- Waiting and running tasks that an agent with these capabilities can do. Running tasks count so
--- that busy agents are not scaled away. Counting stops at 10,000 waiting tasks, which bounds the
--- cost. Errors: 22023 capabilities is null.
+-- Counts the queued and running tasks that an agent with these capabilities can run. Running tasks
+-- count so that busy agents are not scaled away. Counting stops at 10,000 queued tasks, which
+-- bounds the cost. Errors: 22023 capabilities is null.
 create or replace function devart.backlog(capabilities text[])
 returns bigint language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set enable_bitmapscan = off

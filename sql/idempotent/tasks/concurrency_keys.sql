@@ -41,8 +41,8 @@ begin
 end
 $$;
 
--- Reorders tasks of several lanes. Those that an online agent can run form one line, with the
--- lane_id -1. Each other lane is a line of its own, so that it blocks nobody.
+-- Reorders tasks of several lanes. Those that an online agent can run form one queue, with the
+-- lane_id -1. Each other lane is a separate queue, so that it blocks no runnable task.
 create or replace function devart_private.merge_served_lanes(p_tasks devart_private.key_queue[])
 returns devart_private.key_queue[] language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$

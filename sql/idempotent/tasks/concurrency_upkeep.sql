@@ -1,7 +1,7 @@
 -- The periodic check of concurrency keys. It offers slots that concurrent transactions left free,
--- and lets tasks pass those that are paused or declined.
+-- and lets later tasks overtake paused or declined ones.
 
--- A pause that applies to this task, but not to its whole project.
+-- Returns the id of a pause on this task, its service, its run or an ancestor, or null.
 create or replace function devart_private.pause_of_task(p_task_id uuid)
 returns uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -18,8 +18,8 @@ begin
 end
 $$;
 
--- Lets later tasks pass a queued task. A paused one is parked until its pause ends; any other stays
--- on offer. Returns 1, or 0 if the task is locked.
+-- Lets later tasks overtake a queued task. A paused task is parked until its pause ends, and any
+-- other stays on offer. Returns 1, or 0 if the task is locked.
 create or replace function devart_private.pass_task(p_task_id uuid, p_stop_id uuid)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -37,8 +37,8 @@ begin
 end
 $$;
 
--- Passes the offered tasks of a key that are paused or declined. A pause often covers many tasks,
--- so up to p_limit behind them are checked too. Returns how many it passed.
+-- Calls pass_task for the offered tasks of a key that are paused or declined. A pause often covers
+-- many tasks, so up to p_limit behind them are checked too. Returns how many were passed.
 create or replace function devart_private.pass_stalled_tasks(
     p_key_id uuid, p_any_pause boolean, p_limit int
 )
@@ -82,7 +82,7 @@ begin
 end
 $$;
 
--- Gives up to p_limit tasks whose pause has ended their places back. Returns how many.
+-- Restores the queue positions of up to p_limit tasks whose pause has ended. Returns how many.
 create or replace function devart_private.restore_resumed_tasks(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$

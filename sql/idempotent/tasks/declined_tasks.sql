@@ -1,7 +1,7 @@
--- Tasks that come back to the queue, since their agent cannot go on with them.
+-- Declined tasks: an agent requeues a task that it cannot handle.
 
--- Whether somebody else may go on with a task: an agent that has what it asks for, is in none of
--- these states, and has not declined it lately.
+-- Returns whether another agent could take the task: one that has the required capabilities, has no
+-- status in p_but, and has not recently declined it.
 create or replace function devart_private.others_may_take(
     p_task_id uuid, p_agent_id uuid, p_but devart.agent_status[] default '{DEACTIVATED}'
 )
@@ -18,9 +18,10 @@ set jit = off set max_parallel_workers_per_gather = 0 as $$
               where d.task_id = t.id and d.agent_id = a.id and d.until > clock_timestamp()))
 $$;
 
--- Whether others with the same capabilities may find tasks where this agent finds none: it is
--- paused, has declined too many (1000: TOO_MANY in pg_devart/src/tasks/declined.rs), or one that
--- somebody who is there has not declined (of the ten that are kept from it for longest).
+-- Returns whether other agents with the same capabilities might find tasks where this one finds
+-- none. That is so if it is paused, has declined too many tasks (1000: TOO_MANY in
+-- pg_devart/src/tasks/declined.rs), or has declined a task that another online agent could take.
+-- The last check covers only the ten declines that expire last.
 create or replace function devart_private.is_passed_over(p_agent_id uuid)
 returns boolean language sql stable security definer
 set search_path = pg_catalog, pg_temp set enable_hashjoin = off set enable_mergejoin = off
@@ -38,10 +39,10 @@ set jit = off set max_parallel_workers_per_gather = 0 as $$
             where devart_private.others_may_take(t.id, p_agent_id, '{OFFLINE,DEACTIVATED}'))
 $$;
 
--- Gives a task back that somebody works on, and that the caller has locked: to everybody else at
--- once, and to its agent after a while, each time a longer one (2 seconds to 10 minutes). So who
--- declines whatever comes keeps it only from itself (pg_devart/src/tasks/declined.rs). Where there
--- is nobody else, the task is SCHEDULED for then. No retry is used up. p_why: what people see.
+-- Requeues a running task, which the caller has locked. Other agents can claim it immediately, and
+-- its own agent after a backoff of 2 seconds to 10 minutes. An agent that declines everything
+-- therefore delays only itself (pg_devart/src/tasks/declined.rs). If no other agent could take the
+-- task, it is SCHEDULED for the end of the backoff. No retry is used. p_why becomes last_error.
 create or replace function devart_private.offer_later(p_task_id uuid, p_why text)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -63,7 +64,7 @@ begin
         values (p_task_id, v_agent_id, v_until)
         on conflict (task_id, agent_id) do update set until = excluded.until;
     end if;
-    -- Not scheduled at once, which would be a failed attempt.
+    -- Go through TODO, because a direct change to SCHEDULED would count as a failed attempt.
     update devart.tasks t
     set status = 'TODO', agent_id = null, lease_token = null, lease_expires_at = null,
         last_error = p_why
@@ -76,16 +77,15 @@ begin
 end
 $$;
 
--- Its form without for_now, beside which calls would be ambiguous.
+-- Drop the old overload without for_now, which would make calls ambiguous.
 drop function if exists devart.decline_task(uuid, uuid, text);
 
--- Hands a task back that its agent does not know what to do with, and says why. One that asks for
--- no capability went to whoever was free, and somebody else may know it: it is offered to others at
--- once, and to this agent after a while (offer_later). One that asks for capabilities was meant for
--- this agent: nobody understands it, and it fails for good. for_now: the agent knows what to do,
--- and cannot at the moment, so it is offered again whatever it asks for.
--- Errors: P0002 no such task, 42501 another agent's, 55P03 not the current lease, 22023 an argument
--- is missing.
+-- Declines a task that the agent cannot handle. A task without required capabilities could have
+-- gone to any agent, so it is offered to others immediately, and to this agent after a backoff
+-- (offer_later). A task with required capabilities was meant for this agent, so it fails
+-- permanently. for_now means that the agent is only temporarily unable, and always requeues.
+-- Errors: P0002 no such task, 42501 another agent's task, 55P03 not the current lease, 22023 an
+-- argument is missing.
 create or replace function devart.decline_task(
     task_id uuid, lease_token uuid, error text, for_now boolean default false
 )
@@ -108,7 +108,7 @@ begin
             decline_task.task_id, decline_task.lease_token, decline_task.error, false) f;
         return;
     end if;
-    -- What the agent says is for its log: strangers may have written what it has read.
+    -- The agent's error text is not stored, because it may contain untrusted input.
     perform devart_private.offer_later(decline_task.task_id, format(
         case when decline_task.for_now then '%s cannot continue it at the moment'
             else '%s has no handler for it' end,

@@ -1,15 +1,16 @@
--- A task waits (BLOCKED) until everything it depends on is DONE or SKIPPED:
--- tasks.open_dependencies counts what is not. What depends on a cancelled or deleted task can never
--- run and is cancelled too; what depends on a FAILED one waits, since that may be retried.
--- Lock order: by id. Who completes a single task has that one locked, and then what waits for it;
--- where any of that is older, all of it comes first (pg_devart/src/tasks/complete.rs).
+-- A task is BLOCKED until all of its dependencies are DONE or SKIPPED. tasks.open_dependencies
+-- counts the others. The dependents of a cancelled or deleted task can never run and are cancelled
+-- too. The dependents of a FAILED task keep waiting, because it may be retried.
 --
--- Planned for single look-ups: sessions keep plans, also those made when the tables were small, and
--- a chain of ten thousand would then be walked by ten thousand scans.
+-- Lock order: by id. Completing a single task locks it and then its dependents. If any dependent is
+-- older, it first locks all of them together in id order (pg_devart/src/tasks/complete.rs).
+--
+-- The planner settings force index lookups. Sessions cache plans, including those made when the
+-- tables were small, and a chain of ten thousand tasks would then take ten thousand scans.
 
--- What depends on a task. By range and in order, with sorting off: only the index of depends_on
--- gives that. After a vacuum that found next to nothing, a table counts as empty however much it
--- gets, and an index as good as any other: each task of a chain would read the whole of another.
+-- Returns a task's direct dependents. The range condition and ORDER BY, with sorting disabled,
+-- force the index on depends_on. After a vacuum of a nearly empty table, the planner treats it as
+-- empty however much it grows, and could pick another index and scan all of it for each task.
 create or replace function devart_private.dependents(p_task_id uuid)
 returns setof uuid language plpgsql stable rows 10
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set enable_sort = off
@@ -21,10 +22,10 @@ begin
 end
 $$;
 
--- Refuses what may not be depended on. The share lock makes a dependency that is just being
--- completed either visible as DONE here, or wait and see the new row in unblock_dependents.
--- Errors: 23503 no such task, or not for this agent's eyes, 22023 a circle, or FAILED or CANCELLED,
--- 42501 a caller who may see no task.
+-- Validates a new dependency. The share lock ensures that a concurrent completion is either seen
+-- here as DONE, or waits and then sees the new row in unblock_dependents.
+-- Errors: 23503 no such task, or the agent cannot see it, 22023 a cycle, or the dependency is
+-- FAILED or CANCELLED, 42501 the caller cannot see any task.
 create or replace function devart_private.task_dependencies_before_insert()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off
@@ -35,7 +36,8 @@ declare
     v_sees_all boolean := devart_private.sees_project(devart.current_project());
     v_project_id uuid := (select t.project_id from devart.tasks t where t.id = new.task_id);
 begin
-    -- Policies are asked only after this, and what is refused here would tell of the task.
+    -- Policies are checked after this trigger, and the errors below would reveal facts about the
+    -- task.
     if not v_sees_all and coalesce(devart.my_agent_id(), devart.my_task_id()) is null then
         raise exception 'you cannot depend on a task that you do not have access to'
             using errcode = '42501';
@@ -47,7 +49,7 @@ begin
         perform devart_private.refuse_argument(
             'task_id', format('No task has the id %s.', new.task_id), '23503');
     end if;
-    -- By id, as all who lock several. (What depends on others is younger, as a rule.)
+    -- Lock in id order. A task is usually newer than its dependencies.
     if new.task_id < new.depends_on then
         perform from devart.tasks t where t.id = new.task_id for no key update;
     end if;
@@ -71,8 +73,9 @@ begin
 end
 $$;
 
--- Whether p_later is p_earlier or depends on it, directly or not. Walked from both ends by turns,
--- each time further, until one end has nothing left: so it costs what the shorter side does.
+-- Returns whether p_later is p_earlier or depends on it, directly or indirectly. Searches from both
+-- ends alternately, with a growing limit, until one side is exhausted. The cost is therefore
+-- proportional to the smaller side.
 create or replace function devart_private.comes_after(p_later uuid, p_earlier uuid)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off
@@ -87,7 +90,7 @@ begin
             with recursive upstream (id) as (
                 select p_later
                 union
-                -- (offset: for each by itself, whatever the statistics say.)
+                -- offset 0 forces one lookup per task, whatever the statistics say.
                 select d.depends_on from upstream u cross join lateral (
                     select d.depends_on from devart.task_dependencies d
                     where d.task_id = u.id offset 0) d
@@ -109,12 +112,14 @@ begin
 end
 $$;
 
--- Refuses a dependency that closes a circle. A task on which nothing depends closes none: so making
--- a chain costs each task the same. The caller has the task locked, so that nothing begins to
--- depend on it. The others come here one by one: opposite halves of a circle, made at once, would
--- not see each other. A transaction that sees the past does not know what has begun to depend on a
--- task since: it comes here, too, unless it has made the task, and then fails if anybody was here,
--- or gave the other task something to wait for. Errors: 22023, 40001.
+-- Rejects a dependency that closes a cycle. A task without dependents cannot close one, so building
+-- a chain has constant cost per task. The caller has locked the task, so it cannot gain dependents.
+-- All other cases serialize on dependency_order, because two halves of a cycle that are created
+-- concurrently would not see each other.
+--
+-- Above read committed, a transaction can miss dependents that are newer than its snapshot. Unless
+-- it created the task, it also updates dependency_order. It then fails if another transaction has
+-- since done so, or has added a dependency to the other task. Errors: 22023, 40001.
 create or replace function devart_private.refuse_circle(p_task_id uuid, p_depends_on uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off
@@ -140,8 +145,8 @@ begin
 end
 $$;
 
--- Counts what is still open, and blocks or lets go accordingly (pg_devart/src/tasks/runnable.rs).
--- What depends on work from outside is such itself.
+-- Updates open_dependencies and blocks or unblocks the task (pg_devart/src/tasks/runnable.rs). A
+-- task that depends on an external task becomes external.
 create or replace function devart_private.task_dependencies_after_insert()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off
@@ -165,7 +170,8 @@ begin
                           else t.status end::devart.task_status
         where t.id = v_task.task_id and (v_task.open > 0 or t.status = 'BLOCKED');
         if not found then
-            -- Written all the same, for who sees the past (refuse_circle).
+            -- Write the row anyway, so that a transaction with an older snapshot fails
+            -- (refuse_circle).
             update devart.tasks t set open_dependencies = t.open_dependencies
             where t.id = v_task.task_id;
         end if;
@@ -176,16 +182,16 @@ begin
         from new_dependencies d cross join lateral (
             select p.repository from devart.tasks p
             where p.id = d.depends_on and p.trust = 'external' offset 0) p
-        -- Each locks the task, and what depends on it.
+        -- Each call locks the task and its dependents, so go in id order.
         order by d.task_id, p.repository
     ) o;
     return null;
 end
 $$;
 
--- Lets the tasks go that waited for this one and for nothing else any more.
--- Each of them is written, also when it waits on: of two dependencies finishing at once the later
--- one sees the earlier one done, or fails with 40001. Two statements: the first locks in order.
+-- Decrements open_dependencies of this task's dependents, and unblocks those that reach zero. Every
+-- dependent is written even if it stays blocked, so when two dependencies finish concurrently, the
+-- second sees the first as done or fails with 40001. The first statement locks in id order.
 create or replace function devart_private.unblock_dependents(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off
@@ -204,10 +210,9 @@ begin
 end
 $$;
 
--- Locks these tasks under their leases and all that waits for any of them, together by id: tasks
--- that are completed together lock in the same order as others that are, and as whoever makes one
--- that depends on several. One by one, as unblock_dependents does it for each, two batches would
--- wait for each other. So it is with what they change of runs.
+-- Locks the tasks whose leases match, and all of their dependents, together in id order, and then
+-- their runs. That matches the order of other batches and of inserts with several dependencies.
+-- Locking task by task, as unblock_dependents does, could deadlock two batches.
 create or replace function devart_private.lock_to_complete(
     p_task_ids uuid[], p_lease_tokens uuid[], p_agent_id uuid
 )
@@ -229,7 +234,7 @@ begin
     where t.id = any (v_task_ids || v_waiting)
     order by t.id
     for no key update;
-    -- What was made to depend on them meanwhile is younger, as a rule.
+    -- Lock the dependents that were added in the meantime, which usually have higher ids.
     perform t.id from devart.tasks t
     where t.id = any (array(
         select d.id from unnest(v_task_ids) t cross join devart_private.dependents(t) d (id)
@@ -240,8 +245,8 @@ begin
 end
 $$;
 
--- What depends on a task that is DONE no more waits for it again: unblock_dependents will count it
--- down once more. One that somebody works on goes on.
+-- Blocks the dependents of a task that is no longer DONE. unblock_dependents will decrement their
+-- counts again. A dependent that is already running continues.
 create or replace function devart_private.block_dependents(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off
@@ -263,7 +268,8 @@ $$;
 drop function if exists devart_private.has_open_dependencies(uuid);
 drop function if exists devart_private.ready_status(uuid);
 
--- Whether the task waits for others or for people. A function, lest a plan begins with all that do.
+-- Returns whether the task is BLOCKED or AWAITING_APPROVAL. It is a separate function so that the
+-- planner cannot start by scanning all such tasks.
 create or replace function devart_private.waits(p_task_id uuid)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -273,9 +279,9 @@ begin
 end
 $$;
 
--- All that is cancelled along with these tasks: what waits for any of them, directly or not. And
--- what depends on those whatever its state, which is to be locked with them: it may be about to
--- wait (cancel_if_hopeless).
+-- Returns the tasks that would be cancelled with these tasks: their waiting dependents, direct or
+-- indirect. Also returns the direct dependents of all of them in any state. Those must be locked
+-- too, because they may be about to wait (cancel_if_hopeless).
 create or replace function devart_private.dependents_of(p_task_ids uuid[])
 returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off
@@ -293,9 +299,9 @@ begin
 end
 $$;
 
--- Locks these tasks and what depends on them, together by id: for who ends several one after the
--- other, and would lock the second after what the first has changed. p_deletes: they are about to
--- be deleted.
+-- Locks these tasks and their dependents together, in id order. A caller that ends several tasks in
+-- turn would otherwise lock the second task after the first one's dependents. p_deletes means that
+-- the tasks are about to be deleted.
 create or replace function devart_private.lock_with_dependents(
     p_task_ids uuid[], p_deletes boolean
 )
@@ -314,8 +320,8 @@ begin
 end
 $$;
 
--- Locks what depends on a task, for who has locked more than tasks already, and may not wait:
--- whether all of it was free.
+-- Tries to lock a task's dependents without waiting, for a caller that already holds locks later in
+-- the lock order. Returns whether it locked all of them.
 create or replace function devart_private.try_lock_dependents(p_task_id uuid)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off
@@ -330,8 +336,8 @@ begin
 end
 $$;
 
--- Cancels what waits for this task, directly or not. All at once: those that are cancelled look for
--- what waits for them, too, and find nothing, however long the chain.
+-- Cancels this task's waiting dependents, direct or indirect, in one statement. Their own triggers
+-- then find nothing left to cancel, so a long chain does not cause deep recursion.
 create or replace function devart_private.cancel_dependents(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off
@@ -351,7 +357,7 @@ begin
 end
 $$;
 
--- The task of those that this one depends on that is CANCELLED, so that this one can never run.
+-- Returns a CANCELLED dependency of this task, which means that it can never run, or null.
 create or replace function devart_private.cancelled_dependency(p_task_id uuid)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off
@@ -364,10 +370,10 @@ set max_parallel_workers_per_gather = 0 as $$
     limit 1
 $$;
 
--- A task begins to wait, after a retry or when its worker gave it back, and what it waits for may
--- have been cancelled meanwhile. The caller has the task locked: whoever cancels a dependency at
--- this moment, and has that one locked, comes to the task afterwards. Waiting for them would be
--- against the order. (Under REPEATABLE READ the locks tell of changes that are not seen: 40001.)
+-- Cancels a task that becomes BLOCKED again, after a retry or a requeue, if a dependency was
+-- cancelled in the meantime. The caller has locked the task, so a concurrent cancellation of a
+-- dependency reaches the task afterwards. Waiting for that dependency would violate the lock order.
+-- Under REPEATABLE READ, the locks raise 40001 for changes that the snapshot does not see.
 create or replace function devart_private.cancel_if_hopeless(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off
@@ -391,8 +397,8 @@ begin
 end
 $$;
 
--- Counts again what is open. A dependency that was deleted before it was DONE counts as failed for
--- good: what waited for it is cancelled. One that was merely taken away is waited for no more.
+-- Recounts open_dependencies. If an unfinished dependency's task was deleted, its waiting
+-- dependents are cancelled. If only the dependency row was removed, they stop waiting for it.
 create or replace function devart_private.task_dependencies_after_delete()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off

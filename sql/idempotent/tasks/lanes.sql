@@ -1,5 +1,5 @@
--- Lanes: the sets of capabilities that a project's tasks require (docs/design/claiming.md). One is
--- made with its first task and goes when nobody has needed it for a day.
+-- Lanes: the sets of capabilities that a project's tasks require (docs/design/claiming.md). A lane
+-- is created with its first task and deleted after a day without use.
 
 -- Created here, in one transaction with the functions: the extension takes this index as the sign
 -- that the database has projects (pg_devart/src/projects.rs).
@@ -17,8 +17,8 @@ $$;
 create or replace trigger projects_make_lane after insert on devart.projects
     for each row execute function devart_private.projects_make_lane();
 
--- Sessions keep the lanes (pg_devart/src/pg/cached.rs). When one was last needed is none of their
--- business.
+-- Invalidates the backends' cache of lanes (pg_devart/src/pg/cached.rs). used_at is not cached, so
+-- updating it does not fire the trigger.
 create or replace trigger lanes_forget_cached
     after insert or delete or update of id, required_capabilities on devart_private.lanes
     for each statement execute function devart_private.forget_cached();
@@ -29,8 +29,8 @@ drop function if exists devart_private.lane_of(text[]), devart_private.lane_of(t
     devart_private.check_new_lane(text[], text), devart_private.is_served(text[]),
     devart_private.is_capability_of_an_agent(text[]);
 
--- The lane of a canonical set of capabilities; made when it is the first of its kind. p_field: the
--- argument that they come from. Errors: those of check_new_lane.
+-- Returns the lane for a canonical set of capabilities, creating it if necessary. p_field is the
+-- argument to name in errors. Errors: those of check_new_lane.
 create or replace function devart_private.lane_of(
     p_capabilities text[], p_field text default 'required_capabilities',
     p_project_id uuid default devart.current_project()
@@ -54,13 +54,12 @@ begin
 end
 $$;
 
--- Refuses a lane that no index or broker could name, and one too many: each costs every claim and
--- every heartbeat of the agents that serve it. Operators may make any number. With a token for one
--- task a program may make a quarter of what its agent may, and all such programs half of it: the
--- rest is left to the agent. (Two who make one at the same moment can both be let through: the
--- limit is there for thousands.)
+-- Rejects a lane whose name would not fit an index or a broker, or that exceeds a limit. Each lane
+-- slows every claim and heartbeat of the agents that serve it. Operators have no limit. A task
+-- token can use a quarter of its agent's limit, and all of an agent's task tokens half, which
+-- leaves the rest to the agent. Concurrent calls can exceed a limit slightly, which is harmless.
 -- Errors: 22023 a capability is empty or longer than 100 characters, all of them take more than
--- 2,000 bytes, or the caller has made max_lanes_per_caller, or the project has max_lanes.
+-- 2,000 bytes, or the caller has reached max_lanes_per_caller, or the project max_lanes.
 create or replace function devart_private.check_new_lane(
     p_capabilities text[], p_field text, p_project_id uuid
 )
@@ -97,8 +96,8 @@ begin
 end
 $$;
 
--- The lanes in which tasks wait: one probe of the index for each, however many tasks there are.
--- An id is negated for tasks that wait for a slot of their concurrency key.
+-- Returns the lanes that have queued tasks, with one index probe per lane. An id is negated for
+-- tasks that wait for a slot of their concurrency key.
 create or replace function devart_private.lanes_with_waiting_tasks()
 returns setof int language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set enable_bitmapscan = off
@@ -116,14 +115,14 @@ begin
 end
 $$;
 
--- Gives these tasks, which the caller has locked, a lane: theirs was deleted while they were
--- scheduled, blocked or failed. Returns how many.
+-- Assigns a lane to tasks whose lane was deleted while they were scheduled, blocked or failed. The
+-- caller has locked them. Returns how many.
 create or replace function devart_private.give_lanes(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    -- Past check_new_lane: its limits are for those who make tasks, and these are made. A refusal
-    -- here would stop tidy_lanes for good, so that no lane was ever free again.
+    -- Bypass check_new_lane, because its limits are for new tasks. An error here would block
+    -- tidy_lanes permanently, so that no lane would be freed again.
     insert into devart_private.lanes (project_id, required_capabilities)
     select distinct t.project_id, devart_private.canonical_capabilities(t.required_capabilities)
     from devart.tasks t where t.id = any (p_ids)
@@ -141,7 +140,7 @@ begin
 end
 $$;
 
--- Gives up to p_limit tasks that wait in a lane that is gone another one. Returns how many.
+-- Assigns new lanes to up to p_limit queued tasks of these deleted lanes. Returns how many.
 create or replace function devart_private.give_lanes_again(p_lane_ids int[], p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -155,8 +154,8 @@ begin
 end
 $$;
 
--- Whether this is one capability, and an agent in service has it: heartbeats name the queues of
--- lanes, so such a lane is there before its first task.
+-- Returns whether the lane is a single capability of an agent that is not deactivated. Heartbeat
+-- responses list the lanes' queues, so such a lane must exist before its first task.
 create or replace function devart_private.is_capability_of_an_agent(p_lane devart_private.lanes)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -166,7 +165,7 @@ set search_path = pg_catalog, pg_temp as $$
           and p_lane.required_capabilities <@ a.capabilities)
 $$;
 
--- Whether an agent that was heard of lately could take the lane's tasks.
+-- Returns whether an online agent could claim the lane's tasks.
 create or replace function devart_private.is_served(p_lane devart_private.lanes)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -176,7 +175,7 @@ set search_path = pg_catalog, pg_temp as $$
           and a.capabilities @> p_lane.required_capabilities)
 $$;
 
--- Since when the oldest task of a lane waits: a probe of the index for each priority.
+-- Returns the ready_at of a lane's oldest queued task, with one index probe per priority.
 create or replace function devart_private.oldest_waiting(p_lane_id int)
 returns timestamptz language sql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set enable_bitmapscan = off
@@ -188,8 +187,8 @@ set jit = off set max_parallel_workers_per_gather = 0 as $$
     from unnest(enum_range(null::devart.task_priority)) p
 $$;
 
--- Notes in which lanes tasks have waited for ten minutes that no living agent could take, and tells
--- people, once for each. p_waiting: the lanes in which any wait.
+-- Marks lanes as starved if a task has waited for ten minutes and no online agent can claim it, and
+-- sends one alert for each. p_waiting lists the lanes that have queued tasks.
 create or replace function devart_private.note_starved_lanes(p_waiting int[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -213,9 +212,9 @@ begin
 end
 $$;
 
--- Once a minute: notes which lanes are needed and which starve, mends tasks without one, and
--- deletes up to p_limit that nobody has needed for a day. General lanes never go; the used_at of
--- lane 1 tells when this ran last. Returns how many went.
+-- Once a minute, records which lanes are in use or starved, repairs tasks without a lane, and
+-- deletes up to p_limit lanes that have been unused for a day. General lanes are never deleted. The
+-- used_at of lane 1 records the last run. Returns how many were deleted.
 create or replace function devart_private.tidy_lanes(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$

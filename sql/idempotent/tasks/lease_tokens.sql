@@ -1,12 +1,12 @@
--- Lease tokens are sealed in rows, by pg_devart/src/lease_token.rs.
+-- Lease tokens are stored in sealed form (pg_devart/src/lease_token.rs).
 
 create or replace trigger lease_key_forget_cached after insert or update or delete
     on devart_private.lease_key
     for each statement execute function devart_private.forget_cached();
 alter table devart_private.lease_key enable always trigger lease_key_forget_cached;
 
--- Which attempt at the task the agent makes under this lease; no row when it has no such lease.
--- For the API, which gives a token for one task to an agent whose key it has seen.
+-- Returns the attempt number of the agent's lease on the task, or no row if it has no such lease.
+-- The API calls this before it issues a task token to an agent that it has authenticated.
 create or replace function devart_private.attempt_under(
     p_agent_id uuid, p_task_id uuid, p_lease_token uuid
 )

@@ -1,8 +1,8 @@
--- Completions that are repeated with a token for one task, which is worth nothing by then.
+-- Handles a completion that is retried with a task token, which the first completion invalidated.
 
--- What the completion of a task answered, for the token with these claims: one row if the task is
--- DONE under the token's own lease, and its agent and key still count. So a program that lost the
--- answer hears that its work arrived (services/api/tasks/src/claims/routes.rs), and nothing else.
+-- Returns the result of a task's completion to the token with these claims: one row if the task is
+-- DONE under the token's lease, and its agent and key are still valid. A program that lost the
+-- response learns that it succeeded (services/api/tasks/src/claims/routes.rs), and nothing else.
 create or replace function devart_private.repeated_completion(p_claims text, p_task_id uuid)
 returns table (status text, run_at timestamptz) language sql security definer
 set search_path = pg_catalog, pg_temp as $$

@@ -1,13 +1,13 @@
--- Doing a task once more, as a new one.
+-- Running a task again as a new task.
 
--- Its form without idempotency_key, beside which calls would be ambiguous.
+-- Drop the old overload without idempotency_key, which would make calls ambiguous.
 drop function if exists devart.replay_task(uuid, jsonb);
 
--- Makes a task like this one, whatever became of it, and names it in replay_of. payload: another
--- one, if not null. It belongs to no run and no parent, which have their result. It is trusted no
--- more than the old one, and asks people again if that had to: others than those whose matter the
--- old one is, too. idempotency_key: as of create_task.
--- Errors: P0002 no such task, 22023 payload, 23505 the key was used for something else, 42501.
+-- Creates a copy of a task in any status, and records the original in replay_of. payload, if not
+-- null, replaces the original's. The copy has no run or parent, because those already have their
+-- result. It inherits the original's trust and needs_approval, and users who were involved in the
+-- original count as involved in the copy. idempotency_key works as in create_task.
+-- Errors: P0002 no such task, 22023 payload, 23505 the key was used for another request, 42501.
 create or replace function devart.replay_task(
     task_id uuid, payload jsonb default null, idempotency_key text default null
 )
@@ -20,7 +20,8 @@ begin
 end
 $$;
 
--- The new task of replay_task and fork_task. A null payload or list keeps the original's.
+-- Creates the new task for replay_task and fork_task. A null p_payload or p_capabilities keeps the
+-- original's.
 create or replace function devart_private.copy_task(
     p_task_id uuid, p_payload jsonb, p_capabilities text[], p_key text
 )
@@ -68,8 +69,8 @@ begin
 end
 $$;
 
--- What the caller has made under this key before, where replay_task has made nothing.
--- Errors: as replay_task.
+-- Returns the task that the caller created earlier with this key, when copy_task inserted nothing.
+-- Errors: as in replay_task.
 create or replace function devart_private.earlier_replay(p_task_id uuid, p_key text, p_digest bytea)
 returns devart.tasks language plpgsql
 set search_path = pg_catalog, pg_temp as $$

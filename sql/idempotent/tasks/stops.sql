@@ -1,9 +1,9 @@
--- Stop and pause: one switch for everything, and one each for an agent, a service, a run and a
--- task. The gate that asks them is native (pg_devart/src/stops.rs); a run and a task stop what
--- descends from them, too.
+-- Stop and pause: an emergency stop for all work, and pauses for an agent, a service, a run or a
+-- task. Native code enforces them (pg_devart/src/stops.rs). Pausing a run or a task also pauses its
+-- descendants.
 --
--- Lock order: devart.stops (EXCLUSIVE) before anything else. Whoever begins something takes its
--- ROW SHARE as the last lock before committing, so a stop waits for commits only
+-- Lock order: devart.stops (EXCLUSIVE) before anything else. A transaction that starts work takes
+-- ROW SHARE on it as its last lock before commit, so a stop waits only for commits
 -- (docs/design/claiming.md).
 
 -- Only the previous put_stop needed it (0664_project_stops.sql).
@@ -41,7 +41,7 @@ begin
 end
 $$;
 
--- Whoever changes stops by hand waits as the functions below do.
+-- Makes direct writes to devart.stops take the same lock as the functions below.
 create or replace function devart_private.stops_before_change()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -54,14 +54,14 @@ create or replace trigger stops_before_change before insert or update or delete 
     on devart.stops for each statement execute function devart_private.stops_before_change();
 create or replace trigger stops_forget_cached after insert or update or delete or truncate
     on devart.stops for each statement execute function devart_private.forget_cached();
--- Always: also for what replication brings.
+-- Fire for replicated changes too.
 alter table devart.stops enable always trigger stops_before_change;
 alter table devart.stops enable always trigger stops_forget_cached;
 create or replace trigger stops_audit after insert or update or delete on devart.stops
     for each row execute function devart_private.audit();
 
--- The tasks and runs that stand above what an agent does for a task, the task and its run
--- included; without a task, above all that the agent has in hand (as budgets_of).
+-- Returns a task, its run, and all of their ancestor tasks and runs. If p_task_id is null, does so
+-- for all of the agent's running tasks (as budgets_of does).
 create or replace function devart_private.line_of_work(
     p_agent_id uuid, p_task_id uuid, out task_ids uuid[], out run_ids uuid[]
 )
@@ -90,10 +90,11 @@ begin
 end
 $$;
 
--- What an agent is told with its heartbeat: the stops that apply to it, as a JSON array of scope,
--- reason and task_id; task_id null stops everything, another the task that it has in hand. A paused
--- service stops the tasks that name it or have money of it set aside. What is set aside for no task
--- is for all that the agent has in hand (as budgets_of), or for all that it does. At most 1000.
+-- Returns the stops that apply to an agent, for its heartbeat response: a JSON array of at most
+-- 1000 objects with scope, reason and task_id. A null task_id stops all of its work, and any other
+-- stops that running task. A paused service stops the tasks that name it or have a hold on it. A
+-- hold without a task applies to all of the agent's running tasks (as in budgets_of), or to the
+-- whole agent if it has none.
 create or replace function devart_private.stops_of_agent(p_agent_id uuid)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -171,7 +172,7 @@ begin
 end
 $$;
 
--- What pause and resume call the scope. Errors: 22023.
+-- Converts the argument `kind` of pause and resume to a scope. Errors: 22023.
 create or replace function devart_private.stop_scope_of(p_kind text)
 returns devart.stop_scope language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -183,7 +184,7 @@ begin
 end
 $$;
 
--- Tells people that something was stopped or resumed.
+-- Sends an alert that work was stopped or resumed.
 create or replace function devart_private.alert_stop(p_kind text, p_stop devart.stops)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -207,8 +208,8 @@ begin
 end
 $$;
 
--- Puts a stop in force; for one that is in force already only its reason changes, if one is given,
--- and who gave that: timeouts leave out all the time since it began.
+-- Creates a stop. If it already exists, updates only its reason, if one is given, and stopped_by.
+-- stopped_at is kept, because timeouts exclude all the time since the stop began.
 create or replace function devart_private.put_stop(
     p_scope devart.stop_scope, p_id uuid, p_project_id uuid, p_reason text
 )
@@ -239,8 +240,8 @@ begin
 end
 $$;
 
--- Ends a stop. Whether there was one. p_id: what is paused, the stopped project, or null for the
--- stop of all projects. Errors: 42501.
+-- Ends a stop and returns whether it existed. p_id is the paused object, the stopped project, or
+-- null for the stop of all projects. Errors: 42501.
 create or replace function devart_private.end_stop(p_scope devart.stop_scope, p_id uuid)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -266,9 +267,9 @@ begin
 end
 $$;
 
--- Stops everything: from the commit on nothing is claimed, started, reserved, extended or
--- dispatched. What was dispatched may settle, what was spent is charged, what is in hand may
--- complete. Agents are told with their next heartbeat. Repeated: a new reason. For supervisors.
+-- Stops all work: after the commit, nothing is claimed, started, reserved, extended or dispatched.
+-- Dispatched calls can settle, spending is still charged, and running tasks can complete. Agents
+-- find out with their next heartbeat. Calling it again updates the reason. Requires a supervisor.
 -- It applies to the current project or to all (project_to_stop).
 -- Errors: 22023 reason is missing, empty or longer than 1,000 characters, 42501.
 create or replace function devart.emergency_stop(reason text)
@@ -284,7 +285,7 @@ begin
 end
 $$;
 
--- Ends the stop of everything; what is paused by itself stays so. Whether there was one.
+-- Ends the emergency stop and returns whether there was one. Individual pauses remain.
 -- Errors: 42501.
 create or replace function devart.resume_work()
 returns boolean language plpgsql security definer
@@ -298,13 +299,13 @@ begin
             'from the project "default".'
             using errcode = '42501', detail = '{"field": "all_projects"}';
     end if;
-    -- An admin in "default", which one of its supervisors may have stopped.
+    -- The caller may be an admin in "default", and a supervisor may have stopped only that project.
     return devart_private.end_stop('all', devart.current_project());
 end
 $$;
 
--- As emergency_stop, for one agent, service, run or task (kind); a run and a task pause what
--- descends from them, too, and a service is not billed in place of another. For supervisors.
+-- Like emergency_stop, for one agent, service, run or task (kind). Pausing a run or a task also
+-- pauses its descendants, and a paused service is not used as a fallback. Requires a supervisor.
 -- Errors: P0002 nothing of that kind has this id, 22023 kind, id or reason, 42501.
 create or replace function devart.pause(kind text, id uuid, reason text default null)
 returns devart.stops language plpgsql security definer
@@ -319,7 +320,7 @@ begin
 end
 $$;
 
--- Ends a pause. Whether there was one; also of what is deleted by now.
+-- Ends a pause and returns whether there was one. Works even if the paused object was deleted.
 -- Errors: 22023 kind or id, 42501.
 create or replace function devart.resume(kind text, id uuid)
 returns boolean language plpgsql security definer

@@ -1,7 +1,7 @@
--- One thing done to many tasks, each by itself: what cannot be done to one hinders no other.
+-- Bulk actions on tasks. Each task is handled separately, so one failure does not affect the
+-- others.
 
--- Does it to one task, by the function that does it to one. Returns its status then; null: it is
--- gone.
+-- Applies the action to one task. Returns its new status, or null if it no longer exists.
 create or replace function devart_private.change_task(p_task_id uuid, p_action text, p_reason text)
 returns devart.task_status language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -19,10 +19,10 @@ begin
 end
 $$;
 
--- Cancels, retries, deletes, pauses or resumes tasks, 200 at most. Returns each with its status
--- then (null: it is gone), or with the problem that kept it as it was. reason: with cancel and
--- pause.
--- Errors: 22023, 42501, and those of the moment (devart_private.is_of_the_moment).
+-- Cancels, retries, deletes, pauses or resumes up to 200 tasks. Returns each task with its new
+-- status (null if it no longer exists), or with the problem that left it unchanged. reason applies
+-- to cancel and pause.
+-- Errors: 22023, 42501, and transient ones (devart_private.is_of_the_moment).
 create or replace function devart.change_tasks(
     task_ids uuid[], action text, reason text default null
 )
@@ -45,7 +45,8 @@ begin
         case when change_tasks.action in ('pause', 'resume') then 'stops' else 'tasks' end
             ::devart.area);
     v_ids := devart_private.tasks_in_project(change_tasks.task_ids);
-    -- In the order of all (ARCHITECTURE.md), since each stays locked.
+    -- Lock everything first, in the global order (ARCHITECTURE.md), because locks last until
+    -- commit.
     if change_tasks.action in ('cancel', 'retry', 'delete') then
         perform devart_private.lock_with_dependents(v_ids, change_tasks.action = 'delete');
         perform devart_private.lock_runs_to_complete(v_ids);

@@ -1,14 +1,14 @@
--- How many tasks there are in each status, for boards: counted as far as a board shows it, however
--- many have ended.
+-- Task counts by status, for boards. Counts are capped, so the cost is bounded however many tasks
+-- have finished.
 
 drop function if exists devart_private.count_up_to(devart.task_status, int);
 
--- Of one status, p_most at most.
+-- Counts a project's tasks with one status, up to p_most.
 create or replace function devart_private.count_up_to(
     p_project_id uuid, p_status devart.task_status, p_most int
 )
 returns bigint language plpgsql stable
--- Planned for the status, which decides the index.
+-- Plan each call for its status, which determines the index.
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_custom_plan
 set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 begin
@@ -18,9 +18,9 @@ begin
 end
 $$;
 
--- Each status with its tasks that the caller may see and that fulfil all that is not null. With
--- is_more there are at least so many: 100,000; or 1,000 of those that fulfil something, or that
--- have ended, which are more every day, while the console asks again and again.
+-- Counts the current project's tasks that match all non-null filters, by status. is_more means that
+-- the count reached its cap. The cap is 100,000, or 1,000 with a filter or for a final status,
+-- because finished tasks keep accumulating and the console polls this.
 create or replace function devart.task_counts(
     priority devart.task_priority default null, agent_id uuid default null,
     workflow_run_id uuid default null, flagged boolean default null,
@@ -54,7 +54,7 @@ begin
                     flagged => task_counts.flagged, trust => task_counts.trust,
                     max_rows => m.most))
             else devart_private.count_up_to(v_project_id, s.status, m.most) end as tasks
-        offset 0 -- Lest it is counted for each of its uses.
+        offset 0 -- Stops the planner from repeating the count for each use.
     ) c;
 end
 $$;

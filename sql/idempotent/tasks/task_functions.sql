@@ -1,10 +1,10 @@
--- What people, operators and agents do with tasks. Creating runs as the caller, under the policies.
--- (What workers do, claim to complete, is native: pg_devart/src/tasks.)
+-- Creating, editing, deleting, cancelling and retrying tasks. Creation runs as the caller, under
+-- the policies. The worker functions, from claim to completion, are native: pg_devart/src/tasks.
 
 -- Only the previous create_task needed it (0662_task_projects.sql).
 drop index if exists devart.tasks_previous_key_idx;
 
--- Its earlier forms, beside which calls would be ambiguous.
+-- Drop the old overloads, which would make calls ambiguous.
 drop function if exists devart.create_task(
     text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
     boolean, text, text);
@@ -18,19 +18,20 @@ drop function if exists devart.create_task(
     text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
     boolean, text, text, int, text, int, text, text, numeric, uuid[]);
 
--- Creates one task. priority null: the parent's, else MEDIUM. Times are instants, money US dollars.
--- traceparent: the trace that the task belongs to, as W3C Trace Context writes it.
--- timeout_seconds: how long an attempt may run, whatever its heartbeats say; null for no limit.
--- concurrency_key: at most concurrency_limit tasks with this key run at once, by default one.
--- replaces, on_question and lease_seconds are for a turn of a conversation (equip_new_turn).
--- The same idempotency_key from the same caller gives the task that it made the first time, for as
--- long as there is that task. Of a child that an agent makes, also to another agent in a later
--- attempt at its parent. With a token for one task, keys are the task's, and stored behind its id.
+-- Creates one task. Amounts are in US dollars.
+-- - priority: if null, the parent's, or MEDIUM without a parent.
+-- - traceparent: the task's trace, in W3C Trace Context format.
+-- - timeout_seconds: the limit for each attempt, regardless of heartbeats. Null means no limit.
+-- - concurrency_key: at most concurrency_limit tasks with this key run at once, by default one.
+-- - replaces, on_question, lease_seconds: for a turn of a conversation (equip_new_turn).
+-- - idempotency_key: the same key from the same caller returns the first task, as long as it
+--   exists. A child that an agent created is also returned to another agent in a later attempt of
+--   its parent. With a task token, keys are scoped to the task and prefixed with its id.
 -- Errors: 22023 and 23514 invalid argument, 23503 unknown parent, service or dependency, 23505 the
--- key was used with other arguments (traceparent aside, which a repetition may change), 42501.
+-- key was used with other arguments (except traceparent, which a retry may change), 42501.
 --
--- Runs with its caller's rights, and without a pinned search_path, which would cost a twentieth of
--- the whole: every name here is qualified instead, operators too.
+-- Runs with the caller's privileges and without a pinned search_path, which would add a twentieth
+-- to its cost. Every name is qualified instead, including operators.
 create or replace function devart.create_task(
     title text,
     description text default null,
@@ -63,7 +64,7 @@ declare
     v_task devart.tasks;
     v_digest bytea;
     v_key text;
-    -- The whole row as one column: taking it apart into its thirty costs a fifteenth of the insert.
+    -- Holds the row as one column. Splitting it into its columns costs a fifteenth of the insert.
     v_created record;
     v_is_known boolean := false;
     v_may_repeat boolean;
@@ -91,7 +92,8 @@ begin
                     create_task.replaces, create_task.on_question, create_task.lease_seconds)::text,
                 'UTF8'));
         end if;
-        -- With a token for one task a program takes none of its agent's keys.
+        -- Prefix a task token's keys with the task id, so that they cannot collide with its
+        -- agent's.
         v_key := coalesce(
             devart.my_task_id()::text operator(pg_catalog.||) ':' operator(pg_catalog.||) case
                 when pg_catalog.char_length(create_task.idempotency_key) operator(pg_catalog.>) 160
@@ -101,12 +103,12 @@ begin
             create_task.idempotency_key);
     end if;
     if v_key is not null then
-        -- Makes a repetition wait for the standbys, as in begin_idempotent.
+        -- Makes a repeated request wait for the standbys, as in begin_idempotent.
         perform pg_catalog.pg_logical_emit_message(true, 'devart.repeated', '');
     end if;
     if create_task.parent_task_id is not null then
         -- An SDK derives such a key from the child's content, without the parts that vary. The
-        -- number at its end keeps the API from answering with a stored response.
+        -- number at its end keeps the API from replaying a stored response.
         if v_key operator(pg_catalog.~) 'devart:child:.*@[0-9]+$' then
             v_key := pg_catalog.regexp_replace(v_key, '@[0-9]+$', '');
             v_digest := pg_catalog.sha256(pg_catalog.convert_to(v_key, 'UTF8'));
@@ -139,7 +141,7 @@ begin
                     then 'BLOCKED'
             end::devart.task_status
         )
-        -- Names its index, so that tasks without a key are not looked for.
+        -- Name the index, so that tasks without a key skip the conflict check.
         on conflict (
             coalesce(created_by, '00000000-0000-0000-0000-000000000000'), idempotency_key,
             project_id
@@ -159,7 +161,7 @@ begin
         end if;
     end if;
     if v_is_known then
-        -- One from before there were digests tells only its title.
+        -- A task that predates request digests can be compared only by its title.
         if v_task.id is null or v_task.title operator(pg_catalog.<>) create_task.title
            and v_task.request_digest is null
            or v_task.request_digest operator(pg_catalog.<>) v_digest
@@ -181,7 +183,7 @@ begin
             create_task.on_question, create_task.lease_seconds);
     end if;
     if pg_catalog.cardinality(create_task.depends_on) operator(pg_catalog.>) 0 then
-        -- By id, as whoever ends several of them locks them.
+        -- Insert in id order, which is the lock order.
         insert into devart.task_dependencies (task_id, depends_on)
         select distinct (v_created.task).id, d from pg_catalog.unnest(create_task.depends_on) d
         order by d;
@@ -214,9 +216,9 @@ begin
 end
 $$;
 
--- The child that an agent made under this key; only for the agent that works on the parent now. Two
--- do not make it at once, since each has the parent in hand. A child is an effect, so this commits
--- the parent's model calls. Errors: 55000 it was erased.
+-- Returns the child that an agent created with this key, but only to the agent that is running the
+-- parent. Two agents cannot create it concurrently, because each would need the parent's lease. A
+-- child is an effect, so this commits the parent's model calls. Errors: 55000 it was erased.
 create or replace function devart.child_of_earlier_attempt(p_parent_task_id uuid, p_key text)
 returns setof devart.tasks language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -231,7 +233,7 @@ begin
             perform devart_private.release_child_key(p_parent_task_id, p_key);
         end if;
         return query
-        -- By the key, which few tasks share; a parent can have thousands of children.
+        -- Look up by key, which few tasks share. A parent can have thousands of children.
         select t.* from (select * from devart.tasks k where k.idempotency_key = p_key offset 0) t
         where t.parent_task_id = p_parent_task_id
           and exists (select from devart.agents a where a.id = t.created_by)
@@ -248,9 +250,9 @@ begin
 end
 $$;
 
--- What a creator asks for, so that the same request is known again: as SHA-256. The order of
--- capabilities and dependencies says nothing, nor do zeros at the end of an amount. The payload is
--- measured first: 80 kB of exponents are a gigabyte of text. Errors: 22023 payload.
+-- Returns the SHA-256 of a create request, to recognize a repeated one. It ignores the order of
+-- capabilities and dependencies, and an amount's trailing zeros. The payload's size is checked
+-- first, because 80 kB of exponents expand to a gigabyte of text. Errors: 22023 payload.
 create or replace function devart.task_request_digest(
     p_title text, p_description text, p_priority devart.task_priority, p_payload jsonb,
     p_parent_task_id uuid, p_service_id uuid, p_required_capabilities text[],
@@ -269,10 +271,10 @@ set search_path = pg_catalog, pg_temp as $$
         coalesce(p_needs_approval, false), p_timeout_seconds)::text, 'UTF8'))
 $$;
 
--- Creates many tasks in one statement; each element has the arguments of create_task but
--- depends_on, needs_approval, and budget_usd and those after it. Returns their ids in order; for an
--- idempotency_key that is known already, also from the same batch, that of its task.
--- Errors: as create_task; 22023 when tasks is not an array of objects, or one has another member.
+-- Creates many tasks in one statement. Each element takes the arguments of create_task, except
+-- depends_on, needs_approval, and budget_usd and those after it. Returns the ids in order. A known
+-- idempotency_key, even one from the same batch, returns the id of its existing task.
+-- Errors: as in create_task; 22023 tasks is not an array of objects, or one has another field.
 create or replace function devart.create_tasks(tasks jsonb)
 returns setof uuid language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -292,7 +294,8 @@ begin
         raise exception 'tasks must be an array of objects'
             using errcode = '22023', detail = '{"field": "tasks"}';
     end if;
-    -- Left out in silence, it would run before anybody has approved it.
+    -- Reject unsupported fields. Silently ignoring needs_approval would run a task without
+    -- approval.
     select m.key into v_problem
     from jsonb_array_elements(create_tasks.tasks) t cross join lateral jsonb_each(t - v_members) m
     where t - v_members <> '{}' and (m.key, m.value) not in (
@@ -306,9 +309,9 @@ begin
             else to_json(left(v_problem, 100))::text end
             using errcode = '22023', detail = '{"field": "tasks"}';
     end if;
-    -- What goes into a column is written out before its type is asked, and some kilobytes of
-    -- exponents are gigabytes then. (Payloads are measured by their own type.) Mostly all of them
-    -- are readable together, and none needs a look of its own.
+    -- Values are converted to text before their column's type checks them, and a few kilobytes of
+    -- exponents can expand to gigabytes. Payloads are checked by their own type. Elements are
+    -- checked individually only if the whole array fails the check.
     select r.problem into v_problem
     from jsonb_array_elements(create_tasks.tasks) t
     cross join lateral (
@@ -349,8 +352,8 @@ begin
                         conversation => v_task.conversation) c);
                 end loop;
                 exit;
-            -- Another batch has the same keys in another order. This one gives way and goes by
-            -- the keys from now on, as all do that gave way: they do not meet again.
+            -- Another batch has the same keys in a different order. Retry in key order. Every batch
+            -- that retries uses that order, so retries do not deadlock with each other.
             exception when deadlock_detected then
                 v_deadlocks := v_deadlocks + 1;
                 if v_deadlocks = 20 then
@@ -383,9 +386,9 @@ begin
 end
 $$;
 
--- Edits a task that is neither taken nor finished. changes: column to new value. One that needs
--- approval asks people again when what they approved changes.
--- Errors: P0002 no such task, 55000 taken or finished, 22023 unknown column, 42501.
+-- Edits a task that is queued, scheduled, blocked, awaiting approval or failed. changes maps
+-- columns to new values. Changing approved content requires a new approval.
+-- Errors: P0002 no such task, 55000 any other status, 22023 unknown column, 42501.
 create or replace function devart.update_task(task_id uuid, changes jsonb)
 returns devart.tasks language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -410,8 +413,8 @@ begin
 end
 $$;
 
--- The task, locked, for who manages tasks, if it is in one of the states. p_verb: what is to be
--- done to it. Errors: P0002, 55000, 42501.
+-- Locks and returns a task, if the caller can write tasks and it is in one of p_states. p_verb
+-- names the action in the error message. Errors: P0002, 55000, 42501.
 create or replace function devart_private.task_in_state(
     p_task_id uuid, p_states devart.task_status[], p_verb text
 )
@@ -437,7 +440,7 @@ begin
 end
 $$;
 
--- Deletes a task that nobody works on; its history stays. What waits for it is cancelled.
+-- Deletes a task that is not running, and cancels its waiting dependents. Its history is kept.
 -- Errors: P0002, 55000 in progress, 42501.
 create or replace function devart.delete_task(task_id uuid)
 returns void language plpgsql security definer
@@ -445,7 +448,7 @@ set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 begin
     perform devart_private.require_supervisor('tasks');
-    -- What is cancelled with it is locked with it, by id.
+    -- Lock the task together with the dependents that will be cancelled, in id order.
     perform devart_private.lock_with_dependents(
         devart_private.tasks_in_project(array[delete_task.task_id]), true);
     perform devart_private.task_in_state(
@@ -456,7 +459,7 @@ begin
 end
 $$;
 
--- Cancels a task in any state but a finished one. A worker that holds it is refused from then on.
+-- Cancels an unfinished task. If it is running, its lease ends and its worker's calls are refused.
 -- Errors: P0002, 55000 already finished, 22023 reason is longer than 10,000 characters, 42501.
 create or replace function devart.cancel_task(task_id uuid, reason text default null)
 returns devart.tasks language plpgsql security definer
@@ -470,7 +473,7 @@ begin
             'reason', 'must not be longer than 10,000 characters');
     end if;
     perform devart_private.require_supervisor('tasks');
-    -- What is cancelled with it is locked with it, by id.
+    -- Lock the task together with the dependents that will be cancelled, in id order.
     perform devart_private.lock_with_dependents(
         devart_private.tasks_in_project(array[cancel_task.task_id]), false);
     perform devart_private.task_in_state(
@@ -485,10 +488,10 @@ begin
 end
 $$;
 
--- Gives a failed or cancelled task another life, with all its retries; one that needs approval asks
--- for it again.
--- Errors: P0002, 55000 not failed or cancelled, or it depends on a cancelled task, or its run went
--- on without it, or its project is archived, 42501.
+-- Requeues a failed or cancelled task and resets its retry count. A task that needs approval must
+-- be approved again.
+-- Errors: P0002, 55000 not failed or cancelled, or it depends on a cancelled task, or its run
+-- continued without it, or its project is archived, 42501.
 create or replace function devart.retry_task(task_id uuid)
 returns devart.tasks language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off

@@ -1,26 +1,26 @@
--- Lists of tasks: which ones, newest first, through an index for each filter.
+-- Task lists: finds the matching ids, newest first, with an index for each filter.
 --
--- Under row level security a filter may use an index only if its operator is leakproof, which
--- those of enums and texts are not: a list would read all tasks. So the ids are found here, by a
--- definer that applies the policies of tasks itself (privileges/policies.sql), and the caller reads the
--- rows.
+-- Under row level security, a filter can use an index only if its operator is leakproof. The enum
+-- and text operators here are not, so a list would scan all tasks. Instead, a definer function
+-- finds the ids and applies the policies on tasks itself (privileges/policies.sql). The caller then
+-- reads the rows.
 
--- Where a page begins that comes before this id (null: with the newest one). Ids are compared as
--- bytes, in whose order the indexes of lists are.
+-- Returns the exclusive upper bound for a page before this id, or for the first page if it is null.
+-- Ids are compared as bytes, which is how the list indexes are ordered.
 create or replace function devart_private.place_before(p_id uuid)
 returns bytea language sql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
     select coalesce(uuid_send(p_id), decode(repeat('ff', 17), 'hex'))
 $$;
 
--- A LIKE pattern for texts that contain these words, whatever characters they have.
+-- Returns a LIKE pattern that matches any text containing p_words, with wildcards escaped.
 create or replace function devart_private.like_pattern(p_words text)
 returns text language sql immutable parallel safe
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select '%' || regexp_replace(p_words, '([\\%_])', '\\\1', 'g') || '%'
 $$;
 
--- The first p_rows ids of tasks that fulfil the condition, as a query; p_before may be null.
+-- Builds a query for the newest p_rows task ids that match the condition. p_before can be null.
 create or replace function devart_private.newest_tasks(
     p_condition text, p_before uuid, p_rows int
 )
@@ -40,8 +40,8 @@ drop function if exists
     devart_private.newest_tasks_of_agent(
         uuid, devart.task_status, devart.task_priority, text, uuid, int);
 
--- The same by status, priority and trust, each of which may be null: one look for each three of
--- them, in the order of an index that has them behind p_whose, and then the id.
+-- Like newest_tasks, filtered by status, priority and trust, each of which can be null. It scans
+-- once per combination, using an index on the column in p_whose, those three, and the id.
 create or replace function devart_private.newest_tasks_by_state(
     p_whose text, p_status devart.task_status, p_priority devart.task_priority,
     p_trust devart.task_trust, p_condition text, p_before uuid, p_rows int
@@ -67,8 +67,8 @@ set search_path = pg_catalog, pg_temp as $$
         p_whose, p_condition, devart_private.place_before(p_before), p_rows)
 $$;
 
--- The same of a project's or an agent's tasks (p_whose). Those in hand, which are few, have an
--- index of their own: all of them are put in order.
+-- Like newest_tasks_by_state, for a project's or an agent's tasks (p_whose). Running tasks have a
+-- separate index, and are few enough to sort.
 create or replace function devart_private.newest_tasks_of(
     p_whose text, p_status devart.task_status, p_priority devart.task_priority,
     p_trust devart.task_trust, p_condition text, p_before uuid, p_rows int
@@ -87,7 +87,7 @@ set search_path = pg_catalog, pg_temp as $$
     ], null)
 $$;
 
--- How many rows the planner expects of a query.
+-- Returns the planner's row estimate for a query.
 create or replace function devart_private.expected_rows(p_query text)
 returns float8 language plpgsql volatile
 set search_path = pg_catalog, pg_temp as $$
@@ -99,7 +99,7 @@ begin
 end
 $$;
 
--- How many titles the planner expects to have these words.
+-- Returns the planner's estimate of how many titles contain these words.
 create or replace function devart_private.expected_titles(p_words text)
 returns float8 language sql volatile
 set search_path = pg_catalog, pg_temp as $$
@@ -108,9 +108,10 @@ set search_path = pg_catalog, pg_temp as $$
         devart_private.like_pattern(p_words)))
 $$;
 
--- The first ids of tasks with a word in their title: the newest one by one, the others by their
--- titles (task_titles.sql). Of a rare word all titles are looked up first (offset 0), as those
--- that have it may be the oldest. p_is_filtered: whether p_condition asks for anything.
+-- Builds queries for the newest tasks whose title contains the words: one scans the tasks that are
+-- not indexed yet, and one uses the title index (task_titles.sql). For a rare word, all matches are
+-- fetched before sorting (offset 0), because they may be the oldest tasks. p_is_filtered says
+-- whether p_condition filters anything.
 create or replace function devart_private.newest_tasks_with_title(
     p_words text, p_condition text, p_is_filtered boolean, p_before uuid, p_rows int
 )
@@ -133,7 +134,7 @@ set search_path = pg_catalog, pg_temp as $$
         (select devart_private.like_pattern(p_words) as pattern) l
 $$;
 
--- The same of an agent's tasks, and of the children that it has made.
+-- Like newest_tasks_of, for an agent's tasks and the children that it created.
 create or replace function devart_private.newest_tasks_for(
     p_agent_id uuid, p_status devart.task_status, p_priority devart.task_priority,
     p_trust devart.task_trust, p_condition text, p_before uuid, p_rows int
@@ -149,9 +150,9 @@ set search_path = pg_catalog, pg_temp as $$
             p_status, p_priority, p_trust, p_condition, p_before, p_rows)
 $$;
 
--- All tasks that a search with these filters has to look at, if they are 250 at most and an index
--- finds them; else null. Among so few it is faster to compare the titles than to look for the words
--- among those of all tasks. p_agent_id: who searches; null for who sees everything.
+-- Returns all candidate tasks for these filters if an index finds at most 250, and otherwise null.
+-- Comparing that few titles is faster than searching the title index. p_agent_id is the searching
+-- agent, or null for a caller who sees all tasks.
 create or replace function devart_private.few_tasks(
     p_agent_id uuid, p_status devart.task_status, p_priority devart.task_priority,
     p_trust devart.task_trust, p_before uuid
@@ -175,8 +176,8 @@ begin
 end
 $$;
 
--- The same with these words in their titles, if there are any. p_few: all that there are to look
--- at, if that is little.
+-- Builds the queries for tasks whose title contains p_words, or for any title if that is null.
+-- p_few, if not null, is the complete list of candidates from few_tasks.
 create or replace function devart_private.newest_tasks_with_words(
     p_words text, p_condition text, p_is_filtered boolean, p_few uuid[], p_before uuid, p_rows int
 )
@@ -194,8 +195,8 @@ set search_path = pg_catalog, pg_temp as $$
     end
 $$;
 
--- Whether more titles have these words than tasks fulfil the condition: then the words are looked
--- for among those.
+-- Returns whether the planner expects more titles to match the words than tasks to match the
+-- condition. If so, it is faster to apply the condition first.
 create or replace function devart_private.is_common(p_words text, p_condition text)
 returns boolean language sql volatile
 set search_path = pg_catalog, pg_temp as $$
@@ -245,10 +246,10 @@ drop function if exists
         text, devart.task_status, devart.task_priority, uuid, uuid, boolean, uuid, int,
         devart.task_trust, timestamptz, timestamptz, text);
 
--- Ids of the tasks that the caller may see and that fulfil all that is not null, newest first: at
--- most max_rows (1 to 1000), of those before an id. q: words in the title or, except for agents,
--- a task's short or full id. Operators see all of the current project.
--- since, until: the range in which the task was created, finished or charged, as event says.
+-- Returns up to max_rows (1 to 1000) ids below `before` of the tasks that the caller can see and
+-- that match all non-null filters, newest first. q matches words in the title or, except for
+-- agents, a task's short or full id. Operators see the whole current project. since and until bound
+-- the time when the task was created, finished or charged, depending on event.
 -- Errors: 22023 max_rows out of range, an unknown event.
 create or replace function devart.find_tasks(
     q text default null,
@@ -300,7 +301,7 @@ begin
     if coalesce(v_me, v_only_task) is null and not devart_private.sees_project(v_project_id) then
         return;
     end if;
-    -- No title has more characters: comparing each with a megabyte of them takes a minute.
+    -- No title is this long, and comparing every title with a megabyte of text takes a minute.
     if char_length(find_tasks.q) > 500 then
         return;
     end if;
@@ -339,7 +340,8 @@ begin
     elsif find_tasks.workflow_run_id is null and find_tasks.flagged is not true
         and (num_nonnulls(
                 find_tasks.status, find_tasks.priority, find_tasks.trust, find_tasks.agent_id) > 0
-            -- Words or times can make each look read a whole status, too much in a large project.
+            -- With words or times, each scan can read a whole status, which is too slow in a large
+            -- project.
             or v_needs_project and (
                 num_nonnulls(find_tasks.q, find_tasks.since, find_tasks.until) = 0
                 or 10 * devart_private.expected_rows(

@@ -1,7 +1,7 @@
--- Titles for searches: taken over in batches, a few seconds after their tasks were created. Until
--- then searches look at the tasks themselves (task_lists.sql).
+-- The search index of task titles. Titles are copied in batches, a few seconds after their tasks
+-- are created. Until then, searches read the tasks directly (task_lists.sql).
 
--- Titles that are in the index already follow their tasks at once.
+-- Applies edits and deletions of tasks to the title index immediately.
 create or replace function devart_private.tasks_after_title_change()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -26,7 +26,7 @@ create or replace trigger tasks_titles_after_delete after delete on devart.tasks
 create or replace trigger tasks_titles_after_truncate after truncate on devart.tasks
     for each statement execute function devart_private.tasks_after_title_change();
 
--- Below every id that is made at this moment or later.
+-- Returns a lower bound for all UUIDv7 ids generated at or after this time.
 create or replace function devart_private.first_id_at(p_at timestamptz)
 returns uuid language plpgsql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
@@ -36,8 +36,8 @@ begin
 end
 $$;
 
--- Whether every transaction has ended that ran when this was the next number of one. A number from
--- the future is one of another server: this is its restored dump.
+-- Returns whether all transactions with ids below p_next_xid have ended. An id from the future
+-- comes from another server through a restored dump, and also counts as past.
 create or replace function devart_private.is_past(p_next_xid xid8)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -47,8 +47,8 @@ begin
 end
 $$;
 
--- Takes over at most p_limit titles. Returns how many. p_margin: how long a statement takes at most
--- from making an id to getting the number of its transaction.
+-- Copies up to p_limit titles into the index. Returns how many. p_margin is the longest time that a
+-- statement can take between generating a task id and getting its transaction id.
 create or replace function devart_private.index_titles(
     p_limit int, p_margin interval default '10 seconds'
 )
@@ -60,7 +60,7 @@ declare
     v_count int := 0;
     v_last uuid;
 begin
-    -- Without a lock: whoever does it at the same time takes over the same titles.
+    -- No lock is needed, because a concurrent call would copy the same titles.
     select p.* into v_progress from devart_private.task_title_progress p;
     if devart_private.is_past(v_progress.next_xid) then
         with batch as materialized (
@@ -78,10 +78,11 @@ begin
             else v_last end;
     end if;
     if v_count > 0 then
-        -- All at once takes a tenth of one by one, and no search has to look through them.
+        -- Merging in bulk costs a tenth of merging one by one, and spares searches the pending
+        -- list.
         perform gin_clean_pending_list('devart_private.task_titles_title_idx');
     end if;
-    -- As in add_up_charges: not up to a time that a clock has just jumped to.
+    -- As in add_up_charges, do not advance to a time that the clock has just jumped to.
     if coalesce(v_progress.indexed_to >= v_progress.next_to, true)
        and exists (select from devart.tasks t where t.id > v_progress.indexed_to)
        and devart_private.clock_is_steady() then

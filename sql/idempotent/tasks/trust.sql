@@ -1,8 +1,9 @@
--- The trust of tasks (docs/operations/access.md, "Untrusted input"): what makes one external beside
--- its birth (pg_devart/src/tasks/trust.rs), what ends that, and what such a task may do outside.
+-- Task trust (docs/operations/access.md, "Untrusted input"). This file covers how a task becomes
+-- external after its creation (pg_devart/src/tasks/trust.rs covers creation), how a user trusts it
+-- again, and which of its actions need approval.
 
--- Trust and repository of a task change by the functions here only, which run with the owner's
--- rights; no UPDATE of anybody else's does it. Errors: 42501.
+-- Only definer functions, which run as devart_owner, can change a task's trust and repository. Any
+-- other UPDATE is rejected. Errors: 42501.
 create or replace function devart_private.tasks_before_trust_change()
 returns trigger language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -22,13 +23,12 @@ create or replace trigger tasks_before_trust_change before update of trust, repo
 
 drop function if exists devart_private.mark_external(uuid, text);
 
--- These tasks begin to be from outside: they will read the result of one that is, or an agent
--- writes into them what it read in one. So is from now on what descends from them or depends on
--- them, however far away. p_repository: where that one comes from. What is DONE reads nothing any
--- more.
+-- Marks these tasks as external, along with all of their descendants and dependents. They will read
+-- an external task's result, or an agent is writing such content into them. p_repository is the
+-- source. DONE and SKIPPED tasks in p_task_ids are ignored, because they read nothing more.
 --
--- Who makes a child or a dependent holds a lock on the task above it until it is there, which FOR
--- UPDATE waits for; so whoever is found after all are locked, is everybody.
+-- Creating a child or a dependent locks the task above it until commit, and FOR UPDATE waits for
+-- that. The set is therefore complete once a pass finds no task that is not locked yet.
 create or replace function devart_private.mark_external(p_task_ids uuid[], p_repository text)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off
@@ -61,7 +61,7 @@ begin
     end loop;
     update devart.tasks t
     set trust = 'external',
-        -- From several: from none in particular.
+        -- Null if there are several source repositories.
         repository = case when t.trust = 'internal' or t.repository = p_repository
             then p_repository end
     where t.id = any (v_locked);
@@ -70,9 +70,9 @@ $$;
 
 drop function if exists devart_private.outside_beside(uuid, timestamptz);
 
--- What is from outside among the children of these tasks and has something to read for whoever
--- works on them: an attempt at it has ended, or an agent made it before this one came, whose text
--- can be as much the words of strangers as a result.
+-- Returns the external children of these tasks that have content for the parent's worker to read:
+-- an attempt of the child has ended, or an agent created it before the parent's current claim. A
+-- child's text can contain untrusted input just as its result can.
 create or replace function devart_private.outside_below(p_task_ids uuid[])
 returns table (task_id uuid, repository text) language plpgsql stable
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -89,11 +89,10 @@ begin
 end
 $$;
 
--- Which of these tasks the words of strangers may be written into (null: none), and from which one
--- repository they come (null: from several, or one that nobody knows). Whoever writes may have them
--- from the task itself; from what it had beside it at any time since it took it, as agent
--- p_agent_id (null: who has only these tasks in hand); and from the children of all these, whose
--- results it may read.
+-- Returns those of these tasks that untrusted input may be written into (null if none), and its
+-- source repository (null if there are several or it is unknown). The writer may have read it in
+-- the task itself, in any other task that agent p_agent_id has held since it claimed this one, or
+-- in the children of any of those. A null p_agent_id means that the writer holds only these tasks.
 create or replace function devart_private.reached_from_outside(
     p_task_ids uuid[], p_agent_id uuid, out task_ids uuid[], out repository text
 )
@@ -126,9 +125,9 @@ begin
 end
 $$;
 
--- An agent (p_agent_id null: with its token for one task) writes a result or an error into these
--- tasks, which it has in hand. Gives those that are from outside only with that. Called by what
--- ends an attempt (pg_devart/src/tasks/trust.rs).
+-- Marks running tasks as external if their agent may be writing untrusted input into a result or an
+-- error. Returns the newly marked tasks. p_agent_id is null for a task token. Called when an
+-- attempt ends (pg_devart/src/tasks/trust.rs).
 create or replace function devart_private.mark_written(p_task_ids uuid[], p_agent_id uuid)
 returns setof uuid language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -152,9 +151,10 @@ begin
 end
 $$;
 
--- An agent has a task in hand no more that is from outside, or has such children. That matters for
--- as long as it has others from before; also to the agent that made the task, which may read what
--- came of it. Only added to, so that nobody waits for somebody else here.
+-- Records that an agent has stopped running a task that is external or has external children. That
+-- affects the tasks that it claimed earlier and is still running. The same applies to the agent
+-- that created the task, which can read its result. This only inserts, so it never waits for a
+-- lock.
 create or replace function devart_private.remember_outside_work(p_task_id uuid, p_agent_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -177,9 +177,9 @@ begin
 end
 $$;
 
--- Forgets what does not matter any more, and of each agent and repository all but the latest, which
--- says as much. Returns how many. (Its own table is read from end to end, which counts as so dear
--- here that the plan would be compiled, for a second.)
+-- Deletes records that affect no running task, and all but the latest for each agent and
+-- repository. Returns how many. JIT is off because the full scan of this table gets such a high
+-- cost estimate that Postgres would spend a second compiling the plan.
 create or replace function devart_private.forget_outside_work(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -204,9 +204,9 @@ begin
 end
 $$;
 
--- Says that a task from outside may be treated as work of one's own, as a person who supervises.
--- What descends from it or depends on it already stays as it is. reason: 1 to 1000 characters, for
--- the audit log. Of an internal task nothing changes.
+-- Marks an external task as internal. The caller must be a user with the role supervisor or admin.
+-- Existing descendants and dependents are unchanged. reason (1 to 1000 characters) goes to the
+-- audit log. Does nothing for an internal task.
 -- Errors: P0002 no such task, 22023 reason, 42501.
 create or replace function devart.trust_task(task_id uuid, reason text)
 returns devart.tasks language plpgsql security definer
@@ -242,10 +242,9 @@ begin
 end
 $$;
 
--- Whether people must approve before the task does this outside for good. The one place that
--- decides it, for whatever does such a thing. Work of one's own needs nobody; nor does what people
--- approved with exactly this content, or what the setting outside_without_approval allows the
--- repository that the task comes from.
+-- Returns whether the task needs approval for this irreversible external action. All such actions
+-- are decided here. No approval is needed if the task is internal, if it was approved with exactly
+-- this content, or if the setting outside_without_approval allows the action for its repository.
 create or replace function devart_private.requires_approval_outside(
     p_task devart.tasks, p_act devart.outside_act
 )
@@ -261,9 +260,9 @@ begin
 end
 $$;
 
--- What the task must not do outside for good before people have approved it: an agent asks this
--- before it publishes something by itself. Where anything is listed, the way is a child with
--- needs_approval that does just that. For whoever sees the task.
+-- Returns the irreversible actions that the task cannot take without approval. An agent calls this
+-- before it publishes anything itself. To take a listed action, it creates a child with
+-- needs_approval that does only that. Any caller who can see the task can call this.
 -- Errors: P0002 no such task, 42501.
 create or replace function devart.acts_to_approve(task_id uuid)
 returns devart.outside_act[] language plpgsql stable security definer
@@ -272,7 +271,7 @@ declare
     v_task devart.tasks;
 begin
     v_task := devart_private.visible_task(acts_to_approve.task_id);
-    -- An agent may do in the name of one task what strangers wrote in another that it can read.
+    -- Untrusted input in another task that the agent can read could steer its actions in this one.
     select case when r.task_ids is null then 'internal' else 'external' end, r.repository
     into v_task.trust, v_task.repository
     from devart_private.reached_from_outside(array[v_task.id], devart.my_agent_id()) r;

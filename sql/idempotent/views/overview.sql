@@ -1,6 +1,6 @@
--- How all of it stands, in one answer: what a person sees first, and whether the parts work.
+-- The console's overview and the health of devart's components, each as one JSON document.
 
--- Refuses who has no role. Errors: 42501.
+-- Raises an error unless the caller is an operator or has a role in the project. Errors: 42501.
 create or replace function devart_private.require_role()
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -46,9 +46,9 @@ set search_path = pg_catalog, pg_temp as $$
     ) a on a.status = s
 $$;
 
--- What the overview shows: stopped; spent_today_usd (since 0:00 UTC) and held_usd of all services;
--- limits; tasks by status (devart.task_counts); agents by status; what waits for people by its kind
--- (devart.inbox), 1000 of a kind at most; and the last 24 hours. Errors: 42501.
+-- Returns the data for the overview: stopped; spent_today_usd (since 0:00 UTC) and held_usd of all
+-- services; limits; tasks by status (devart.task_counts); agents by status; inbox items by kind
+-- (devart.inbox), counting at most 1000 of each; and the last 24 hours. Errors: 42501.
 create or replace function devart.overview()
 returns jsonb language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -79,8 +79,8 @@ begin
 end
 $$;
 
--- The bridges that have a login: the topics that are on for each, and how many connections it has
--- to this server. One with topics and without connections does not work.
+-- Returns each bridge that has a login, with its enabled topics and its number of connections to
+-- this database. A bridge with topics but no connections is down.
 create or replace function devart_private.bridges()
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -98,9 +98,9 @@ set search_path = pg_catalog, pg_temp as $$
     ) b
 $$;
 
--- Whether the parts work: periodic work (seconds_since_success; put_off: rows that it met an error
--- with), running gateways, bridges, sandbox runners, and the outbox by topic. Errors of deliveries
--- are for admins. Errors: 42501.
+-- Returns the health of maintenance (seconds_since_success, and put_off for rows deferred after an
+-- error), running gateways, bridges, sandbox runners, and the outbox by topic. Only operators and
+-- installation admins see delivery errors. Errors: 42501.
 create or replace function devart.health()
 returns jsonb language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$

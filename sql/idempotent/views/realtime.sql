@@ -1,10 +1,9 @@
--- What pages can follow while it changes: the publication that Supabase Realtime reads, with the
--- tables that lists and boards show. What goes with their rows (history, ledger, votes) a page
--- fetches when they change. Why these, and how much of an old row there is to see:
--- docs/design/api.md.
+-- Live updates: the publication that Supabase Realtime reads, with the tables that lists and boards
+-- show. A page fetches related rows (history, ledger, votes) when those tables change. For the
+-- choice of tables and how much of an old row is visible, see docs/design/api.md.
 --
--- Nothing is taken out that others put in. What would take another's rights, or make a table
--- unchangeable, is left as it is.
+-- Tables that others added to the publication are never removed. A change is skipped if it needs
+-- privileges that the migration lacks, or would make a table reject updates.
 
 do $$
 declare
@@ -12,7 +11,7 @@ declare
     v_table record;
 begin
     if not exists (select from pg_publication p where p.pubname = 'supabase_realtime') then
-        -- It may be made before wal_level is logical, and would warn of that.
+        -- Suppress the warning that wal_level is not logical yet.
         perform set_config('client_min_messages', 'error', true);
         create publication supabase_realtime;
         perform set_config('client_min_messages', v_messages, true);
@@ -20,7 +19,7 @@ begin
     for v_table in
         select c.oid::regclass as name,
             c.relreplident = 'd' and c.relname <> 'tasks' and not exists (
-                -- Such a publication refuses each change of a table that gives whole old rows.
+                -- With a published column list, replica identity full would make every update fail.
                 select from pg_publication_rel r where r.prrelid = c.oid and r.prattrs is not null
             ) and not exists (
                 select from pg_attribute a where a.attrelid = c.oid and a.attgenerated <> ''
@@ -52,9 +51,9 @@ exception when insufficient_privilege then
 end
 $$;
 
--- What decides who sees what, for devart-realtime: so it learns of a lost role or an ended session
--- in the order in which things happened, before it tells of what came later. Nobody subscribes to
--- this one.
+-- Publishes the tables that determine access, for devart-realtime. It then learns of a lost role or
+-- an ended session in commit order, before it forwards any later change. Clients do not subscribe
+-- to this publication.
 do $$
 declare
     v_messages text := current_setting('client_min_messages');

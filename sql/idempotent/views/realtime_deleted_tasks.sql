@@ -1,5 +1,5 @@
 -- The WAL has only the id of a deleted task. This adds its project, so that devart-realtime can
--- tell that project's members. A wider replica identity would slow every claim.
+-- notify that project's members. A wider replica identity would slow every claim.
 
 create or replace function devart_private.log_deleted_task()
 returns trigger language plpgsql

@@ -1,12 +1,13 @@
--- Which rows of a table a role sees, for devart-realtime: replication brings rows past policies.
--- So it puts this condition to each of them, in the role and with the claims of whoever listens.
--- Why it does not look the row up: docs/design/api.md.
+-- Describes which rows of a table a role can see, for devart-realtime. Replication bypasses
+-- policies, so the service evaluates this condition on each row, with the subscriber's role and
+-- claims. docs/design/api.md explains why it does not look the row up.
 
--- condition: of the policies for reading; null when the role sees no row.
--- looks_at: the columns that the condition reads.
--- by_role: whether it asks nothing about a person but their project and roles, so that all who
---     have the same see the same. services/realtime/src/viewer.rs groups by the same functions.
--- columns: those that the role may read.
+-- Returns:
+-- - condition: the combined read policies, or null if the role sees no row.
+-- - looks_at: the columns that the condition reads.
+-- - by_role: whether the condition depends only on the user's project and roles, so that users with
+--   the same ones see the same rows. services/realtime/src/viewer.rs groups by the same functions.
+-- - columns: the columns that the role can read.
 create or replace function devart_private.realtime_view(
     p_schema text, p_table text, p_role text,
     out condition text, out looks_at text[], out by_role boolean, out columns text[]
@@ -32,7 +33,7 @@ set search_path = pg_catalog, pg_temp as $$
     select
         case
             when not v.relrowsecurity then 'true'
-            -- Null without a permissive one.
+            -- Null if there is no permissive policy.
             else (
                 select '(' || string_agg(p.condition, ' or ') filter (where p.is_permissive) || ')'
                     || coalesce(
@@ -53,7 +54,8 @@ set search_path = pg_catalog, pg_temp as $$
                   'devart.installation_role()', 'devart.reads_all_costs()',
                   'devart.reads_shared_costs()']::regprocedure[]))
               and u.kind <> 'pg_type'::regclass)
-            -- What reads claims by itself: built-in functions are no recorded dependency.
+            -- Also detect policies that read claims directly: pg_depend does not record built-in
+            -- functions.
             and not exists (select from policy p where p.condition ~ 'setting|_to_xml'),
         array(
             select a.attname::text from pg_attribute a

@@ -1,7 +1,6 @@
--- What people and dashboards look at. All run as the caller, under the policies.
--- (A window that has ended is shown until the next charge opens the one after it.)
+-- Summary views for users and dashboards. All run as the caller, under the policies.
 
--- Status by status, as the partial indexes are: as one list it would read all finished tasks.
+-- The conditions match the partial indexes. A single IN list would scan all finished tasks.
 create or replace view devart.queue_depth with (security_invoker = true) as
 select t.priority, t.status, count(*) as tasks, min(t.ready_at) as oldest_at
 from devart.tasks t
@@ -14,7 +13,7 @@ select a.status, count(*) as agents, coalesce(sum(a.active_task_count), 0) as ac
 from devart.agents a
 group by a.status;
 
--- How far each run is: its templates by what became of them.
+-- Each run's progress: its task templates, counted by status.
 create or replace view devart.workflow_run_progress with (security_invoker = true) as
 select
     r.id, r.workflow_id, w.name as workflow, w.version, r.status, r.reason, r.started_at,
