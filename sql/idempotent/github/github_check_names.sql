@@ -1,25 +1,25 @@
--- How the check run of a review is called. A commit has one of each name, a branch may require the
--- usual one, and anybody can make a pull request of somebody else's commit from a fork: what comes
--- of that must not pass for the review of the other one.
+-- Chooses the name of a review's check run. A commit has one check run per name, and branch
+-- protection may require the default name. Anyone can open a pull request from a fork with another
+-- author's commit, so its review must not count as the review of the original pull request.
 
--- Whether a pull request is from elsewhere than a branch of its repository. p_about: as
--- github_task_payload gives it.
+-- Whether a pull request's head is outside its repository. p_about is the result of
+-- github_task_payload.
 create or replace function devart_private.is_from_fork(p_about jsonb)
 returns boolean language sql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
     select (lower(p_about ->> 'head_repository') = lower(p_about ->> 'repository')) is not true
 $$;
 
--- Whoever may begin a review or change a head takes this before the row of any pull request: a name
--- follows from all those of the repository.
+-- A transaction that may start a review or change a head takes this lock before locking any pull
+-- request, because a check name depends on all pull requests of the repository.
 create or replace function devart_private.lock_check_names(p_repository text)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.take_lock(hashtextextended(concat('devart checks ', p_repository), 0))
 $$;
 
--- The pull requests from elsewhere than this one that have its head, or had it reviewed. Drafts and
--- closed ones, too: they may be open the next moment.
+-- Returns the pull requests from other head repositories that have the same head commit, or had it
+-- reviewed. Drafts and closed ones are included, since they can be opened at any time.
 create or replace function devart_private.rivals_of(p_pull_request devart_private.pull_requests)
 returns setof devart_private.pull_requests language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -32,7 +32,7 @@ set search_path = pg_catalog, pg_temp as $$
           where l.pull_request_id = p.id and l.head_sha = p_pull_request.head_sha))
 $$;
 
--- Whether the review of a head had the usual name for this pull request.
+-- Whether this pull request's review of the head used the default check name.
 create or replace function devart_private.has_usual_name(p_pull_request_id bigint, p_head text)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -42,8 +42,9 @@ set search_path = pg_catalog, pg_temp as $$
           and l.kind = 'devart/code-review')
 $$;
 
--- A branch of the repository has the usual name. A fork has it when it was the first with its head,
--- and until such a branch has that head.
+-- Returns the check name. A branch of the repository gets the default name. A fork gets it only if
+-- it was the first with its head commit and no such branch has that commit. Otherwise the pull
+-- request number is appended.
 create or replace function devart_private.name_of_check(
     p_pull_request devart_private.pull_requests, p_about jsonb
 )
@@ -59,7 +60,7 @@ set search_path = pg_catalog, pg_temp as $$
         then '/' || p_pull_request.pull_number else '' end
 $$;
 
--- Says of all check runs of a link, which is locked, that they count for nothing.
+-- Reports all check runs of a link as cancelled. The caller has locked the link.
 create or replace function devart_private.withdraw_checks(
     p_link devart_private.github_links, p_to devart_private.pull_requests
 )
@@ -75,8 +76,9 @@ begin
 end
 $$;
 
--- Before the review of a branch of the repository begins: forks that came first with its head lose
--- the usual name, and what they said under it. A review of theirs that is under way is cancelled.
+-- Takes the default check name from forks that had the same head first, and cancels their check
+-- runs and running reviews of that head. Called before the review of a branch of the repository
+-- starts.
 create or replace function devart_private.take_name_from_forks(
     p_pull_request devart_private.pull_requests
 )

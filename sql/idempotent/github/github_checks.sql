@@ -1,9 +1,9 @@
--- Check runs: what one says follows from the state of the task or run that its link is about, and
--- from what the agent has found. tell_check, called whenever that state changes, is the one place
--- that decides it, so that none is left without a conclusion.
+-- Check runs. Their content is derived from the state of the linked task or run and from the
+-- agent's findings. Only tell_check decides it, and it is called on every state change, so that
+-- every check run gets a conclusion.
 
--- How an open run stands, by its tasks: runs, when an agent has one in hand, or has left it until
--- something happens; asks, when nobody has any and people are asked; waits.
+-- Derives the state of an unfinished run from its tasks: 'runs' if one is in progress, else 'asks'
+-- if one awaits approval, else 'runs' if one is suspended, else 'waits'.
 create or replace function devart_private.state_of_open_run(p_run_id uuid)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -16,7 +16,7 @@ set max_parallel_workers_per_gather = 0 as $$
     from devart.tasks t where t.workflow_run_id = p_run_id
 $$;
 
--- Whether an agent has begun with a run, even if it was done before anybody looked.
+-- Whether any task of the run has been claimed, even if it has already finished.
 create or replace function devart_private.has_begun(p_run_id uuid)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -26,8 +26,8 @@ set max_parallel_workers_per_gather = 0 as $$
         where t.workflow_run_id = p_run_id and t.claimed_at is not null)
 $$;
 
--- How the work stands that a link is about: waits (for an agent), asks (people), runs, done,
--- skipped, failed, timed_out, cancelled, or gone, when it was deleted.
+-- Returns the state of the linked task or run: waits (for an agent), asks (for approval), runs,
+-- done, skipped, failed, timed_out, cancelled, or gone (deleted).
 create or replace function devart_private.state_of_work(p_link devart_private.github_links)
 returns text language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -51,7 +51,7 @@ begin
         when v_status in ('DONE', 'COMPLETED') then 'done'
         when v_status = 'SKIPPED' then 'skipped'
         when v_status = 'CANCELLED' then 'cancelled'
-        -- As time_out_tasks and time_out_runs say it.
+        -- Matches the message that time_out_tasks and time_out_runs write.
         when v_status = 'FAILED' and v_error like '%ran for longer than timeout_seconds, which is%'
             then 'timed_out'
         when v_status = 'FAILED' then 'failed'
@@ -59,8 +59,8 @@ begin
 end
 $$;
 
--- What a check run says of work in this state. Anybody may read it there: no errors, which are for
--- people here.
+-- Returns the check run content for a state. Check runs can be public, so it contains no error
+-- messages.
 create or replace function devart_private.check_of_state(p_state text)
 returns jsonb language sql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -88,8 +88,8 @@ set search_path = pg_catalog, pg_temp as $$
     where s.state = p_state
 $$;
 
--- Whether people were asked what this task says on its pull request: then it says nothing there but
--- what they approved.
+-- Whether the task has requested approval for a post to its pull request. If so, it may post only
+-- approved text.
 create or replace function devart_private.asks_before_speaking(p_task_id uuid)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -99,12 +99,12 @@ set search_path = pg_catalog, pg_temp as $$
           and substring(a.action from 1 for 12) = 'Say this on '::bytea)
 $$;
 
--- (Dropped: it knew of nothing but the summary.)
+-- Drops an obsolete function.
 drop function if exists devart_private.summary_of_work(devart_private.github_links);
 
--- What the work of a link came to, in order: the result of its task; or of a run those of the tasks
--- that no template comes after, 100 at most, and of whichever was done last. Null where people
--- decide about a task's words.
+-- Returns the results of the linked work in order of completion. For a run, these are the results
+-- of up to 100 tasks whose templates have no successor, and of the task that finished last. A
+-- result is null if its task's posts require approval.
 create or replace function devart_private.results_of_work(p_link devart_private.github_links)
 returns jsonb[] language sql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -128,8 +128,8 @@ set max_parallel_workers_per_gather = 0 as $$
     from ends e join devart.tasks t on t.id = e.id
 $$;
 
--- Ends the further check runs that the agent of this work has left open. Returns how many messages
--- that takes.
+-- Completes the additional check runs that the agent left in progress. Returns the number of
+-- messages queued.
 create or replace function devart_private.end_open_checks(
     p_link devart_private.github_links, p_state text
 )
@@ -152,12 +152,14 @@ begin
 end
 $$;
 
--- Tells on the pull request how the work of this link stands, unless it was told so already, and
--- what its results have to say there. What its agent has found counts until the work fails or is
--- cancelled; then the state does, as it does for further check runs that were left open. Without
--- such a finding the results count. There is no check run before an agent has begun, nor ever if
--- none does. Returns how many messages that takes. The caller has locked the link, or has just made
--- it.
+-- Reports the state of the linked work on the pull request, unless it is already reported, and
+-- posts the comments and reviews in its results.
+--
+-- The agent's conclusion applies unless the work fails or is cancelled. In that case the state
+-- applies, as it does for additional check runs left in progress. Without a conclusion from the
+-- agent, the results decide. No check run is created before an agent has started.
+--
+-- Returns the number of messages queued. The caller has locked or just created the link.
 create or replace function devart_private.tell_check(p_link devart_private.github_links)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -200,9 +202,9 @@ begin
 end
 $$;
 
--- Tells how a task or a run stands, if it has a link. Called when the status of a run changes, or
--- that of a task that belongs to none (pg_devart/src/tasks/reports.rs). What cannot be told fails
--- for itself: an error here would be one of whoever ends the work, and it would never end.
+-- Reports the state of a task or run, if it has a link. Called on a status change of a run, or of a
+-- task outside a run (pg_devart/src/tasks/reports.rs). Errors other than transient ones are only
+-- logged: they would abort the transaction that ends the work, which could then never end.
 create or replace function devart_private.tell_check_of_work(p_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -221,7 +223,7 @@ exception when others then
 end
 $$;
 
--- Most runs tell nobody: one look is less than a lock and a subtransaction.
+-- Most runs have no link, and checking for one is cheaper than a lock and a subtransaction.
 create or replace function devart_private.runs_after_status_change()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -237,9 +239,9 @@ create or replace trigger runs_after_status_change after update of status on dev
     for each row when (old.status is distinct from new.status)
     execute function devart_private.runs_after_status_change();
 
--- Has maintain() look at a run's check run. The tasks of a run are taken and left too often for
--- each to tell of it, or to wait for others that do: they leave a row for it, as reports.rs does
--- when their status changes. Only the first that is taken does not wait (tell_taken_run).
+-- Marks a run's check run for an update by maintain(). A run's tasks change status too often to
+-- report each change, or to wait for the link's lock. They insert a row instead, as reports.rs
+-- does. Only the first claim is reported immediately (tell_taken_run).
 create or replace function devart_private.look_at_check_of_run(p_run_id uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -248,8 +250,8 @@ set max_parallel_workers_per_gather = 0 as $$
     select l.run_id from devart_private.github_links l where l.run_id = p_run_id
 $$;
 
--- Tells how these runs stand, whose links the caller has locked. While an agent has something of a
--- run in hand, its own words about how far it is stay.
+-- Reports the state of these runs, whose links the caller has locked. While a run is in progress,
+-- the agent's own progress text is left unchanged.
 create or replace function devart_private.tell_changed_runs(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -257,7 +259,7 @@ set max_parallel_workers_per_gather = 0 as $$
 declare
     v_count int;
 begin
-    -- Before the next statement looks at the tasks: what changes after that leaves another row.
+    -- Delete before the next statement reads the tasks, so that a later change leaves a new row.
     delete from devart_private.github_changed_runs c where c.run_id = any (p_ids);
     select count(devart_private.tell_check_of_work(l.run_id)) into v_count
     from devart_private.github_links l
@@ -269,10 +271,10 @@ begin
 end
 $$;
 
--- An agent has taken a task of a run: the check run says so with the same commit. It is the last
--- thing before that, since whoever ends or pauses the run waits for the link; and it locks
--- devart.stops first, as the commit would and who pauses has done (docs/design/claiming.md). Where
--- somebody is just telling of the run, maintain() does it.
+-- Updates the check run in the transaction that claims a task of the run. It runs just before
+-- commit, because ending or pausing the run waits for the link. It locks devart.stops first, in the
+-- same order as the commit and a pause (docs/design/claiming.md). If the link is locked, maintain()
+-- reports the change.
 create or replace function devart_private.tell_taken_run()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -301,7 +303,7 @@ create constraint trigger github_changed_runs_tell
     after insert on devart_private.github_changed_runs deferrable initially deferred for each row
     execute function devart_private.tell_taken_run();
 
--- Tells how the runs stand of which something has changed since the last time.
+-- Reports the state of the runs that have changed since their last report.
 create or replace function devart_private.follow_changed_runs(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -316,7 +318,7 @@ begin
         select distinct c.run_id from devart_private.github_changed_runs c
         where c.run_id <> all ((select devart_private.put_off('tell_changed_runs'))::uuid[])
         limit p_limit);
-    -- Those that were deleted meanwhile.
+    -- Discard the rows of runs that have been deleted.
     delete from devart_private.github_changed_runs c
     where c.run_id = any (v_run_ids)
       and not exists (select from devart_private.github_links l where l.run_id = c.run_id);
@@ -327,8 +329,8 @@ begin
 end
 $$;
 
--- Tells how this work stands, of which nothing could be told since the App might not write there.
--- (Dropped: it told of the newest only.)
+-- Drops an obsolete signature. The function below reports the state of work that could not be
+-- reported while the App's installation was inactive.
 drop function if exists devart_private.tell_missed_checks(bigint);
 create or replace function devart_private.tell_missed_checks(p_ids uuid[])
 returns int language plpgsql
@@ -340,7 +342,7 @@ begin
     update devart_private.github_links l set is_untold = false
     where l.task_id = any (p_ids) or l.run_id = any (p_ids);
     select count(devart_private.tell_check_of_work(w.id)) into v_count from unnest(p_ids) w (id);
-    -- The work may be deleted by now (github_links_follow_work).
+    -- The work may have been deleted in the meantime (github_links_follow_work).
     delete from devart_private.github_links l
     where (l.task_id = any (p_ids) or l.run_id = any (p_ids))
       and not l.is_untold and devart_private.state_of_work(l) = 'gone';
@@ -348,7 +350,7 @@ begin
 end
 $$;
 
--- Tells what was not told, where the App may write again.
+-- Sends the missed reports of installations that are active again.
 create or replace function devart_private.follow_missed_checks(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -370,7 +372,7 @@ begin
 end
 $$;
 
--- With the work goes its link, once its check run has a conclusion.
+-- Deletes the link of a deleted task or run, once its check run has a conclusion.
 create or replace function devart_private.github_links_follow_work()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off

@@ -1,9 +1,10 @@
--- Deliveries from GitHub. The signature is checked by whoever received the raw bytes (the API, or
--- devart.verify_github_signature); here each is taken once and answered with what came of it. What
--- devart makes nothing of is kept as well, with the reason.
+-- Webhook deliveries from GitHub. The receiver of the raw bytes checks the signature (the API, or
+-- devart.verify_github_signature). This file processes each delivery once and returns its outcome.
+-- Ignored deliveries are recorded too, with the reason.
 
--- An answer: accepted, with the task that came of it if one did; ignored; duplicate; or unread, for
--- what devart does not understand, of which people hear that it was ignored.
+-- Builds the outcome of a delivery. p_status is accepted (with the created task, if any), ignored,
+-- duplicate, or unread. An unread delivery is unsupported or invalid, and is shown to users as
+-- ignored.
 create or replace function devart_private.github_answer(
     p_status text, p_reason text, p_task_id uuid default null
 )
@@ -12,7 +13,7 @@ set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object('status', p_status, 'task_id', p_task_id, 'reason', p_reason)
 $$;
 
--- Whether devart itself makes something of an event. Of the others rules do (github_rules.sql).
+-- Whether an event has built-in handling. Rules handle the others (github_rules.sql).
 create or replace function devart_private.reads_github_event(p_event text)
 returns boolean language sql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
@@ -21,8 +22,8 @@ set search_path = pg_catalog, pg_temp as $$
         'installation_repositories', 'installation_target', 'repository')
 $$;
 
--- What a delivery asks for, if work may come of it; else null. GitHub's delivery id is outside the
--- signed body, so that a replay under a new one is known by this.
+-- Returns the deduplication key of a delivery that can create work, else null. GitHub's delivery id
+-- is outside the signed body, so this key is needed to detect a replay under a new id.
 create or replace function devart_private.github_subject(p_event text, p_payload jsonb)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -32,7 +33,7 @@ set search_path = pg_catalog, pg_temp as $$
         ) then concat_ws(' ',
             p_payload #>> '{repository,full_name}', '#' || (p_payload #>> '{pull_request,number}'),
             p_payload #>> '{pull_request,head,sha}', p_payload ->> 'action',
-            -- The same head may come back, even within a second.
+            -- A pull request can return to the same head, even within a second.
             left(p_payload #>> '{pull_request,updated_at}', 40), left(p_payload ->> 'before', 100))
         when p_event in ('issue_comment', 'check_run', 'check_suite')
              or not devart_private.reads_github_event(p_event) then concat_ws(' ',
@@ -41,7 +42,7 @@ set search_path = pg_catalog, pg_temp as $$
     end
 $$;
 
--- Why nothing can come of this payload, as GitHub sends none such; null when something may.
+-- Returns the reason why a payload is malformed, or null if it is valid.
 create or replace function devart_private.github_misfit(p_event text, p_payload jsonb)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -51,14 +52,14 @@ set search_path = pg_catalog, pg_temp as $$
         when p_event not in ('pull_request', 'ping') and p_payload ->> 'action' is null
              and devart_private.reads_github_event(p_event)
             then 'payload must have action'
-        -- It is looked up in an index, whose entries are short.
+        -- The subject is indexed, and index entries are limited in size.
         when octet_length(devart_private.github_subject(p_event, p_payload)) > 2000
             then 'payload must not take more than 2,000 bytes for repository, number and head.sha'
     end
 $$;
 
--- What comes of an event. p_problem: why nothing can, if so. What it fails at is kept with the
--- reason, too.
+-- Dispatches an event and returns its outcome. p_problem is the reason why the payload is invalid,
+-- if it is. A non-transient error is returned as an unread outcome with the reason.
 create or replace function devart_private.take_github_event(
     p_delivery_id text, p_event text, p_payload jsonb, p_subject text, p_problem text
 )
@@ -97,8 +98,8 @@ exception when others then
 end
 $$;
 
--- Keeps what came of a delivery; and of what devart does not understand the first 65,536
--- characters.
+-- Records the outcome of a delivery. For an unread one it also stores the first 65,536 characters
+-- of the payload.
 create or replace function devart_private.keep_github_delivery(
     p_delivery_id text, p_event text, p_subject text, p_payload jsonb, p_answer jsonb
 )
@@ -109,7 +110,7 @@ begin
     set status = case p_answer ->> 'status' when 'accepted' then 'accepted' else 'ignored' end,
         task_id = (p_answer ->> 'task_id')::uuid, reason = p_answer ->> 'reason', event = p_event,
         subject = p_subject,
-        -- (All of it as text; of a text without its quotes.)
+        -- The whole payload as text. A JSON string loses its quotes.
         payload = case when p_answer ->> 'status' = 'unread'
             then nullif(left(p_payload #>> '{}', 65536), '{}') end,
         commented_at = devart_private.github_moment(p_payload #> '{comment,created_at}'),
@@ -122,19 +123,21 @@ begin
 end
 $$;
 
--- (Dropped: they had fewer arguments.)
+-- Drops obsolete signatures.
 drop function if exists
     devart_private.take_github_event(text, jsonb, text),
     devart_private.receive_github_delivery(text, text, jsonb);
 
--- Takes a verified delivery. Returns status (accepted, duplicate, ignored), task_id and reason.
--- problem: why its payload cannot be read, which is then null, or as much of it as there is, as a
--- text.
--- A delivery and what comes of it commit together, so that a failure does not burn the delivery's
--- id. What was ignored is looked at when it is delivered again, unless a review that was under
--- way was the answer.
--- Errors: 22023 delivery_id or event is too long, or payload is not to be read: then its beginning
--- can be given as a text, with the problem.
+-- Processes a verified delivery. Returns status (accepted, duplicate, ignored), task_id and reason.
+-- problem is the reason why the payload could not be parsed. The payload is then null, or the
+-- available part as a JSON string.
+--
+-- The delivery and its effects commit together, so a failure does not use up the delivery id. An
+-- ignored delivery is processed again when redelivered, unless it was ignored because a review was
+-- running.
+--
+-- Errors: 22023 delivery_id or event is too long, or the payload is rejected. The caller can then
+-- pass the start of the payload as a string, with problem set.
 create or replace function devart_private.receive_github_delivery(
     delivery_id text, event text, payload jsonb, problem text default null
 )
@@ -149,7 +152,7 @@ declare
 begin
     perform devart_private.check_length('delivery_id', receive_github_delivery.delivery_id, 200);
     perform devart_private.check_length('event', receive_github_delivery.event, 100);
-    -- Before anything of it becomes text: a number of ten bytes may be written in 131,072.
+    -- Check before converting to text: a number of ten bytes can expand to 131,072 digits.
     perform devart_private.check_json(v_payload, 'payload', 4194304);
     v_problem := coalesce(
         v_problem, devart_private.github_misfit(receive_github_delivery.event, v_payload));

@@ -1,7 +1,8 @@
--- What agents, and people who manage tasks, say on pull requests.
+-- Comments, reviews and check runs that agents and supervisors post on pull requests.
 
--- A part of the feedback without its nulls, as its schema has it; null when it was not given.
--- Errors: 22023 naming the place: review.comments[3].line.
+-- Validates one part of the feedback against its schema and returns it without nulls. Returns null
+-- if the part was omitted.
+-- Errors: 22023 with the path, such as review.comments[3].line.
 create or replace function devart_private.feedback_part(p_field text, p_value jsonb)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
@@ -31,8 +32,8 @@ declare
                     "side": {"enum": ["RIGHT", "LEFT"]},
                     "body": {"type": "string", "minLength": 1, "maxLength": 65536}}}}}
     }';
-    -- It stands in a comment of HTML, and is the name of a check run: no agent can be talked into
-    -- passing a check of somebody else, which a branch may require by its name.
+    -- The kind appears in an HTML comment and is the name of a check run. The prefix keeps a
+    -- manipulated agent from passing a third party's check, which a branch may require by name.
     v_kind constant jsonb := jsonb_build_object('kind', jsonb_build_object(
         'type', 'string', 'maxLength', 60, 'pattern',
         case p_field when 'check' then '^devart/' else '^' end || '[a-z0-9]+([._/-][a-z0-9]+)*$'));
@@ -57,7 +58,7 @@ begin
 end
 $$;
 
--- A check run as the bridge wants it. Errors: 22023 check.conclusion.
+-- Converts a check to the bridge's format. Errors: 22023 check.conclusion.
 create or replace function devart_private.feedback_check(p_check jsonb)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -80,9 +81,9 @@ begin
 end
 $$;
 
--- The pull request that somebody without a task writes on, known to devart or not: of a repository
--- that a rule or an installation covers, or whose deliveries come here. Errors: 22023 an argument
--- is missing, P0002 no such repository.
+-- Returns the pull request for feedback that has no task. It may be unknown to devart, but a rule
+-- or an installation must cover its repository, or devart must know another pull request there.
+-- Errors: 22023 an argument is missing, P0002 no such repository.
 create or replace function devart_private.pull_request_to_answer(
     p_repository text, p_pull_number int
 )
@@ -124,9 +125,9 @@ begin
 end
 $$;
 
--- The link for which the caller may speak, locked: an agent that of the task that it has in hand,
--- whoever manages tasks that of any, or none. Errors: P0002 no such task, or it is about no pull
--- request, 22023, 42501, 55P03 not the current lease.
+-- Locks and returns the link that the caller posts for. An agent must hold the task's lease. A
+-- supervisor may name any task, or none.
+-- Errors: P0002 no such task or it has no pull request, 22023, 42501, 55P03 not the current lease.
 create or replace function devart_private.link_to_speak_for(p_task_id uuid, p_lease_token uuid)
 returns devart_private.github_links language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -159,8 +160,8 @@ begin
 end
 $$;
 
--- JSON in lines that people can read, with all that it says but nulls and empty lists: what has
--- several lines or parts stands further in below its name, so that no text passes for another part.
+-- Renders JSON as readable lines, omitting only nulls and empty lists. Multi-line and nested values
+-- are indented below their names, so that no text can be mistaken for another field.
 create or replace function devart_private.in_lines(p_json jsonb)
 returns text language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -189,8 +190,8 @@ begin
 end
 $$;
 
--- What people approve before these messages are written: all that each says, and where. By its
--- beginning asks_before_speaking knows it.
+-- Returns the text that an approver must approve: the destination and the full content of each
+-- message. asks_before_speaking recognizes it by its prefix.
 create or replace function devart_private.words_to_approve(
     p_to devart_private.pull_requests, p_comment jsonb, p_review jsonb, p_check jsonb
 )
@@ -200,12 +201,12 @@ set search_path = pg_catalog, pg_temp as $$
         E'\n', format('Say this on %s:', devart_private.name_of_pull_request(p_to)),
         devart_private.in_lines(jsonb_build_object('comment', p_comment - 'pull_number')),
         devart_private.in_lines(jsonb_build_object('review', p_review - 'pull_number')),
-        -- The id that devart knows it by is no word.
+        -- external_id is an internal id, not content.
         devart_private.in_lines(jsonb_build_object('check', p_check - 'external_id')))
 $$;
 
--- What people have approved that this task says, in exactly these words. Errors: 55000 they have
--- not, with the action to approve in DETAIL; 22023 it is too long for that.
+-- Returns the task's approval for exactly this text.
+-- Errors: 55000 not approved, with the action to approve in DETAIL; 22023 the text is too long.
 create or replace function devart_private.approval_of_words(p_task_id uuid, p_words text)
 returns devart.approvals language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -231,8 +232,8 @@ begin
 end
 $$;
 
--- Refuses an agent's APPROVE where its words may be those of strangers and no people have approved
--- that it publishes them: GitHub may count it as what a merge needs. Errors: 42501.
+-- Refuses an agent's APPROVE review if its task has untrusted input and no approval to publish,
+-- because GitHub may count the review toward a merge. Errors: 42501.
 create or replace function devart_private.check_verdict(p_task_id uuid, p_event text)
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -249,7 +250,7 @@ begin
 end
 $$;
 
--- The pull request of a link. Errors: 42501 another one is named.
+-- Returns the pull request of a link. Errors: 42501 the arguments name a different one.
 create or replace function devart_private.pull_request_of_link(
     p_link devart_private.github_links, p_repository text, p_pull_number int
 )
@@ -260,7 +261,7 @@ declare
 begin
     select p.* into v_pull_request from devart_private.pull_requests p
     where p.id = p_link.pull_request_id;
-    -- (An agent may still know the repository by the name that it had.)
+    -- An agent may still use the repository's previous name.
     if lower(p_repository) not in (
         lower(v_pull_request.name), lower(coalesce(v_pull_request.about ->> 'repository', ''))
     ) or p_pull_number <> v_pull_request.pull_number then
@@ -273,8 +274,8 @@ begin
 end
 $$;
 
--- The head that a check run or a review is about: that of the work, else the one that is named,
--- else the pull request's. Errors: 22023 work of another head.
+-- Returns the commit for a check run or review: the link's head, else p_head, else the pull
+-- request's head. Errors: 22023 p_head differs from the link's head.
 create or replace function devart_private.head_to_judge(
     p_link devart_private.github_links, p_to devart_private.pull_requests, p_field text, p_head text
 )
@@ -290,8 +291,8 @@ begin
 end
 $$;
 
--- How a check run is called that was given this name (null: none). All those of a pull request that
--- has a name of its own (name_of_check) end as that does.
+-- Returns the check run name for p_kind, or the default if it is null. If the pull request's check
+-- name has a suffix (name_of_check), all its check runs get that suffix.
 create or replace function devart_private.name_of_feedback(
     p_link devart_private.github_links, p_kind text
 )
@@ -306,8 +307,8 @@ $$;
 drop function if exists devart_private.say_conclusion(
     devart_private.github_links, devart_private.pull_requests, jsonb);
 
--- The message with what the work of a link has found, or somebody without a task has to say; as
--- say_check has it. Errors: 22023 naming the place.
+-- Builds the bridge's check message, in the format of say_check, for a link or for a caller without
+-- a task. Errors: 22023 with the path of the field.
 create or replace function devart_private.check_to_say(
     p_link devart_private.github_links, p_to devart_private.pull_requests, p_given jsonb
 )
@@ -330,8 +331,8 @@ begin
 end
 $$;
 
--- The message with a comment or a review, as feedback_part gives it; null without one.
--- Errors: 22023 review.head_sha.
+-- Builds the bridge's message for a comment or review from the result of feedback_part. Returns
+-- null if p_given is null. Errors: 22023 review.head_sha.
 create or replace function devart_private.words_to_say(
     p_link devart_private.github_links, p_to devart_private.pull_requests, p_what text,
     p_given jsonb
@@ -355,9 +356,9 @@ begin
 end
 $$;
 
--- Writes these messages, of which each may be null. p_approved: their words, if people must have
--- approved them for the task: either the messages are written and the approval is used, or neither.
--- Returns how many it takes. Errors: 55000 they have not.
+-- Queues the messages that are not null and returns the number queued. p_approved is their text, if
+-- it requires an approval. The approval is consumed atomically with queueing the messages.
+-- Errors: 55000 not approved.
 create or replace function devart_private.say_as_approved(
     p_link devart_private.github_links, p_to devart_private.pull_requests,
     p_comment jsonb, p_review jsonb, p_check jsonb, p_task_id uuid, p_approved text
@@ -371,7 +372,7 @@ begin
     if p_approved is not null then
         v_approval := devart_private.approval_of_words(p_task_id, p_approved);
         if v_approval.consumed_at is not null then
-            -- An earlier attempt at the task has said it.
+            -- An earlier attempt of the task has already posted it.
             return 0;
         end if;
     end if;
@@ -391,8 +392,8 @@ begin
 end
 $$;
 
--- What a check run says of work that has these results: what stands in the member check of the last
--- one that has any, as github_feedback takes it; else p_check, with the summary of the last one.
+-- Derives a check run from the results. Uses the member "check" of the last result that has one, in
+-- the format of github_feedback. Otherwise returns p_check with the summary of the last result.
 create or replace function devart_private.check_of_results(p_check jsonb, p_results jsonb[])
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -408,7 +409,7 @@ begin
         v_found := devart_private.feedback_check(
             v_summary || devart_private.feedback_part('check', v_result -> 'check'));
     end if;
-    -- (What is done is not in progress.)
+    -- The work has finished, so a check without a conclusion is ignored.
     return case when v_found ->> 'conclusion' is null then p_check || v_summary else v_found end;
 exception when invalid_parameter_value then
     raise log 'a task result was not posted to GitHub: %', sqlerrm;
@@ -416,8 +417,8 @@ exception when invalid_parameter_value then
 end
 $$;
 
--- The message with the comment or the review (p_what) that a result has for this pull request, as
--- github_feedback takes it; null without one. What is something else is a part of the result only.
+-- Builds the message for the comment or review (p_what) in a task's result, in the format of
+-- github_feedback. Returns null if that member is missing or has another format.
 create or replace function devart_private.words_of_result(
     p_link devart_private.github_links, p_to devart_private.pull_requests, p_what text,
     p_result jsonb
@@ -433,10 +434,9 @@ exception when invalid_parameter_value then
 end
 $$;
 
--- Says what the results of work have for its pull request, in their order. Of comments of one kind
--- there is but one, so that of the last result is said; what was said before in the same words is
--- not repeated; and a result approves nothing, which is left to github_feedback. Returns how many
--- messages it takes.
+-- Posts the comments and reviews in the results, in order. A pull request has one comment per kind,
+-- so only the last one is posted. Identical messages are not repeated. APPROVE is downgraded to
+-- COMMENT, since only github_feedback can approve. Returns the number of messages queued.
 create or replace function devart_private.say_results(
     p_link devart_private.github_links, p_results jsonb[]
 )
@@ -475,28 +475,31 @@ begin
 end
 $$;
 
--- Its form without approved, beside which calls would be ambiguous.
+-- Drops the signature without approved, which would make calls ambiguous.
 drop function if exists
     devart.github_feedback(text, int, jsonb, jsonb, jsonb, uuid, uuid);
 
--- Says something on a pull request; each part may be null, but not all. Agents do so for the task
--- that they have in hand, on the pull request that it, or its run, is about; whoever manages tasks
--- also without one, on any of a repository that a rule or an installation covers.
---   comment: {"body"}: there is one of each kind, whose text is replaced.
---   check: {"conclusion", "title", "summary", "details_url", "status", "head_sha"}: what the work
---     has found, which its end does not change unless it fails or is cancelled.
---   review: {"body", "event", "comments": [{"path", "line", "body", "start_line", "side"}],
---     "head_sha"}: with comments on lines of the diff. For work from outside an agent may not
---     APPROVE before people have approved that the task publishes something.
---   approved: only if people have approved exactly this: it uses up their approval and writes the
---     messages, or does neither. Without one it is refused with the action to ask for in DETAIL
---     (request_approval, subject publish). An agent that has asked so says nothing else for its
---     task, but how a check stands, without words.
--- Each may have a kind, else the task's; that of a check begins with devart/. With a task
--- repository and pull_number may be left out, and what was said for it already is not said again.
--- Returns {"messages": n}: how many the bridge has to deliver; 0 also where there is none.
+-- Posts feedback on a pull request. At least one of comment, check and review is required. An agent
+-- posts for a task that it has claimed, on the pull request of that task or its run. A supervisor
+-- can also post without a task, in any repository that a rule or an installation covers.
+--
+-- - comment: {"body"}. There is one comment per kind, whose text is replaced.
+-- - check: {"conclusion", "title", "summary", "details_url", "status", "head_sha"}. The conclusion
+--   stays when the work ends, unless the work fails or is cancelled.
+-- - review: {"body", "event", "comments": [{"path", "line", "body", "start_line", "side"}],
+--   "head_sha"}. The comments refer to lines of the diff. For a task with untrusted input, an agent
+--   may APPROVE only after the task has an approval to publish.
+-- - approved: post only if exactly this content is approved, and consume the approval atomically.
+--   Without one, the error's DETAIL has the action to request (request_approval, subject publish).
+--   After such a request, an agent can post nothing unapproved for its task except a check status
+--   without text.
+--
+-- Each part may have a kind, which defaults to the task's. A check's kind begins with devart/. With
+-- a task, repository and pull_number are optional, and duplicate messages are skipped.
+--
+-- Returns {"messages": n}, the number queued for the bridge, which is 0 if there is no bridge.
 -- Errors: 22023 naming the argument, P0002 no such repository or task, 42501, 55P03 not the current
--- lease, 55000 too much was said for this task, or people have not approved it.
+-- lease, 55000 the task has reached its limit of posts, or the content is not approved.
 create or replace function devart.github_feedback(
     repository text, pull_number int, comment jsonb, "check" jsonb, review jsonb,
     task_id uuid default null, lease_token uuid default null, approved boolean default false
@@ -509,7 +512,7 @@ declare
     v_comment jsonb := devart_private.feedback_part('comment', github_feedback.comment);
     v_check jsonb := devart_private.feedback_part('check', github_feedback."check");
     v_review jsonb := devart_private.feedback_part('review', github_feedback.review);
-    -- Of a check: more than how it stands.
+    -- A check counts as text if it has more than a status, a conclusion and a commit.
     v_has_words boolean := num_nonnulls(v_comment, v_review) > 0
         or v_check - '{status,conclusion,head_sha}'::text[] <> '{}';
     v_to devart_private.pull_requests;

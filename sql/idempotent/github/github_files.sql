@@ -1,7 +1,7 @@
--- What the heads of pull requests change: the bridge fetches it, agents and pages read it.
+-- The changed files of pull request heads. The bridge fetches them for agents and the console.
 
--- Asks the bridge for what a head changes, unless it has brought that. Where nobody can be asked,
--- that is noted as why there is nothing.
+-- Asks the bridge for the changed files of a head, unless they are stored. If the request cannot be
+-- queued, records that as the failure.
 create or replace function devart_private.ask_for_files(
     p_pull_request devart_private.pull_requests, p_head text
 )
@@ -27,7 +27,7 @@ begin
 end
 $$;
 
--- Asks once more where somebody begins to work on a head whose files could not be had.
+-- Retries a failed fetch of the head's files. Called when work on the head is in progress.
 create or replace function devart_private.ask_again_for_files(p_link devart_private.github_links)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -38,9 +38,9 @@ set search_path = pg_catalog, pg_temp as $$
     where p.id = p_link.pull_request_id and f.failure is not null
 $$;
 
--- Keeps what the bridge has fetched: an array of {"path", "previous_path", "status", "additions",
--- "deletions", "patch"}, of at most 300 files; or null, and in failure why there is none. Of a pull
--- request that devart has forgotten nothing is kept. Errors: 22023 files.
+-- Stores the files that the bridge fetched: an array of at most 300 {"path", "previous_path",
+-- "status", "additions", "deletions", "patch"}, or null with the reason in failure. Stores nothing
+-- for an unknown pull request. Errors: 22023 files.
 create or replace function devart_private.store_github_files(
     repository text, pull_number int, head_sha text, files jsonb, is_truncated boolean, failure text
 )
@@ -72,13 +72,12 @@ begin
     on conflict on constraint github_files_pkey do update
         set files = excluded.files, is_truncated = excluded.is_truncated,
             failure = excluded.failure, fetched_at = excluded.fetched_at
-        -- What is there is better than why it could not be had again.
+        -- A failure never overwrites stored files.
         where excluded.failure is null or github_files.failure is not null;
 end
 $$;
 
--- What was said on the pull request for this work, oldest first, the newest 50 at most. state:
--- waiting, sent or given_up.
+-- Returns the newest 50 posts for this link, oldest first. state is waiting, sent or given_up.
 create or replace function devart_private.said_on_github(p_link devart_private.github_links)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -94,9 +93,9 @@ set search_path = pg_catalog, pg_temp as $$
     left join devart_private.outbox o on o.id = s.outbox_id
 $$;
 
--- The pull request that a task, or its run, is about, for whoever sees the task; null when it is
--- about none. files: what its head changes, as store_github_files has it; null while that is not
--- fetched, or when it could not be, as failure says.
+-- Returns the pull request of a task or its run, or null if there is none. The caller must be able
+-- to see the task. files has the format of store_github_files. It is null until fetched, or if the
+-- fetch failed, with the reason in failure.
 -- Errors: P0002 no such task, 42501.
 create or replace function devart.task_pull_request(task_id uuid)
 returns jsonb language plpgsql stable security definer

@@ -1,5 +1,4 @@
--- Where the App is installed, as GitHub tells it: to an installation that is not active nothing is
--- written.
+-- Tracks the App's installations from GitHub's events. Nothing is sent to an inactive installation.
 
 -- Notes an installation that a delivery names, in case its own event was missed.
 create or replace function devart_private.note_installation(p_payload jsonb)
@@ -12,9 +11,9 @@ set search_path = pg_catalog, pg_temp as $$
     on conflict (id) do nothing
 $$;
 
--- Has the bridge say, with the next maintain(), what was said while an installation was suspended,
--- and what GitHub has refused: the App may write there, or in one more repository, from now on.
--- What something newer has taken the place of is not said again (valid_words).
+-- Makes the next maintain() retry the posts that were held during a suspension or that GitHub
+-- refused. Called when the App may have gained write access. Superseded posts are not sent again
+-- (valid_words).
 create or replace function devart_private.say_missed_words(p_installation_id bigint)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -25,16 +24,16 @@ set search_path = pg_catalog, pg_temp as $$
         where w.topic in ('github.check', 'github.comment', 'github.review')
           and w.buried_at is not null
           and (w.payload ->> 'installation_id' = p_installation_id::text or exists (
-              -- It had another number there before (adopt_pull_requests).
+              -- The message may have the id of an earlier installation (adopt_pull_requests).
               select from devart_private.pull_requests p
               where lower(p.name) = lower(w.payload ->> 'repository')
                 and p.installation_id = p_installation_id))
-        -- Whoever has one locked says it, or something newer, now.
+        -- A transaction that has locked a message is already resending or replacing it.
         order by w.id for no key update of w skip locked))
 $$;
 
--- An App that is installed again has another number there, under which a review can be asked for,
--- and the end of what was under way be told, before the next push tells of it.
+-- Moves pull requests to the new installation id of a reinstalled App. Reviews can then be
+-- requested, and running ones reported, before the next push supplies the new id.
 create or replace function devart_private.adopt_pull_requests(
     p_installation devart_private.github_installations
 )
@@ -49,8 +48,8 @@ set search_path = pg_catalog, pg_temp as $$
         order by o.id for no key update of o))
 $$;
 
--- What comes of an event about an installation, or its repositories. Reviews are cancelled where
--- devart can see nothing any more.
+-- Handles an event about an installation or its repositories. Cancels the reviews in repositories
+-- to which the App has lost access.
 create or replace function devart_private.follow_installation(p_event text, p_payload jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -74,7 +73,7 @@ begin
         when v_action = 'suspend' then 'suspended'
         when v_action = 'unsuspend' then 'active'
         when p_payload #>> '{installation,suspended_at}' is not null then 'suspended'
-        -- Not every event says it.
+        -- Not every event includes suspended_at.
         when p_payload -> 'installation' ? 'suspended_at' then 'active'
         else coalesce(v_before.state, 'active') end;
     insert into devart_private.github_installations as i (id, account, state, updated_at)
@@ -84,7 +83,7 @@ begin
                  v_before.updated_at, '-infinity'))
     on conflict (id) do update
         set account = excluded.account, state = excluded.state, updated_at = excluded.updated_at
-        -- Events come late, and in any order. What was removed never comes back under its id.
+        -- Events can arrive late and out of order. A removed installation's id is never reused.
         where i.updated_at <= excluded.updated_at and i.state <> 'removed'
     returning i.* into v_installation;
     if not found then
@@ -97,7 +96,7 @@ begin
                 select r ->> 'id' from jsonb_path_query(p_payload, '$.repositories_removed[*]') r))
             order by p.id for no key update);
     end if;
-    -- Also when GitHub tells of the new one first.
+    -- This also covers a new installation whose event arrives before the old one's removal.
     perform devart_private.adopt_pull_requests(i) from devart_private.github_installations i
     where lower(i.account) = lower(v_installation.account) and i.state = 'active';
     perform devart_private.cancel_reviews(v_lost, 'the App was removed from the repository')

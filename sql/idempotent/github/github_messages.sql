@@ -1,10 +1,9 @@
--- What is written on pull requests: messages for the bridge (services/github), a record of what was
--- said for which work, lest the next agent says it again, and what is tried again after hours of
--- trouble.
+-- Outbox messages for the GitHub bridge (services/github), and their retries after a long outage.
+-- Posts are recorded per link, so that a later attempt does not repeat them.
 
--- Writes a message about a pull request, and gives its id; null, and none is written, where no
--- bridge takes it, or the App's installation there is not active. What is said while it is
--- suspended waits until that ends (say_missed_words).
+-- Queues a message about a pull request and returns its id. Returns null and queues nothing if no
+-- bridge serves the topic or the installation is inactive. As an exception, posts for a suspended
+-- installation are held until the suspension ends (say_missed_words).
 create or replace function devart_private.message_github(
     p_topic text, p_key text, p_to devart_private.pull_requests, p_message jsonb
 )
@@ -14,8 +13,9 @@ declare
     v_id bigint;
     v_state text;
 begin
-    -- Whoever makes it active waits for this, and tells what was not told. Whoever is just changing
-    -- it may wait for a task that the caller has locked: then the message is written.
+    -- A reactivation waits for this lock and then sends the missed reports. A locked row is skipped
+    -- and the message queued, because its holder may be waiting for a task that the caller has
+    -- locked.
     select i.state into v_state from devart_private.github_installations i
     where i.id = p_to.installation_id and i.state <> 'active' for share skip locked;
     if v_state = 'removed'
@@ -29,7 +29,7 @@ begin
         insert into devart_private.github_words (outbox_id, place)
         values (v_id, devart_private.github_name(concat_ws(' ', p_topic, p_key, case
             when p_topic = 'github.comment' then p_message ->> 'kind'
-            -- It leaves the verdict before it as it is.
+            -- A COMMENT review does not supersede an earlier verdict.
             when p_message ->> 'event' = 'COMMENT' then 'COMMENT' end)));
     end if;
     if v_state is not null then
@@ -42,9 +42,8 @@ begin
 end
 $$;
 
--- Of messages that were given up, and are to be delivered all the same, those that still say what
--- holds; the others are deleted. A review is said in any case, but its verdict does not count any
--- more when there was a later one.
+-- Filters dead-lettered messages before a retry: deletes the superseded ones and returns the rest.
+-- A superseded review is still posted, but as a COMMENT without its verdict.
 create or replace function devart_private.valid_words(p_ids bigint[])
 returns bigint[] language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -68,8 +67,8 @@ begin
 end
 $$;
 
--- Has the bridge try once more what it has given up because GitHub was in trouble for hours: each
--- quarter of an hour, for thirty days. What GitHub refuses is not tried again. Returns how many.
+-- Retries messages that were dead-lettered during a long GitHub outage, every 15 minutes for 30
+-- days. Messages that GitHub refused are not retried. Returns the number requeued.
 create or replace function devart_private.retry_github_words(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -91,14 +90,14 @@ begin
               and o.last_error is distinct from devart_private.restore_reason()
               and o.buried_at < now() - interval '15 minutes'
               and o.created_at > now() - interval '30 days'
-              -- Of older versions' messages nobody knows whether something newer was said.
+              -- Messages from older versions have no row that shows whether they are superseded.
               and (v_topic in ('github.redelivery', 'github.permission') or exists (
                   select from devart_private.github_words w where w.outbox_id = o.id))
             order by o.buried_at limit p_limit);
         continue when v_ids = '{}';
         perform devart_private.lock_outbox_keys(v_topic, v_ids);
         v_ids := devart_private.valid_words(v_ids);
-        -- With all its attempts behind it: it is given up again when this one fails.
+        -- The attempt count is kept, so one more failure dead-letters the message again.
         update devart_private.outbox o
         set buried_at = null, next_attempt_at = now()
         where o.id = any (v_ids) and o.next_attempt_at > o.buried_at;
@@ -110,8 +109,8 @@ begin
 end
 $$;
 
--- Whether this work is about an older head, and work on a newer one has written the comment of this
--- kind: there is but one, which says what holds now.
+-- Whether the link is for an older head, and work on a newer head has posted the comment of this
+-- kind. There is only one such comment, and it must stay current.
 create or replace function devart_private.has_newer_comment(
     p_link devart_private.github_links, p_to devart_private.pull_requests, p_kind text
 )
@@ -125,10 +124,10 @@ set search_path = pg_catalog, pg_temp as $$
           and s.what = 'comment' and s.name = p_kind)
 $$;
 
--- Says something on a pull request: p_what is comment, check or review, p_message the rest of the
--- bridge's message. p_link: the work for which it is said, locked; what was said for that already
--- is not said again, unless it was given up and can stand there but once. Returns how many messages
--- it takes. Nothing is refused here: what ends work says so by this.
+-- Queues a post on a pull request. p_what is comment, check or review, and p_message is the rest of
+-- the bridge's message. The caller has locked p_link. A duplicate for that link is skipped, unless
+-- it is a dead-lettered comment or check, which is safe to resend. Returns the number of messages
+-- queued. It validates nothing, because transactions that end work call it.
 create or replace function devart_private.say_on_github(
     p_link devart_private.github_links, p_to devart_private.pull_requests, p_what text,
     p_message jsonb
@@ -148,7 +147,7 @@ begin
     if exists (
         select from devart_private.github_said s
         where s.link_id = p_link.id and s.what = p_what and s.name = v_name and s.digest = v_digest
-          -- GitHub refuses what an installation says before we hear that it is suspended.
+          -- GitHub refuses posts between a suspension and the arrival of its event.
           and (p_what = 'review' or not exists (
               select from devart_private.outbox o
               where o.id = s.outbox_id and o.buried_at is not null))
@@ -160,14 +159,14 @@ begin
     end if;
     v_outbox_id := devart_private.message_github('github.' || p_what, v_key, p_to, p_message);
     if v_outbox_id is null then
-        -- follow_missed_checks tells it when the App may write there.
+        -- follow_missed_checks reports it when the installation is active again.
         update devart_private.github_links l set is_untold = true
         where l.id = p_link.id and p_what = 'check' and exists (
             select from devart_private.github_installations i
             where i.id = p_to.installation_id and i.state <> 'active');
         return 0;
     end if;
-    -- Whoever replays what was given up must not put the older word in the place of this one.
+    -- Replaying an older dead letter must not overwrite this post.
     delete from devart_private.outbox o using devart_private.github_said s
     where s.link_id = p_link.id and s.what = p_what and s.name = v_name
       and o.id = s.outbox_id and o.buried_at is not null;
@@ -186,7 +185,7 @@ begin
 end
 $$;
 
--- Says what a check run of this kind says of the work's head.
+-- Queues an update of the check run of this kind for the link's head.
 create or replace function devart_private.say_check(
     p_link devart_private.github_links, p_kind text, p_check jsonb
 )

@@ -1,7 +1,7 @@
--- What devart knows of pull requests, by GitHub's own time: their heads, how their repository is
--- called, and what outdates the reviews of before.
+-- Tracks pull requests, ordering events by GitHub's timestamps: their heads, their repository's
+-- name, and the changes that make earlier reviews obsolete.
 
--- What stood here before links (github_review_per_head.sql) told which work is about which.
+-- Drops functions that predate links (github_review_per_head.sql).
 drop function if exists
     devart_private.create_review_task(jsonb), devart_private.workflow_of_repository(text),
     devart_private.begin_review(jsonb), devart_private.cancel_reviews(uuid[], text),
@@ -38,8 +38,8 @@ set search_path = pg_catalog, pg_temp as $$
     select 'it is a draft: its review begins when it is ready'
 $$;
 
--- What names a repository or a pull request, as short as an index wants it: a long text as its
--- digest, since two that begin alike are not the same.
+-- Shortens the key of a repository or pull request to fit an index. A long key is hashed, because
+-- truncation could make two keys equal.
 create or replace function devart_private.github_name(p_name text)
 returns text language sql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
@@ -49,14 +49,14 @@ set search_path = pg_catalog, pg_temp as $$
     end
 $$;
 
--- owner/name; null for what is no name of a repository.
+-- Returns p_name if it is a valid owner/name, else null.
 create or replace function devart_private.github_full_name(p_name text)
 returns text language sql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
     select case when p_name ~ '^[A-Za-z0-9._-]{1,100}/[A-Za-z0-9._-]{1,100}$' then p_name end
 $$;
 
--- A whole number above 0 of at most so many digits; null for anything else.
+-- Returns p_value if it is a positive integer of at most p_digits digits, else null.
 create or replace function devart_private.github_integer(p_value jsonb, p_digits int default 9)
 returns bigint language sql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
@@ -64,7 +64,7 @@ set search_path = pg_catalog, pg_temp as $$
         then p_value::text::bigint end
 $$;
 
--- A time as GitHub tells it, in ISO 8601 or as seconds; null when it is none that there is.
+-- Parses a GitHub timestamp, in ISO 8601 or Unix seconds. Returns null if it is invalid.
 create or replace function devart_private.github_moment(p_value jsonb)
 returns timestamptz language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -78,7 +78,7 @@ exception when datetime_field_overflow then
 end
 $$;
 
--- The repository of a delivery: its id, which a new name does not change, or else its name.
+-- Returns the key of a delivery's repository: its id, which survives a rename, or else its name.
 create or replace function devart_private.github_repository(p_payload jsonb)
 returns text language sql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
@@ -92,7 +92,7 @@ set search_path = pg_catalog, pg_temp as $$
     select devart_private.github_name(coalesce(p_payload #>> '{pull_request,number}', ''))
 $$;
 
--- How people call a pull request, and messages about it are ordered: owner/name#7.
+-- Returns owner/name#7, the display name of a pull request and the ordering key of its messages.
 create or replace function devart_private.name_of_pull_request(
     p_pull_request devart_private.pull_requests
 )
@@ -101,10 +101,9 @@ set search_path = pg_catalog, pg_temp as $$
     select p_pull_request.name || '#' || p_pull_request.pull_number
 $$;
 
--- Whether an event tells of what a pull request was before the event that was last heard of. GitHub
--- tells whole seconds. Who pushes and closes within one has closed it, whichever event comes first;
--- and of several pushes those are older that another has followed, or that have followed a head
--- which is no longer there.
+-- Whether an event is older than the last one processed. GitHub's timestamps have whole seconds, so
+-- ties need rules. A close wins over a push in the same second. Among pushes, one is older if the
+-- known head followed it, or if it followed an earlier head that has already been reviewed.
 create or replace function devart_private.is_outdated(
     p_known devart_private.pull_requests, p_payload jsonb, p_at timestamptz
 )
@@ -122,10 +121,10 @@ set search_path = pg_catalog, pg_temp as $$
     ) e
 $$;
 
--- Notes a pull request's event and cancels the reviews that it outdates: those of older heads, and
--- all of them once it is for another branch, which makes it another change, or is closed, merged or
--- a draft again. why_not: a reason to begin none. Events of one pull request wait for each other
--- here.
+-- Records a pull request event and cancels the reviews that it makes obsolete: those of older
+-- heads, or all of them if the base branch changed or the pull request was closed, merged or
+-- converted to a draft. why_not is the reason to start no review, if any. The row lock serializes
+-- the events of one pull request.
 create or replace function devart_private.follow_pull_request(
     p_payload jsonb, out pull_request devart_private.pull_requests, out why_not text
 )
@@ -163,7 +162,7 @@ begin
     v_has_moved := coalesce(v_before.about ->> 'base_ref' <> v_about ->> 'base_ref', false);
     update devart_private.pull_requests p
     set head_sha = v_head, updated_at = v_at, is_closed = v_action = 'closed',
-        -- Of events of one second, that which changes it knows best.
+        -- Among events in the same second, trust the one that changes the draft state.
         is_draft = case
             when v_action = 'converted_to_draft' then true
             when v_action in ('synchronize', 'edited') and v_at = p.updated_at then p.is_draft
@@ -176,7 +175,7 @@ begin
         name = devart_private.github_full_name(p_payload #>> '{repository,full_name}'),
         pull_number = devart_private.github_integer(p_payload #> '{pull_request,number}'),
         installation_id = devart_private.github_integer(p_payload #> '{installation,id}', 18),
-        -- Nobody begins with it any more.
+        -- A closed pull request starts no review, so its body is not needed.
         about = v_about - case when v_action = 'closed' then 'body' else '' end
     where p.id = v_before.id
     returning p.* into pull_request;
@@ -186,7 +185,7 @@ begin
             case when v_before.head_sha = v_head then 'the pull request is for another branch' end,
             format('the pull request has a newer head: %s', left(v_head, 100))));
     end if;
-    -- After the tasks: who takes one may ask for its files again.
+    -- Do this after locking the tasks: a claim locks its task and may then request the files again.
     if v_has_moved then
         delete from devart_private.github_files f
         where f.pull_request_id = v_before.id and f.head_sha = v_head;
@@ -214,7 +213,7 @@ begin
 end
 $$;
 
--- What comes of a pull request's event.
+-- Handles a pull_request event and returns its outcome.
 create or replace function devart_private.take_pull_request(p_payload jsonb, p_subject text)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -244,8 +243,8 @@ begin
 end
 $$;
 
--- The pull request that a delivery names by its repository and number, if devart has heard of it;
--- locked, as its own events lock it.
+-- Locks and returns the pull request that a delivery names by repository and number, if it is
+-- known. It takes the same lock as the pull request's own events.
 create or replace function devart_private.known_pull_request(p_payload jsonb, p_number jsonb)
 returns devart_private.pull_requests language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -255,15 +254,15 @@ set search_path = pg_catalog, pg_temp as $$
     for no key update
 $$;
 
--- (Dropped: they did not know the delivery, or when it was asked.)
+-- Drops obsolete signatures.
 drop function if exists
     devart_private.take_github_comment(jsonb, text),
     devart_private.ask_once_more(devart_private.pull_requests, text, text, text);
 
--- What comes of a comment: whoever may write to the repository asks for a review once more by one
--- that begins with the line /review. The event tells that of the owner only: some members may only
--- read, and others are not known as members, who keep that to themselves. So the bridge asks
--- GitHub, and answer_for_asker goes on.
+-- Handles a comment. A user with write access requests another review with a comment whose first
+-- line is /review. The event proves write access only for the owner: members may be read-only, and
+-- private members are not shown as members. For other users the bridge asks GitHub, and
+-- answer_for_asker continues.
 create or replace function devart_private.take_github_comment(
     p_payload jsonb, p_subject text, p_delivery_id text
 )
@@ -281,13 +280,14 @@ begin
         return devart_private.github_answer(
             'ignored', 'only a new /review comment on a pull request starts a review');
     end if;
-    -- (Apps have a login with brackets.)
+    -- Excludes apps, whose logins contain brackets.
     if not coalesce(v_login ~ '^[A-Za-z0-9_-]{1,100}$', false) then
         return devart_private.github_answer(
             'ignored', 'only users with write access to the repository can request a review');
     end if;
     v_pull_request := devart_private.known_pull_request(p_payload, p_payload #> '{issue,number}');
-    -- Once: what stands against it may go at any moment, and nobody knows yet who asks.
+    -- Evaluate once: the obstacle may disappear at any moment, and the user's access is not yet
+    -- known.
     v_why_not := devart_private.why_not_again(v_pull_request, v_pull_request.head_sha, v_at);
     if v_why_not is not null then
         return devart_private.github_answer('ignored', v_why_not);
@@ -304,9 +304,9 @@ begin
 end
 $$;
 
--- Begins the review for which somebody has asked by a comment, if he may write to the repository.
--- permission: what he may do there, in GitHub's word; null: nobody knows, as problem says. For the
--- bridge.
+-- Starts the review that a comment requested, if its author has write access. permission is
+-- GitHub's name for the author's access, or null if the lookup failed, with the reason in problem.
+-- Called by the bridge.
 create or replace function devart_private.answer_for_asker(
     delivery_id text, login text, permission text, problem text default null
 )
@@ -348,7 +348,7 @@ begin
 end
 $$;
 
--- What comes of "Re-run" on a check run of devart's, or on all of them.
+-- Handles "Re-run" on one of devart's check runs, or on the check suite.
 create or replace function devart_private.take_rerequest(
     p_event text, p_payload jsonb, p_subject text
 )
@@ -360,13 +360,13 @@ declare
 begin
     if p_payload ->> 'action' is distinct from 'rerequested' then
         return devart_private.github_answer(
-            -- GitHub tells Apps of these at each push, and of each check run of theirs.
+            -- GitHub sends these to Apps for every push and for each of their check runs.
             case when p_payload ->> 'action' in ('requested', 'created', 'completed')
                 then 'ignored' else 'unread' end,
             format('devart ignores a %s that is %s', replace(p_event, '_', ' '),
                    left(p_payload ->> 'action', 100)));
     end if;
-    -- By its head: of a fork GitHub does not name the pull request.
+    -- Look it up by head commit, because GitHub does not name the pull request of a fork.
     select p.* into v_pull_request from devart_private.pull_requests p
     where p.repository = devart_private.github_repository(p_payload) and p.head_sha = v_head
     order by p.is_closed, exists (
@@ -379,9 +379,9 @@ begin
 end
 $$;
 
--- Why nobody can ask for a review of this head, or could when he did (p_at, by GitHub's time; null:
--- now); null when he can. What has changed since has a review of its own, if one has begun: a late
--- event asks for no second one.
+-- Returns the reason why a review of this head cannot be requested, or null if it can. p_at is the
+-- time of the request on GitHub, or null for the present. If the pull request changed after the
+-- request and that head has a review, the late event starts no second one.
 create or replace function devart_private.why_not_again(
     p_pull_request devart_private.pull_requests, p_head text, p_at timestamptz
 )
@@ -399,7 +399,7 @@ set search_path = pg_catalog, pg_temp as $$
     end
 $$;
 
--- Begins a review that somebody asks for, as the pull request stands.
+-- Starts a review that a user requested, for the current state of the pull request.
 create or replace function devart_private.ask_once_more(
     p_pull_request devart_private.pull_requests, p_head text, p_asked_by text, p_subject text,
     p_at timestamptz default null
@@ -419,8 +419,8 @@ begin
 end
 $$;
 
--- What comes of a repository's event: under a new name it keeps its rule, but not with a new owner,
--- whom nobody here has trusted yet.
+-- Handles a repository event. A renamed repository keeps its rules. A transferred one does not,
+-- because its new owner is not trusted yet.
 create or replace function devart_private.follow_repository(p_payload jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -434,7 +434,7 @@ declare
 begin
     if p_payload ->> 'action' in ('renamed', 'transferred') and v_name is not null then
         update devart_private.pull_requests p
-        -- A new owner has an installation of his own.
+        -- A new owner has a different installation.
         set name = v_name, installation_id = coalesce(
             devart_private.github_integer(p_payload #> '{installation,id}', 18), p.installation_id)
         where p.id = any (v_ids);
@@ -443,7 +443,7 @@ begin
           and not exists (
               select from devart.github_rules o
               where lower(o.repository) = lower(v_name) and o.event = r.event);
-        -- What was asked for under the old name may come back under it.
+        -- Request the files again: a pending request has the old name, which no row matches.
         perform devart_private.ask_for_files(p, p.head_sha)
         from devart_private.pull_requests p
         where p.id = any (v_ids) and (devart_private.open_review(p)).id is not null;

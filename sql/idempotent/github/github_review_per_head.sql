@@ -1,8 +1,8 @@
--- Work on a pull request, and the link that says which: a run of a workflow, or a task. At one head
--- there is one review at a time; another head, and the pull request's end, cancels it.
+-- Starts and cancels reviews. A review is a workflow run or a task, tied to its pull request by a
+-- link. A head has one review at a time. A new head, or closing the pull request, cancels it.
 
--- Whether what comes of a pull request is trusted: as its rule says if its author may push to the
--- repository. Forks are anybody's.
+-- Returns the trust level of a pull request's work: that of its rule for a branch of the
+-- repository, and always external for a fork.
 create or replace function devart_private.trust_of_pull_request(
     p_rule devart.github_rules, p_about jsonb
 )
@@ -13,12 +13,12 @@ set search_path = pg_catalog, pg_temp as $$
         else coalesce(p_rule.trust, 'external') end
 $$;
 
--- (Dropped: they were for pull requests only.)
+-- Drops obsolete functions.
 drop function if exists
     devart_private.create_review_task(devart.github_rules, jsonb, devart.task_trust),
     devart_private.start_review_run(devart.github_rules, jsonb, devart.task_trust);
 
--- Makes the task that an event becomes; p_about is its payload.
+-- Creates the task for an event. p_about is its payload.
 create or replace function devart_private.create_github_task(
     p_rule devart.github_rules, p_title text, p_about jsonb, p_trust devart.task_trust
 )
@@ -35,8 +35,8 @@ set search_path = pg_catalog, pg_temp as $$
     returning id
 $$;
 
--- Starts the workflow that a rule names, whose variable p_name is what it is about; why_not: why it
--- could not be started.
+-- Starts the rule's workflow with p_about as the variable p_name. On failure, why_not has the
+-- reason.
 create or replace function devart_private.start_github_run(
     p_rule devart.github_rules, p_name text, p_about jsonb, p_trust devart.task_trust,
     out run_id uuid, out why_not text
@@ -68,21 +68,21 @@ exception when others then
 end
 $$;
 
--- The task that stands for a run.
+-- Returns the first task of a run, which represents the run in a delivery's outcome.
 create or replace function devart_private.first_task_of_run(p_run_id uuid)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select t.id from devart.tasks t where t.workflow_run_id = p_run_id order by t.id limit 1
 $$;
 
--- The task that stands for what a link is about.
+-- Returns the link's task, or the first task of its run.
 create or replace function devart_private.task_of_link(p_link devart_private.github_links)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce(p_link.task_id, devart_private.first_task_of_run(p_link.run_id))
 $$;
 
--- The link of a task, or of the run that it belongs to; null when it is about no pull request.
+-- Returns the link of a task or its run, or null if it has no pull request.
 create or replace function devart_private.link_of_task(p_task_id uuid)
 returns devart_private.github_links language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -94,8 +94,8 @@ set search_path = pg_catalog, pg_temp as $$
     limit 1
 $$;
 
--- The review of the pull request's head that has not ended; null when there is none. (Those of
--- other heads are cancelled.)
+-- Returns the unfinished review of the pull request's head, or null. Reviews of other heads have
+-- been cancelled.
 create or replace function devart_private.open_review(
     p_pull_request devart_private.pull_requests
 )
@@ -111,7 +111,7 @@ set search_path = pg_catalog, pg_temp as $$
     order by l.id desc limit 1
 $$;
 
--- The answer to a delivery of which work has come before, under whatever id; null when none has.
+-- Returns a duplicate outcome if a delivery with this subject was accepted under any id, else null.
 create or replace function devart_private.answer_to_replay(p_subject text)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -120,9 +120,9 @@ set search_path = pg_catalog, pg_temp as $$
     where d.source = 'github' and d.subject = p_subject and d.status = 'accepted'
 $$;
 
--- Begins a review of the pull request's head, which the caller has locked, unless this was asked
--- for before or one is under way. Answers as receive_github_delivery does. A workflow that cannot
--- be started leaves the pull request to a single task; the reason says so.
+-- Starts a review of the pull request's head, unless the request is a duplicate or a review is
+-- running. The caller has locked the pull request. Returns an outcome like receive_github_delivery.
+-- If the rule's workflow cannot be started, it creates a single task and returns the reason.
 create or replace function devart_private.ask_for_review(
     p_pull_request devart_private.pull_requests, p_about jsonb, p_subject text
 )
@@ -176,8 +176,8 @@ begin
 end
 $$;
 
--- Cancels what is left of the reviews of these pull requests, with what agents have made below
--- them. Returns whether there was anything.
+-- Cancels the unfinished reviews of these pull requests, including their child tasks. Returns
+-- whether anything was cancelled.
 create or replace function devart_private.cancel_reviews(
     p_pull_request_ids bigint[], p_reason text
 )
@@ -205,7 +205,7 @@ begin
         last_error = p_reason
     where t.id = any (v_open) and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED');
     v_has_cancelled := found;
-    -- What is through is not cancelled.
+    -- End the runs that are due to end first, so that they are not cancelled.
     perform devart_private.end_if_due(l.run_id) from devart_private.github_links l
     where l.pull_request_id = any (p_pull_request_ids) and l.run_id is not null;
     select coalesce(bool_or(devart_private.end_run(r.id, 'CANCELLED', p_reason)), false)
@@ -219,8 +219,8 @@ begin
 end
 $$;
 
--- Work that does once more what other work did (tasks/replays.sql, workflows/run_forks.sql) is about the
--- same pull request.
+-- Links a replayed task or forked run (tasks/replays.sql, workflows/run_forks.sql) to the pull
+-- request of its original.
 create or replace function devart_private.link_as(p_before uuid, p_task_id uuid, p_run_id uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$

@@ -1,16 +1,15 @@
--- Rules for what events of GitHub's repositories become: a run of a workflow, or a task for agents
--- that can do it. Without a rule a pull request becomes a CRITICAL task "Code Review", and what
--- devart does not read itself becomes nothing.
+-- Rules that turn GitHub events into a workflow run or a task. Without a rule, a pull request
+-- becomes a CRITICAL task "Code Review", and events without built-in handling are ignored.
 
 create or replace trigger github_rules_audit after insert or update or delete
     on devart.github_rules
     for each row execute function devart_private.audit();
 
--- (Dropped: it did not know actions.)
+-- Drops an obsolete signature.
 drop function if exists devart_private.rule_of_repository(text, text);
 
--- The rule that counts for a repository: its own before that of its owner, and that before the one
--- for all; of these, the one for this action before that for all.
+-- Returns the most specific rule for a repository: owner/name, then owner/*, then *. Within each, a
+-- rule for this action takes precedence over one for the whole event.
 create or replace function devart_private.rule_of_repository(
     p_repository text, p_event text, p_action text default null
 )
@@ -35,16 +34,20 @@ set search_path = pg_catalog, pg_temp as $$
         devart.default_project())
 $$;
 
--- Sets the rule of a repository (owner/name), of all others of an owner (owner/*), or of all others
--- (*); there is one for each event: pull_request, or any that devart does not read itself, by
--- GitHub's name of it, and with an action for that alone (issues.opened). workflow: the name of the
--- one that is started. Otherwise required_capabilities are those of a single task. priority: of
--- that task, or of those of the workflow whose template says none. trust: internal if people who
--- may push there are to be trusted as one's own; what others may cause never is.
--- The work is created in the current project. For admins of the installation, since a rule gives
--- its project access to the repository.
--- Errors: 22023 naming the argument, 23514 required_capabilities, P0002 no such workflow,
--- 23505 another project has this rule, 42501.
+-- Sets the rule for an event of one repository (owner/name), of an owner's other repositories
+-- (owner/*), or of all others (*).
+--
+-- - event: pull_request, or GitHub's name of an event without built-in handling, optionally with an
+--   action (issues.opened).
+-- - workflow: the workflow to start. Alternatively, required_capabilities creates a single task.
+-- - priority: for that task, or for the workflow's tasks whose templates set none.
+-- - trust: internal to trust users with push access. Events that others can cause are always
+--   external.
+--
+-- The work is created in the current project. Only admins of the installation may call this, since
+-- a rule gives its project access to the repository.
+-- Errors: 22023 naming the argument, 23514 required_capabilities, P0002 no such workflow, 23505
+-- another project has this rule, 42501.
 create or replace function devart.set_github_rule(
     repository text, event text default 'pull_request', workflow text default null,
     required_capabilities text[] default null, priority devart.task_priority default 'CRITICAL',
@@ -84,7 +87,7 @@ begin
     end if;
     v_capabilities := case when v_capabilities is not null
         then devart_private.canonical_capabilities(v_capabilities) end;
-    -- Refused here, and not when the first pull request comes.
+    -- Validate here, so that the error does not wait for the first pull request.
     perform devart_private.lane_of(v_capabilities, 'required_capabilities')
     where v_capabilities <> '{}';
     insert into devart.github_rules as r (
@@ -109,7 +112,8 @@ begin
 end
 $$;
 
--- Ends a rule; what it began goes on. For admins of the installation. Errors: P0002, 42501.
+-- Deletes a rule. Work that it started continues. For admins of the installation.
+-- Errors: P0002, 42501.
 create or replace function devart.delete_github_rule(id uuid)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -124,7 +128,8 @@ begin
 end
 $$;
 
--- What work on an event begins with: what GitHub says of it, but for what every delivery has.
+-- Builds the payload of an event's task or run. "about" is GitHub's payload without the members
+-- that all deliveries share.
 create or replace function devart_private.github_event_payload(p_event text, p_payload jsonb)
 returns jsonb language sql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -140,9 +145,9 @@ set search_path = pg_catalog, pg_temp as $$
     ) a
 $$;
 
--- What comes of an event that devart does not read itself: what a rule says, if there is one.
--- Nobody is answered at GitHub. Only who may write there can push and release: what others cause is
--- not trusted, whatever the rule says.
+-- Applies the matching rule, if any, to an event without built-in handling. Nothing is posted to
+-- GitHub. Only push and release require write access, so all other events are untrusted regardless
+-- of the rule.
 create or replace function devart_private.take_other_event(
     p_event text, p_payload jsonb, p_subject text, p_problem text
 )

@@ -1,5 +1,4 @@
--- Deliveries from outside: how pages show them, how GitHub is asked for them again, and when they
--- are forgotten.
+-- Incoming webhook deliveries: listing, redelivery requests to GitHub, and retention.
 
 -- A delivery is listed in the project of its task, else in that of its repository.
 create or replace function devart_private.deliveries_before_update()
@@ -18,12 +17,12 @@ create or replace trigger deliveries_before_update before update of task_id, rep
     on devart_private.webhook_deliveries
     for each row execute function devart_private.deliveries_before_update();
 
--- (Dropped: it had fewer columns.)
+-- Drops the function first, because its result columns differ in older versions.
 drop function if exists devart.webhook_deliveries(uuid, int);
 
--- The deliveries of the current project; in "default", admins of the installation see all.
--- The newest first: at most max_rows (1 to 1000), of those before an id.
--- reason: why no work came of one, or what is to be known of the work that did.
+-- Lists the deliveries of the current project, newest first. In "default", admins of the
+-- installation see all. Returns at most max_rows (1 to 1000) with ids below before. reason explains
+-- why a delivery created no work, or adds a note about the work that it created.
 -- Errors: 22023 max_rows out of range.
 create function devart.webhook_deliveries(
     before uuid default null, max_rows int default 50
@@ -55,10 +54,10 @@ begin
 end
 $$;
 
--- Asks GitHub to make a delivery again, which it names by a UUID or a number, whatever became of it
--- here: one that work came of makes no more. For supervisors. Those outside "default" can ask
--- only for the deliveries of their project.
--- Errors: 22023 delivery_id, 55000 no bridge to GitHub is there to ask, 42501.
+-- Asks GitHub to repeat a delivery, identified by a UUID or a number, regardless of its outcome
+-- here. One that already created work creates no more. For supervisors. Those outside "default" can
+-- request only the deliveries of their project.
+-- Errors: 22023 delivery_id, 55000 there is no GitHub bridge, 42501.
 create or replace function devart.redeliver_github(delivery_id text)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -92,12 +91,12 @@ begin
 end
 $$;
 
--- (Dropped: it knew no attempts, so that the bridge had to remember whom to ask for.)
+-- Drops an obsolete signature.
 drop function if exists devart_private.github_missed(text[]);
 
--- Of events that GitHub could not deliver ({"guid": the number of an attempt}), has the bridge ask
--- for those again that did not come all the same, and each once; so none while the API is away,
--- which calls maintain(), and would miss them again. Returns which. For the bridge.
+-- Queues one redelivery request for each failed delivery that devart has not received. failed maps
+-- each guid to the number of an attempt. Queues nothing if maintain() has not run for a minute: the
+-- API is then down and would miss them again. Returns the guids queued. Called by the bridge.
 -- Errors: 22023 failed.
 create or replace function devart_private.github_missed(failed jsonb)
 returns text[] language plpgsql security definer
@@ -131,7 +130,7 @@ begin
 end
 $$;
 
--- Whether nobody has begun to ask for what was missed; from now on somebody has. For the bridge.
+-- Marks a redelivery request as started. Returns false if it already was. Called by the bridge.
 create or replace function devart_private.begin_redelivery(guid text)
 returns boolean language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -142,9 +141,9 @@ begin
 end
 $$;
 
--- Forgets the links of work that is gone, at most p_limit at once, whose end nobody could be told
--- for 30 days, as the App may not write there. By then GitHub itself has ended the check run, as it
--- does after two weeks. Returns how many.
+-- Deletes up to p_limit links of deleted work whose end is unreported because the installation is
+-- inactive, and that have had no post for 30 days. GitHub itself ends a check run after two weeks.
+-- Returns the number deleted.
 create or replace function devart_private.forget_untold_links(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -163,10 +162,13 @@ begin
 end
 $$;
 
--- Forgets, each at most p_limit at once, deliveries that were ignored, what pull requests change,
--- and links (forget_untold_links), after 30 days; what GitHub was asked for, when it has forgotten
--- that, too; and the order in which something was said, when none of it is tried again. What work
--- came of stays: a replay is known by it. So does what is under review. Returns how many.
+-- Deletes expired rows, at most p_limit of each kind:
+-- - after 30 days: ignored deliveries, changed files, and links (forget_untold_links)
+-- - after 60 days: redelivery requests, which GitHub has also discarded by then
+-- - after 90 days: the order of posts, unless one of them is still in the outbox
+--
+-- Accepted deliveries stay, to detect replays, and so do the files of a running review. Returns the
+-- number of deliveries, files and links deleted.
 create or replace function devart_private.forget_old_deliveries(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off

@@ -1,7 +1,7 @@
--- Runs whose end is decided and not yet written. Who completes a task never locks the row of its
--- run: where the run ends by that, a row of due_runs says so, and maintain() writes it.
+-- Ends runs whose outcome is decided but not yet written. Completing a task never locks its run's
+-- row. If that ends the run, it inserts a row into due_runs, and maintain() updates the run.
 
--- Whether all of a run has ended well, and only the run itself has yet to.
+-- Whether all of a run's work has finished without failing it, so that only its status is outdated.
 create or replace function devart_private.is_through(p_run_id uuid)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -24,8 +24,7 @@ begin
 end
 $$;
 
--- The reasons for which the run is to fail, in their order, which are no longer due then; null when
--- there are none.
+-- Deletes the run's pending failures and returns their reasons in order, or null if it has none.
 create or replace function devart_private.take_due_failures(p_run_id uuid)
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -43,8 +42,8 @@ begin
 end
 $$;
 
--- Locks what the end of these runs changes, their rows and their links to pull requests. Gives
--- those that are open, and of which nobody else has any.
+-- Locks the rows that ending these runs changes: the runs and their pull request links. Returns the
+-- unfinished runs for which it got all locks without waiting.
 create or replace function devart_private.lock_free_runs(p_run_ids uuid[])
 returns uuid[] language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -67,8 +66,8 @@ begin
 end
 $$;
 
--- Completes those of these runs that are through, as far as nobody must be waited for, and gives
--- them. All at once: each run that goes well comes here.
+-- Completes those of these runs whose work has finished, skipping locked ones, and returns their
+-- ids. It works on a batch because every successful run passes through here.
 create or replace function devart_private.complete_runs(p_run_ids uuid[])
 returns uuid[] language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -88,7 +87,7 @@ begin
 end
 $$;
 
--- Completes or fails the run, if that is due and nobody must be waited for. Gives whether it has.
+-- Completes or fails the run if that is due and needs no wait for a lock. Returns whether it did.
 create or replace function devart_private.end_if_due(p_run_id uuid)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -102,8 +101,8 @@ begin
 end
 $$;
 
--- Ends those of these runs (rows of due_runs) whose end is due; fails them for two seconds at most.
--- What else is due of runs is advance_due_runs'.
+-- Ends the runs of these due_runs rows whose end is due, spending at most two seconds on failures.
+-- advance_due_runs handles the other pending work.
 create or replace function devart_private.end_due_runs(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan

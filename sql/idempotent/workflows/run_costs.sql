@@ -1,10 +1,10 @@
--- What runs cost: the sum of what was charged for their tasks and for all below them. Each charge
--- is noted when it is made, whatever has become of the run, and added to its row by maintain().
+-- The cost of a run: the sum of the charges for its tasks and their descendants. Each charge is
+-- queued in run_charges regardless of the run's status, and maintain() adds it to the run's row.
 
 drop function if exists devart_private.cost_of_run(uuid, int);
 
--- Notes a charge for the runs that pay for its task: its own, and those of all that it descends
--- from. In few statements, since every charge for a task comes here.
+-- Queues a charge for the run of its task and the runs of the task's ancestors. It uses few
+-- statements, since it fires for every charge of a task.
 create or replace function devart_private.charges_after_insert_for_runs()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -32,12 +32,13 @@ begin
     return null;
 end
 $$;
--- (Postgres parses the condition again in each statement, so it is short.)
+-- Keep the condition short: Postgres parses it again for each statement.
 create or replace trigger charges_after_insert_for_runs after insert on devart.charges
     for each row when (new.task_id is not null)
     execute function devart_private.charges_after_insert_for_runs();
 
--- Runs that are older than the notes. Behind the trigger, which has waited for all who charge.
+-- Backfills runs that predate run_charges. This must follow the creation of the trigger, whose lock
+-- waits for all transactions that are inserting charges.
 update devart.workflow_runs r
 set cost_usd = (
     with recursive work (id) as (
@@ -50,7 +51,7 @@ set cost_usd = (
     where c.kind in ('settle', 'overage', 'adjustment'))
 where r.cost_usd is null;
 
--- What a run has cost so far: also what was charged since it was added up last.
+-- Returns a run's cost so far, including the charges that maintain() has not added yet.
 create or replace function devart_private.cost_of_run(p_run devart.workflow_runs)
 returns numeric language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -58,7 +59,7 @@ set search_path = pg_catalog, pg_temp as $$
         select sum(c.amount_usd) from devart_private.run_charges c where c.run_id = p_run.id), 0)
 $$;
 
--- The same by its id; null when there is none that the caller may see.
+-- Returns cost_of_run for a run id, or null if the caller can see no such run.
 create or replace function devart.run_cost(run_id uuid)
 returns numeric language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -69,7 +70,7 @@ begin
 end
 $$;
 
--- Adds what was charged for these runs to their cost. Returns of how many it was.
+-- Adds the queued charges of these runs to their cost. Returns the number of runs updated.
 create or replace function devart_private.add_up_these_runs(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -88,8 +89,7 @@ begin
 end
 $$;
 
--- The same for up to p_limit runs that nobody has locked. Forgets what was charged for runs that
--- are gone.
+-- Adds the queued charges of up to p_limit unlocked runs, and discards those of deleted runs.
 create or replace function devart_private.add_up_runs(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$

@@ -1,9 +1,8 @@
--- The end of a run, and of what is open of it then: what can be cancelled at once is, and the rest
--- in portions (devart_private.ended_work), by maintain().
+-- Ends runs and cancels their unfinished tasks. The first batch is cancelled immediately, and
+-- maintain() cancels the rest (devart_private.ended_work).
 
--- Ends a run. What of it is open is cancelled: the first thousand tasks now, if nobody has them
--- locked, and the rest by maintain(); until then nobody can begin them. Nothing if it has ended
--- already.
+-- Ends a run and cancels its unfinished tasks: up to 1000 unlocked ones immediately, and the rest
+-- in maintain(). They cannot start in the meantime. Returns false if the run has already ended.
 create or replace function devart_private.end_run(
     p_run_id uuid, p_status devart.run_status, p_reason text
 )
@@ -36,8 +35,8 @@ begin
 end
 $$;
 
--- Tells people that a run has failed: of several runs of one workflow within ten minutes only once,
--- lest other alerts wait behind a thousand.
+-- Sends an alert about a failed run, unless another run of the workflow failed in the last ten
+-- minutes. A flood of these would delay other alerts.
 create or replace function devart_private.tell_of_failed_run(p_run_id uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -52,9 +51,9 @@ set search_path = pg_catalog, pg_temp as $$
           and o.finished_at > now() - interval '10 minutes')
 $$;
 
--- Fails a run. While something of it compensates for a failure, it ends as soon as the last of that
--- has, and everything else is over at once: what was to be undone is undone. p_reason: beside
--- those that are due.
+-- Fails a run. If compensation is pending, the run ends when that finishes, and only its other
+-- tasks are cancelled in the meantime. p_reason is added to the reasons in due_runs. Returns false
+-- if the run has already ended or the failure is deferred.
 create or replace function devart_private.fail_run(p_run_id uuid, p_reason text)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -63,14 +62,14 @@ set max_parallel_workers_per_gather = 0 as $$
 declare
     v_reason text;
 begin
-    -- Of two at once, the second sees what the first has done.
+    -- The lock lets the second of two concurrent calls see the first one's changes.
     select r.reason into v_reason from devart.workflow_runs r
     where r.id = p_run_id and r.status in ('RUNNING', 'PAUSED') for no key update;
     if not found then
         return false;
     end if;
     if not devart_private.try_lock_compensation(p_run_id) then
-        -- Who has it may wait for the caller's nodes.
+        -- Defer the failure: the lock's holder may be waiting for nodes that the caller has locked.
         insert into devart_private.due_runs (run_id, failure)
         select p_run_id, left(p_reason, 10000) where p_reason is not null;
         return false;
@@ -95,9 +94,9 @@ begin
 end
 $$;
 
--- Cancels up to a thousand tasks of what has ended, as far as nobody has them locked: whoever does
--- may wait for the caller. After the last of them those that agents have made below them, if the
--- run was cancelled or has failed. reached: the last of them; null when there was no more.
+-- Cancels up to 1000 tasks of an ended run or template. It skips locked ones, whose holders may be
+-- waiting for the caller. If the run was cancelled or failed, it then cancels their descendants.
+-- reached is the cursor for the next call, or null if there are no more.
 create or replace function devart_private.cancel_portion(
     p_work devart_private.ended_work, out cancelled int, out reached uuid
 )
@@ -130,7 +129,7 @@ begin
         where t.id = any (v_below) and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
         order by t.id for no key update skip locked);
     v_locked := devart_private.cancel_locked(v_locked, p_work.reason);
-    -- A retry lets them go on.
+    -- Record them, so that retrying the run requeues them.
     insert into devart_private.ended_below (run_id, task_id)
     select p_work.run_id, u from unnest(v_locked) u on conflict do nothing;
     cancelled := cancelled + cardinality(v_locked);
@@ -140,9 +139,9 @@ begin
 end
 $$;
 
--- Up to p_limit open tasks that agents have made below those of what has ended, directly or not.
--- The youngest first: otherwise what depends on them would end along with them, and no retry knew.
--- None if the run has ended well; and none below what has compensated for a failure, which lasts.
+-- Returns up to p_limit unfinished descendants of the tasks of an ended run or template. The newest
+-- come first: otherwise dependents would be cancelled by cascade and not recorded for a retry.
+-- Returns none for a successful run, and none below a completed compensation task.
 create or replace function devart_private.open_below(
     p_work devart_private.ended_work, p_limit int
 )
@@ -177,9 +176,9 @@ begin
 end
 $$;
 
--- Cancels these tasks, which the caller has locked. What depends on them is cancelled with them
--- (tasks/dependencies.sql): where somebody has that locked, who may wait for the caller, the task
--- stays for another time. Returns those that were cancelled.
+-- Cancels these tasks, which the caller has locked, and returns those cancelled. Their dependents
+-- are cancelled too (tasks/dependencies.sql). A task with a locked dependent is left for later,
+-- because the lock's holder may be waiting for the caller.
 create or replace function devart_private.cancel_locked(p_task_ids uuid[], p_reason text)
 returns uuid[] language plpgsql
 set search_path = pg_catalog, pg_temp
@@ -216,7 +215,7 @@ begin
 end
 $$;
 
--- Whether a task of this template can no longer begin, whatever its own state.
+-- Whether tasks of this template must not start because the template or its run has ended.
 create or replace function devart_private.is_over(p_run_id uuid, p_template_id uuid)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -226,9 +225,10 @@ set search_path = pg_catalog, pg_temp as $$
           and w.template_id in (p_template_id, '00000000-0000-0000-0000-000000000000'))
 $$;
 
--- Goes on cancelling what is left of these runs, for two seconds; what people are just retrying is
--- theirs. Also what was still locked when they ended, or was made by who did not see that yet: a
--- row stays until nobody is left who could. Their schedules learn of failures here.
+-- Continues cancelling the remaining tasks of these runs for up to two seconds, skipping runs that
+-- are being retried. This includes tasks that were locked when the run ended, and tasks created by
+-- transactions that had not seen the end: a row stays until all such transactions have finished. It
+-- also pauses a run's schedule after repeated failures.
 create or replace function devart_private.tidy_ended_work(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -264,7 +264,7 @@ begin
 end
 $$;
 
--- All of this was looked at: forgets it, or says when to look again.
+-- After a full pass, deletes the ended_work row or schedules the next pass.
 create or replace function devart_private.finish_ended_work(p_work devart_private.ended_work)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp
@@ -309,7 +309,8 @@ begin
 end
 $$;
 
--- What belongs to a run goes with it. No foreign keys: a task that ends would lock the run.
+-- Deletes a run's dependent rows. They have no foreign keys, which would make a finishing task lock
+-- the run.
 create or replace function devart_private.runs_after_delete()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off

@@ -1,11 +1,11 @@
--- Forks: a new run goes on from a template of an earlier one. It reads the results of that, which
--- stay for as long as an open run may read them.
+-- Forks: a new run continues from a template of an earlier run and reads that run's results. Those
+-- results cannot be deleted while an unfinished run may read them.
 
--- Starts a new run from a template on, with the results of all that ended well in an earlier run
--- and does not come after it, and changed variables (null: the same; members that are left out
--- stay; without: names of those that go). Returns its id. Errors: P0002, 22023 from_key names no
--- template, variables.<path>, 55000 what comes before it has not ended well or may have gone, or
--- the workflow is not active, 23505, 42501.
+-- Starts a new run at the template from_key, and returns its id. It reuses the results of the
+-- earlier run's successful templates that do not come after from_key. variables is merged into the
+-- earlier run's variables, and without names those to remove.
+-- Errors: P0002, 22023 an unknown from_key or variables.<path>, 55000 a predecessor did not
+-- succeed, its results may have been deleted, or the workflow is not active, 23505, 42501.
 drop function if exists devart.fork_run(uuid, text, jsonb, text);
 create or replace function devart.fork_run(
     run_id uuid, from_key text, variables jsonb default null, idempotency_key text default null,
@@ -72,7 +72,8 @@ begin
         fork_run.idempotency_key, devart.my_id(),
         jsonb_build_object('forked_from', v_from.id, 'from_key', fork_run.from_key,
                            'trust', v_from.trust, 'repository', v_from.repository)
-            -- Only if it has one: by all of this a key's earlier request is known.
+            -- Omit a null priority: this object is part of the digest that an idempotency key
+            -- compares.
             || jsonb_strip_nulls(jsonb_build_object('priority', v_from.priority)));
     v_run := v_started.run;
     if not v_started.is_new then
@@ -93,9 +94,9 @@ begin
 end
 $$;
 
--- Locks a run and those whose results it reads, by id, for who is about to fork it or to open it
--- again: nobody deletes these results meanwhile (tasks_before_delete_from_run). They are written,
--- too: who sees the past could not know otherwise, and fails with 40001.
+-- Locks a run and the runs whose results it reads, in id order, before a fork or a retry. This
+-- keeps those results from being deleted (tasks_before_delete_from_run). It also updates the rows,
+-- so that a deleting transaction with an older snapshot fails with 40001.
 create or replace function devart_private.hold_results(p_run_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -111,8 +112,8 @@ begin
 end
 $$;
 
--- The open run, of a task's own and its forks, whose tasks may read its result; null when there is
--- none.
+-- Returns an unfinished run that may read the task's result, either its own or a fork of it. Null
+-- if there is none.
 create or replace function devart_private.reader_of_task(p_task devart.tasks)
 returns uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp
@@ -137,8 +138,8 @@ begin
 end
 $$;
 
--- Locks the ended runs of tasks that are about to be deleted, by id as hold_results: one after the
--- other, the trigger below would lock them in the order of the tasks.
+-- Locks the ended runs of tasks that are about to be deleted, in id order like hold_results. The
+-- trigger below would otherwise lock them one by one in the order of the tasks.
 create or replace function devart_private.keep_runs_ended(p_task_ids uuid[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp
@@ -152,7 +153,7 @@ begin
 end
 $$;
 
--- The result of a task is there for as long as others of its run, or of a fork, may read it.
+-- Refuses to delete a task whose result its run, or a fork of that run, may still read.
 -- Errors: 55000.
 create or replace function devart_private.tasks_before_delete_from_run()
 returns trigger language plpgsql security definer
@@ -161,7 +162,7 @@ declare
     v_reader uuid := devart_private.reader_of_task(old);
 begin
     if v_reader is null then
-        -- Whoever just lets a run read it has this one locked (hold_results).
+        -- Wait for a concurrent fork or retry, which has locked this run (hold_results).
         perform r.id from devart.workflow_runs r where r.id = old.workflow_run_id for share;
         v_reader := devart_private.reader_of_task(old);
     end if;

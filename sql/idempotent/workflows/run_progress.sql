@@ -1,19 +1,19 @@
--- How a run goes on. Each of its templates is a node (devart.run_nodes), which counts how many
--- others it still waits for; its tasks are made in the transaction that ends the last of these.
--- Who completes a task never locks the run's own row (p_spares_run): where the run ends by that,
--- maintain() writes it (due_run_ends.sql).
+-- Advances runs. Each template of a run is a node (devart.run_nodes) that counts its unfinished
+-- predecessors. Its tasks are created in the transaction that ends the last of them. Completing a
+-- task never locks the run's own row (p_spares_run). If that ends the run, maintain() updates it
+-- (due_run_ends.sql).
 --
--- Nodes are numbered in an order in which each comes after those that it depends on. Whoever ends
--- one goes on to those after it in that order, so nobody waits in a circle. Lock order: task,
--- slots, nodes by position, run; then what a task locks (ARCHITECTURE.md).
+-- Nodes are numbered in topological order and processed in that order, which prevents deadlocks.
+-- Lock order: task, slots, nodes by position, run; then the rows that a task locks
+-- (ARCHITECTURE.md).
 --
--- No run, whatever it is like, may cost those their change who end a task or the run: should what
--- follows take longer than their statement may, as tens of thousands of tasks do, the rest is left
--- in rows to maintain(), which goes on in portions (devart_private.due_runs, ended_work).
+-- No run, however large, may cause the statement that ends a task or the run to time out. If the
+-- follow-up work takes too long, as with tens of thousands of tasks, the rest is recorded for
+-- maintain(), which continues in batches (devart_private.due_runs, ended_work).
 
--- Until when this statement does what follows from its change; what is left then is maintain()'s.
--- All 2,000 templates that a workflow may have take a second or two. Who waits for this statement
--- has as much time left.
+-- Returns the deadline for this statement's follow-up work, after which the rest is left to
+-- maintain(). The maximum of 2,000 templates takes a second or two. Using at most half of
+-- statement_timeout leaves the other half to a statement that waits for this one.
 create or replace function devart_private.leaves_off_at()
 returns timestamptz language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -29,9 +29,9 @@ drop function if exists
     devart_private.leave_to_maintain(uuid, int[], int[]),
     devart_private.complete_run(uuid, int);
 
--- What follows when a node has come to an end: ends (those after it go on), cascades (those after
--- it are skipped), over (the run has ended) or compensates. p_outcome: done, unmet, failed or
--- cascaded.
+-- Ends a node with p_outcome: done, unmet, failed or cascaded. Returns the effect: ends (its
+-- successors continue), cascades (its successors are skipped), over (the run fails) or compensates
+-- (its compensation starts).
 create or replace function devart_private.end_node(
     p_run devart.workflow_runs, p_template devart.task_templates, p_outcome text, p_reason text,
     p_spares_run boolean
@@ -78,8 +78,8 @@ begin
 end
 $$;
 
--- What follows for a node when all before it has ended; as end_node, or waits, or later. A
--- failure of the run is due then, and not yet written.
+-- Starts a node whose predecessors have all ended. Returns an effect of end_node, or waits or later
+-- as in make_tasks. A failure of the run is only queued in due_runs.
 create or replace function devart_private.begin_node(
     p_run devart.workflow_runs, p_template devart.task_templates, p_is_cascaded boolean
 )
@@ -109,7 +109,7 @@ begin
 end
 $$;
 
--- The positions that come next after an effect of end_node.
+-- Returns the positions of the nodes to advance after an effect of end_node.
 create or replace function devart_private.due_after(
     p_template devart.task_templates, p_effect text
 )
@@ -133,8 +133,8 @@ set search_path = pg_catalog, pg_temp as $$
     select hashtextextended('devart compensation ' || p_run_id::text, 0)
 $$;
 
--- Sees to it that whoever fails the run at this moment sees what has begun to compensate: fail_run
--- needs both of these locks. They come after all nodes.
+-- Ensures that a concurrent fail_run sees a compensation that has just started: fail_run needs both
+-- of these locks. In the lock order they come after all nodes.
 create or replace function devart_private.show_compensation(p_run_id uuid, p_spares_run boolean)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -147,8 +147,9 @@ begin
 end
 $$;
 
--- Takes the first of these, for who has the run locked; false when somebody is beginning to
--- compensate. Only of a workflow that can: Postgres has room for some thousands of such locks.
+-- Tries to take the compensation lock for a caller that has locked the run. Returns false if
+-- another transaction is starting a compensation. Workflows without compensation skip it, since
+-- Postgres has room for only a few thousand such locks.
 create or replace function devart_private.try_lock_compensation(p_run_id uuid)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -165,9 +166,9 @@ begin
 end
 $$;
 
--- Goes on with a run, if it is open. p_due: positions for which something that they waited for has
--- ended, once for each; p_cascading: those of them that are skipped for it. In a loop and not by
--- recursion, so that a long chain of skipped templates ends. What is not done at p_until is left to
+-- Advances an unfinished run. p_due has a node's position once for each of its predecessors that
+-- has ended, and p_cascading has the positions that must be skipped as a result. It loops instead
+-- of recursing, to handle a long chain of skipped templates. Work remaining at p_until is left to
 -- maintain().
 create or replace function devart_private.advance_run(
     p_run devart.workflow_runs, p_due int[], p_cascading int[] default '{}',
@@ -179,7 +180,7 @@ set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off se
 set max_parallel_workers_per_gather = 0 as $$
 declare
     v_until timestamptz := coalesce(p_until, devart_private.leaves_off_at());
-    -- In order; those before v_next are through.
+    -- Sorted. The entries before v_next have been processed.
     v_due int[] := array(select u from unnest(p_due) u order by u);
     v_next int := 1;
     v_cascading int[] := p_cascading;
@@ -220,7 +221,7 @@ begin
         continue when not found or v_node.open_predecessors > 0;
         if v_node.template_id is null then
             continue when v_is_failing;
-            -- Who fails or cancels a task waits for nobody, either.
+            -- Failing or cancelling a task does not wait for the run's lock either.
             if (case when p_spares_run then true
                      else not devart_private.end_if_due(p_run.id) end) then
                 insert into devart_private.due_runs (run_id) values (p_run.id);
@@ -231,7 +232,7 @@ begin
         continue when v_is_failing and not v_template.compensates;
         v_effect := devart_private.begin_node(p_run, v_template, v_node.is_cascaded);
         if v_effect = 'over' then
-            -- What is due to compensate is made all the same.
+            -- Continue, because pending compensation tasks must still be created.
             v_is_failing := true;
             v_has_failed := true;
         elsif v_effect = 'later' then
@@ -256,8 +257,8 @@ begin
 end
 $$;
 
--- Counts what these positions no longer wait for, as advance_run does, and makes nothing: those
--- that wait for nothing more are due.
+-- Decrements the predecessor counts of these positions like advance_run, but creates no tasks.
+-- maintain() starts the nodes that reach zero.
 create or replace function devart_private.leave_to_maintain(
     p_run_id uuid, p_due int[], p_cascading int[], p_spares_run boolean
 )
@@ -282,7 +283,7 @@ begin
 end
 $$;
 
--- Goes on with what was left of these runs (rows of due_runs), for two seconds.
+-- Continues the deferred work of these due_runs rows for up to two seconds.
 create or replace function devart_private.advance_due_runs(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -295,14 +296,14 @@ declare
     v_due int[];
     v_count int := 0;
 begin
-    -- Of runs that were deleted meanwhile.
+    -- Discard the rows of deleted runs.
     delete from devart_private.due_runs d
     where d.id = any (p_ids)
       and not exists (select from devart.workflow_runs r where r.id = d.run_id);
     for v_run in
         select r.* from devart.workflow_runs r
         where r.id in (select d.run_id from devart_private.due_runs d where d.id = any (p_ids))
-        -- Whose turn was longest ago: one that is never through takes no time from others.
+        -- Longest waiting first, so that a run that always has more work cannot starve the others.
         order by (
             select d.id from devart_private.due_runs d where d.run_id = r.id order by d.id limit 1)
     loop
@@ -319,7 +320,7 @@ begin
             returning d.takes_up
         )
         select coalesce(bool_or(t.takes_up), false) into v_takes_up from taken t;
-        -- People may have retried it since the loop began, and these rows be of that.
+        -- Reread the run: it may have been retried since the loop began, which adds such rows.
         select r.* into v_run from devart.workflow_runs r
         where r.id = v_run.id and r.status in ('RUNNING', 'PAUSED');
         continue when not found;
@@ -332,12 +333,12 @@ begin
             select n.position from devart.run_nodes n
             where n.run_id = v_run.id and n.status = 'BLOCKED' and n.open_predecessors = 0
             order by n.position for no key update skip locked);
-        -- As if the last that each waited for had just ended.
+        -- Proceed as if the last predecessor of each had just ended.
         update devart.run_nodes n set open_predecessors = 1
         where n.run_id = v_run.id and n.position = any (v_due);
         perform devart_private.advance_run(v_run, v_due, '{}', v_until);
         v_count := v_count + cardinality(v_due);
-        -- Those that somebody had locked.
+        -- Queue the run again for the nodes that were locked.
         insert into devart_private.due_runs (run_id)
         select v_run.id
         where exists (
@@ -367,8 +368,8 @@ begin
 end
 $$;
 
--- Counts a task of a fan-out that ends (p_open -1), or runs once more (1). Gives by how much the
--- open parts of its node change; null when it has none that are counted apart.
+-- Updates the slot of a fan-out task that ends (p_open -1) or is retried (1). Returns the change to
+-- its node's open_parts, which is p_open if the node has no slots.
 create or replace function devart_private.count_in_slot(
     p_run_id uuid, p_position int, p_item_index int, p_open int
 )
@@ -389,10 +390,10 @@ begin
 end
 $$;
 
--- Called by the history (pg_devart/src/tasks/history.rs) for each task of a run that ends, and for
--- one that had ended and runs once more (p_ends false). p_went_well: whether it is, or was, DONE or
--- SKIPPED. p_waits_for_nothing, p_task_id: whether it has had its turn, so that another one may go
--- in its place. The common case of a large fan-out locks one slot.
+-- Called by the extension (pg_devart/src/tasks/runs.rs) when a task of a run ends, or when an ended
+-- one is retried (p_ends false). p_went_well is whether it is, or was, DONE or SKIPPED.
+-- p_waits_for_nothing and p_task_id determine whether it held a turn that can pass to another task.
+-- In a large fan-out, the common case locks only one slot.
 create or replace function devart_private.task_of_run_changed(
     p_run_id uuid, p_template_id uuid, p_item_index int, p_ends boolean, p_went_well boolean,
     p_error text, p_waits_for_nothing boolean, p_task_id uuid default null
@@ -416,12 +417,12 @@ begin
     end if;
     select t.* into v_template from devart.task_templates t where t.id = p_template_id;
     if v_run.reason is not null and not v_template.compensates then
-        -- The run has failed, and only waits for what compensates.
+        -- The run has failed and is only waiting for its compensation.
         return;
     end if;
     if p_item_index is not null and v_template.max_parallel is null then
-        -- Whoever has ended the node cancels what is left of it, and must not wait for the slots of
-        -- those who wait for the node.
+        -- The transaction that ended the node cancels its remaining tasks. It must not wait for a
+        -- slot whose holder is waiting for the node.
         if not exists (
             select from devart.run_nodes n
             where n.run_id = p_run_id and n.position = v_template.position
@@ -457,12 +458,12 @@ begin
         elsif p_waits_for_nothing or not devart_private.waits_for_turn(p_task_id, (
             select t.open_dependencies from devart.tasks t where t.id = p_task_id)) then
             if not p_went_well then
-                -- Somebody may retry it: then it gets in line.
+                -- If the task is retried, it must wait for a new turn.
                 perform devart_private.give_turn_back(p_task_id);
             end if;
             perform devart_private.release_next(v_node);
         elsif p_task_id is null then
-            -- It is deleted, and nobody knows any more whether it had a turn.
+            -- The task has been deleted, so it is unknown whether it held a turn.
             insert into devart_private.due_runs (run_id) values (p_run_id);
         end if;
         return;
@@ -488,7 +489,7 @@ begin
 end
 $$;
 
--- A task of a run that is deleted before it ended was lost.
+-- Counts a task of a run that is deleted before it ends as failed.
 create or replace function devart_private.tasks_after_delete_from_run()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -506,8 +507,8 @@ create or replace trigger tasks_after_delete_from_run after delete on devart.tas
         and old.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED'))
     execute function devart_private.tasks_after_delete_from_run();
 
--- Locks what the end of these tasks will change of their runs, in order: two batches of
--- complete_tasks do not wait for each other in a circle.
+-- Locks the slots and nodes that ending these tasks will change, in order, so that two batches of
+-- complete_tasks cannot deadlock.
 create or replace function devart_private.lock_runs_to_complete(p_task_ids uuid[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp

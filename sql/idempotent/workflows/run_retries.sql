@@ -1,10 +1,10 @@
--- Retries: a run that failed or was cancelled goes on, with what had succeeded.
+-- Retries a failed or cancelled run, keeping the work that succeeded.
 
 drop function if exists devart_private.go_on_from_nodes(devart.workflow_runs);
 
--- Counts again what each open node waits for, and lets those go that wait for nothing. For a run of
--- which some nodes have ended by something else than their tasks: a retry, a fork. p_until: as that
--- of advance_run.
+-- Recounts the unfinished predecessors of each blocked node, and starts the nodes that have none.
+-- Used after a retry or a fork, which set the status of nodes directly. p_until is as for
+-- advance_run.
 create or replace function devart_private.go_on_from_nodes(
     p_run devart.workflow_runs, p_until timestamptz default null
 )
@@ -40,7 +40,7 @@ begin
 end
 $$;
 
--- The nodes of a run that begin once more when it is retried.
+-- Returns the nodes that restart when a run is retried.
 create or replace function devart_private.nodes_to_retry(p_run_id uuid)
 returns setof devart.run_nodes language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -52,9 +52,9 @@ set search_path = pg_catalog, pg_temp as $$
     order by n.position
 $$;
 
--- What goes when a node begins once more, since it is planned again: what compensates, and what
--- never was a task, as its template made no sense: it ended as it was made (note_in_run). Null: the
--- node's tasks stay, and run again.
+-- Returns the tasks to delete because a retry plans the node again: compensation tasks, and
+-- placeholders for a template that could not be rendered (note_in_run). Null means that the node
+-- keeps its tasks and reruns them.
 create or replace function devart_private.tasks_planned_anew(p_node devart.run_nodes)
 returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp
@@ -76,8 +76,8 @@ begin
 end
 $$;
 
--- Has a node begin once more: then its tasks that did not end well run again (take_up_tasks), as
--- people have edited them, or others are planned.
+-- Resets a node for a retry. It then either reruns its unsuccessful tasks with any edits that users
+-- made (take_up_tasks), or plans new ones.
 create or replace function devart_private.retry_node(p_node devart.run_nodes)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -98,9 +98,9 @@ begin
 end
 $$;
 
--- Lets the tasks of a node run again that did not end well, and counts again what is open. Gives
--- waits, done (nothing was left), or later: somebody has one of them locked, who may have seen the
--- run ended and tell it nothing.
+-- Requeues a node's unsuccessful tasks and recounts its open ones. Returns waits, done (none were
+-- left) or later. later means that one is locked by a transaction that may have seen the run as
+-- ended, and so would not update the node.
 create or replace function devart_private.take_up_tasks(
     p_node devart.run_nodes, p_template devart.task_templates
 )
@@ -123,11 +123,12 @@ begin
     if v_open <> cardinality(v_locked) then
         return 'later';
     end if;
-    -- While the node is not in progress yet: its tasks tell it nothing, and are counted here.
+    -- Do this before the node is IN_PROGRESS, so that the tasks do not update it. They are counted
+    -- below.
     update devart.tasks t
     set status = 'TODO', retry_count = 0, rescue_count = 0, run_at = null, finished_at = null,
         agent_id = null, lease_token = null,
-        -- Those that people must approve first get their turn after that.
+        -- Tasks that need approval get their turn after it.
         open_dependencies = case when p_template.max_parallel is null then t.open_dependencies
             else (p_template.needs_approval or o.place > p_template.max_parallel)::int + o.depends
             end
@@ -154,19 +155,19 @@ begin
         open_parts = coalesce(nullif((
             select count(*) from devart_private.run_slots s
             where s.run_id = p_node.run_id and s.position = p_node.position), 0), v_open),
-        -- Whose turn comes next is looked for from the first on.
+        -- Search for the next turn from the first task.
         released_to = null, overruns = 0
     where n.run_id = p_node.run_id and n.position = p_node.position;
-    -- Some may wait for something else, and need none of the turns that were given here.
+    -- Some tasks may be waiting for something else and not need the turns assigned here.
     insert into devart_private.due_runs (run_id)
     select p_node.run_id where p_template.max_parallel is not null and v_open > 0;
     return case when v_open = 0 then 'done' else 'waits' end;
 end
 $$;
 
--- Notes what has failed below tasks of a run that are about to run once more: they would hear about
--- the same failures again. And what was cancelled below the run along with something that it
--- depended on, such as a task of the run itself.
+-- Records the descendants that a retry must requeue: the failed ones below tasks that will rerun,
+-- which would otherwise see the same failures again, and those that were cancelled because a
+-- dependency was, such as a task of the run itself.
 create or replace function devart_private.note_ended_below(p_run_id uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp
@@ -185,15 +186,15 @@ set max_parallel_workers_per_gather = 0 as $$
         when 'FAILED' then w.runs_again
         when 'CANCELLED' then exists (
             select from devart.task_dependencies d join devart.tasks p on p.id = d.depends_on
-            -- (What somebody had cancelled before stays so.)
+            -- A task that was cancelled before its dependency stays cancelled.
             where d.task_id = t.id and p.status = 'CANCELLED' and p.finished_at <= t.finished_at)
     end
     on conflict do nothing
 $$;
 drop function if exists devart_private.note_failed_below(uuid);
 
--- What was noted below a run and cannot go on yet: it depends, directly or not, on a task that is
--- CANCELLED and was not noted, such as one of the run itself.
+-- Returns the tasks in ended_below that cannot be requeued yet. They depend, directly or not, on a
+-- CANCELLED task that is not in ended_below, such as a task of the run itself.
 create or replace function devart_private.hindered_below(p_run_id uuid)
 returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -219,9 +220,9 @@ begin
 end
 $$;
 
--- Lets the tasks go on that were cancelled below those of a run since it had ended
--- (cancel_portion), or had failed, a thousand at a time, until p_until. Whether that was all that
--- can go on. What somebody has locked is being retried or deleted by itself.
+-- Requeues the descendants that failed or were cancelled with the run (cancel_portion), in batches
+-- of 1000 until p_until. Returns whether it requeued all that it could. Locked tasks are skipped,
+-- since they are being retried or deleted individually.
 create or replace function devart_private.take_up_below(p_run_id uuid, p_until timestamptz)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp
@@ -232,7 +233,7 @@ declare
     v_task_ids uuid[];
 begin
     loop
-        -- The oldest first: nothing goes on before what it depends on.
+        -- Oldest first, so that no task is requeued before its dependencies.
         v_task_ids := array(
             select b.task_id from devart_private.ended_below b
             where b.run_id = p_run_id and b.task_id <> all (v_hindered)
@@ -257,8 +258,8 @@ begin
 end
 $$;
 
--- The same when the run's own tasks go on, and with them what depended on these. maintain() looks
--- again for as long as more of the run is due.
+-- Calls take_up_below again after the run's own tasks are requeued, for the descendants that depend
+-- on them. maintain() repeats this while the run has pending work.
 create or replace function devart_private.take_up_rest_below(p_run_id uuid, p_until timestamptz)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -272,10 +273,10 @@ begin
 end
 $$;
 
--- Goes on with a run that failed or was cancelled: what has succeeded stays and costs nothing
--- again, the rest runs once more with all its retries, also what agents had made below it. As at
--- its start, what takes too long is left to maintain().
--- Errors: P0002, 55000 it has not failed, or its results may have gone, 42501.
+-- Retries a failed or cancelled run. Successful tasks are kept and cost nothing more. The others
+-- run again with their retry counts reset, including the child tasks that agents created. As at the
+-- start of a run, work that takes too long is left to maintain().
+-- Errors: P0002, 55000 it is not failed or cancelled, or its results may have been deleted, 42501.
 create or replace function devart.retry_run(run_id uuid)
 returns devart.workflow_runs language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -286,12 +287,13 @@ begin
     perform devart_private.require_run_manager(retry_run.run_id);
     perform devart_private.require_active_project(r.project_id)
     from devart.workflow_runs r where r.id = retry_run.run_id;
-    -- First of all: maintain(), which may be cancelling what is left of the run, waits for nobody.
+    -- Do this first. It cannot deadlock: maintain() may be cancelling the run's tasks, but waits
+    -- for no locks.
     delete from devart_private.ended_work w
     where w.run_id = retry_run.run_id and w.template_id = '00000000-0000-0000-0000-000000000000'
       and exists (select from devart.workflow_runs r
                   where r.id = w.run_id and r.status in ('FAILED', 'CANCELLED'));
-    -- Tasks before nodes (ARCHITECTURE.md): retry_node deletes these.
+    -- Lock tasks before nodes (ARCHITECTURE.md). retry_node deletes these tasks.
     perform devart_private.lock_with_dependents(array(
         select unnest(devart_private.tasks_planned_anew(n))
         from devart_private.nodes_to_retry(retry_run.run_id) n), true);
@@ -302,7 +304,7 @@ begin
     perform devart_private.refuse_forgotten_run(retry_run.run_id);
     perform devart_private.take_due_failures(retry_run.run_id);
     perform devart_private.retry_node(n) from devart_private.nodes_to_retry(retry_run.run_id) n;
-    -- Its last task may have ended while somebody cancelled it: then only its end is left.
+    -- The last task may have ended during the cancellation. Then only the end node is left.
     update devart.run_nodes n set status = 'BLOCKED'
     where n.run_id = retry_run.run_id and n.template_id is null;
     delete from devart_private.ended_work w
@@ -320,11 +322,12 @@ begin
                       from devart.workflows w where w.id = r.workflow_id)
     where r.id = retry_run.run_id
     returning r.* into v_run;
-    -- What it asks people from now on is this caller's matter, too (approvals/approval_deciders.sql).
+    -- The caller counts as a requester of the run's later approvals
+    -- (approvals/approval_deciders.sql).
     insert into devart_private.task_editors (task_id, editor)
     select v_run.id, devart.my_id() where devart.my_id() is not null
     on conflict (task_id, editor) do update set edited_at = excluded.edited_at;
-    -- Before the tasks that read of them.
+    -- Requeue descendants before the tasks that read their results.
     perform devart_private.note_ended_below(v_run.id);
     if not devart_private.take_up_below(v_run.id, v_until) then
         v_until := '-infinity';
@@ -336,7 +339,7 @@ begin
 end
 $$;
 
--- Refuses another life for a task of a run that has gone on without it. Errors: 55000.
+-- Refuses to retry a task whose run has continued or ended without it. Errors: 55000.
 create or replace function devart_private.refuse_without_run(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -351,7 +354,7 @@ begin
     join devart.run_nodes n on n.run_id = r.id and n.position = k.position
     where t.id = p_task_id
       and (n.status <> 'IN_PROGRESS' or r.status not in ('RUNNING', 'PAUSED')
-           -- It ends as soon as what compensates has.
+           -- The run has failed, and ends when its compensation finishes.
            or r.reason is not null and not k.compensates);
     if found then
         perform devart_private.refuse_argument(

@@ -1,13 +1,14 @@
--- The tasks that a run makes of a template: what the template may read, what becomes of it, and the
--- node that counts them (run_progress.sql).
+-- Creates a run's tasks from a template: builds the context that the template may read, inserts the
+-- tasks, and initializes the node that counts them (run_progress.sql).
 --
--- Planned once and for single look-ups, as tasks/dependencies.sql: a plan that was made for a small
--- run must not read a large one row by row. So it is with all that runs do.
+-- As in tasks/dependencies.sql, queries are planned once and forced to use index lookups, so that a
+-- plan made for a small run does not scan a large one. This applies to all functions for runs.
 --
--- What each task that ends calls is PL/pgSQL, which a session plans once: a function in SQL that
--- pins its path is parsed and planned again in each transaction, for more than its work costs.
+-- Functions called for every finishing task are PL/pgSQL, which a session plans once. A SQL
+-- function that pins its path is parsed and planned again in each transaction, which costs more
+-- than its work.
 
--- The tasks of a node. They lie together, since they were made one after the other.
+-- Returns the tasks of a node. They form a range of ids, since they were created consecutively.
 create or replace function devart_private.tasks_of_node(p_node devart.run_nodes)
 returns setof devart.tasks language sql stable
 set search_path = pg_catalog, pg_temp
@@ -18,8 +19,8 @@ set max_parallel_workers_per_gather = 0 as $$
         and p_node.last_task_id and t.template_id = p_node.template_id
 $$;
 
--- What a node has come to, as its templates' expressions see it: status, result and, of a fan-out,
--- items, in the order of its list. What was not done has no result.
+-- Returns a node's outcome as template expressions see it: status, result and, for a fan-out, items
+-- in list order. Only DONE tasks have a result.
 create or replace function devart_private.outcome_of_node(p_node devart.run_nodes)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_hashjoin = on as $$
@@ -39,14 +40,14 @@ begin
         return coalesce(v_outcome, jsonb_build_object(
             'status', p_node.status, 'items', null, 'result', null));
     end if;
-    -- Asked first, since all of them together are held in memory.
+    -- Check the size first, since all results are held in memory together.
     select sum(octet_length(t.result::text)) into v_bytes
     from devart_private.tasks_of_node(p_node) t;
     if v_bytes > 16777216 then
         raise exception 'the results of its tasks take more than 16 MiB together'
             using errcode = '54000';
     end if;
-    -- Each at its place, also beside one that was deleted.
+    -- Each item keeps its index, even if another item's task was deleted.
     select jsonb_build_object(
         'status', p_node.status,
         'result', coalesce(jsonb_agg(
@@ -62,8 +63,8 @@ begin
 end
 $$;
 
--- What a template may read, and whether any of it comes from outside, and from which repository
--- (null: several).
+-- Returns the context that a template may read, whether any of it is untrusted, and the repository
+-- that the untrusted input came from (null if there are several).
 create or replace function devart_private.context_of_template(
     p_run devart.workflow_runs, p_template devart.task_templates,
     out context jsonb, out trust devart.task_trust, out repository text
@@ -105,7 +106,7 @@ begin
 end
 $$;
 
--- A task that nobody works on, so that people see what became of the template, and why.
+-- Inserts an already finished placeholder task, which shows users a template's outcome and reason.
 create or replace function devart_private.note_in_run(
     p_run devart.workflow_runs, p_template devart.task_templates, p_status devart.task_status,
     p_reason text
@@ -128,7 +129,7 @@ begin
 end
 $$;
 
--- How many tasks a fan-out has before its open tasks are counted in several rows, and in how many.
+-- Returns the number of slot rows that count a large fan-out's open tasks, or null for a small one.
 create or replace function devart_private.run_slot_count(p_items int)
 returns int language plpgsql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
@@ -137,7 +138,8 @@ begin
 end
 $$;
 
--- Begins to count the open tasks of a node: gives in how many parts.
+-- Sets up the counting of a node's open tasks. Returns the number of slots, or of tasks if the node
+-- has no slots.
 create or replace function devart_private.open_parts(
     p_run_id uuid, p_template devart.task_templates, p_tasks int
 )
@@ -146,7 +148,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_slots int := devart_private.run_slot_count(p_tasks);
 begin
-    -- With max_parallel each task that ends needs the node all the same.
+    -- With max_parallel, slots would not help: each finishing task locks the node anyway.
     if v_slots is null or p_template.max_parallel is not null then
         return p_tasks;
     end if;
@@ -181,9 +183,9 @@ begin
 end
 $$;
 
--- Makes the tasks of a template whose turn has come; in a run that is retried it may have some.
--- What became of it: waits (there are tasks), done (an empty list), later (somebody has some of
--- them locked), unmet or failed, with the reason.
+-- Creates the tasks of a template that is ready, or requeues its existing ones in a retried run.
+-- outcome is waits (there are tasks), done (the list was empty), later (some tasks are locked), or
+-- unmet or failed with a reason.
 create or replace function devart_private.make_tasks(
     p_run devart.workflow_runs, p_template devart.task_templates,
     out outcome text, out reason text
@@ -196,7 +198,7 @@ declare
     v_node devart.run_nodes;
     v_from record;
     v_made uuid[];
-    -- So many of a fan-out have their turn now: none that waits for people first.
+    -- The number of a fan-out's tasks that get a turn immediately: none if they need approval.
     v_turns int := case when p_template.max_parallel is null then null
                         when p_template.needs_approval then 0
                         else p_template.max_parallel end;
@@ -218,14 +220,14 @@ begin
             project_id, concurrency_key, concurrency_limit)
         select
             p.title, p.description, p.payload, p.item_index,
-            -- Until one of those before it ends (release_next).
+            -- Blocked until an earlier task passes on its turn (release_next).
             case when p.item_index >= v_turns then 'BLOCKED' end::devart.task_status,
             coalesce((p.item_index >= v_turns)::int, 0),
             coalesce(p_template.priority, p_run.priority), p_template.service_id,
             p_template.required_capabilities, p_template.max_retries,
             p_template.estimated_cost_usd, p_template.needs_approval, p_template.timeout_seconds,
             p_run.id, p_template.id,
-            -- Not the agent that ends the task before it, whose matter this is not.
+            -- The creator is the run's starter, not the agent that finished the previous task.
             coalesce(p_run.started_by, p_run.id), v_from.trust, v_from.repository, p_run.project_id,
             case when p_template.concurrency_key is not null then (
                 select devart_private.render_concurrency_keys(p_template, v_from.context)
@@ -248,16 +250,16 @@ begin
         failed_items = 0, released_to = v_made[v_turns],
         open_parts = devart_private.open_parts(p_run.id, p_template, cardinality(v_made))
     where n.run_id = p_run.id and n.position = p_template.position;
-    -- People are asked from now on.
+    -- The run starts waiting for approval, which its check run must show.
     if p_template.needs_approval then
         perform devart_private.look_at_check_of_run(p_run.id);
     end if;
 end
 $$;
 
--- The same, but what cannot be made fails for itself: an error here would be one of whoever ended
--- the task before it, and that task would never end. later: the time was over before the tasks were
--- made; the third time that is a failure.
+-- Calls make_tasks and turns a non-transient error into the outcome failed. Raising it would abort
+-- the transaction that ends the previous task, which could then never end. A statement timeout
+-- returns later, and failed the third time.
 create or replace function devart_private.try_make_tasks(
     p_run devart.workflow_runs, p_template devart.task_templates,
     out outcome text, out reason text

@@ -1,4 +1,4 @@
--- How long a run may take, without the time in which it stood still or people were asked.
+-- Run timeouts. Time spent paused, stopped or waiting for approval does not count.
 
 -- A run is PAUSED while there is a stop for it (tasks/stops.sql). That time does not count for its
 -- timeout.
@@ -25,9 +25,9 @@ create or replace trigger stops_after_delete_for_run after delete on devart.stop
     for each row when (old.scope = 'run')
     execute function devart_private.stops_after_change_of_run();
 
--- For how long the run has not been working since it began or was retried: it was paused,
--- everything was stopped, or people were asked about its tasks, or those that agents made below
--- them. What was so at the same time counts once.
+-- Returns the time since the run started or was retried during which it was paused, all work was
+-- stopped, or one of its tasks or their descendants awaited approval. Overlapping periods count
+-- once.
 create or replace function devart_private.time_off(p_run devart.workflow_runs)
 returns interval language sql stable
 set search_path = pg_catalog, pg_temp
@@ -54,7 +54,7 @@ set max_parallel_workers_per_gather = 0 as $$
     ) u
 $$;
 
--- Fails these runs, or gives them the time in which they did not work.
+-- Fails these runs if they have timed out, or else extends their deadline by their time_off.
 create or replace function devart_private.time_out_runs(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -84,7 +84,7 @@ begin
 end
 $$;
 
--- None while everything is stopped: that time is given to them afterwards.
+-- Skips runs while all work is stopped. That time is credited to them afterwards.
 create or replace function devart_private.end_overdue_runs(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$

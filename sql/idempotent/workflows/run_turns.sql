@@ -1,11 +1,11 @@
--- Turns: of the tasks that a template has made for a list, so many are to be had at once
--- (max_parallel). One that waits for people, that its agent left until something happens, or that
--- failed and is tried again later, has none: others go meanwhile, and then it gets in line again.
--- One that waits for money keeps its turn: the others would ask people for the same.
+-- Enforces max_parallel for fan-outs. A task needs a "turn" to run, and a fan-out has max_parallel
+-- turns. A task that awaits approval, is suspended or waits for a retry releases its turn and
+-- queues for a new one afterwards. A task that waits for budget keeps its turn, since the other
+-- tasks would only request the same budget increase.
 --
--- That a task has no turn is counted among what it waits for (tasks.open_dependencies).
+-- The lack of a turn counts as one of the task's open dependencies (tasks.open_dependencies).
 
--- Those of them that are open and wait for no other: when one ends, the next comes (max_parallel).
+-- Returns the node's unfinished tasks that have a turn and no open dependencies.
 create or replace function devart_private.tasks_with_a_turn(p_node devart.run_nodes)
 returns setof devart.tasks language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -13,8 +13,8 @@ set search_path = pg_catalog, pg_temp as $$
     where t.open_dependencies = 0 and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
 $$;
 
--- Of a task that a workflow has made for an element of a list, and whose turn has not come
--- (max_parallel); null for any other.
+-- Returns the explanation for a fan-out task that is waiting for its turn (max_parallel), or null
+-- for any other task.
 create or replace function devart_private.why_not_its_turn(p_task devart.tasks)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -31,7 +31,7 @@ set search_path = pg_catalog, pg_temp as $$
       and not exists (select from devart.task_dependencies d where d.task_id = p_task.id)
 $$;
 
--- The templates of runs that have a task which others like it wait for (max_parallel).
+-- Returns the runs and templates with max_parallel in which some task holds a turn.
 create or replace function devart_private.templates_in_turn()
 returns table (run_id uuid, template_id uuid) language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -43,15 +43,15 @@ set search_path = pg_catalog, pg_temp as $$
       and exists (select from devart_private.tasks_with_a_turn(n))
 $$;
 
--- Whether a task of a fan-out waits for its turn (max_parallel): for more than the tasks that it
--- depends on.
+-- Whether a fan-out task is waiting for its turn: its open_dependencies exceeds its number of
+-- unfinished dependencies.
 create or replace function devart_private.waits_for_turn(p_task_id uuid, p_open_dependencies int)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp
 set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 begin
-    -- (No join, which may begin with all tasks.)
+    -- Avoid a join, whose plan might start by scanning all tasks.
     return p_open_dependencies > (
         select count(*) from devart.task_dependencies d
         where d.task_id = p_task_id and (
@@ -60,8 +60,8 @@ begin
 end
 $$;
 
--- 1 for a task of a fan-out that had no turn before it lost these dependencies; 0 for any other. Of
--- those that were deleted themselves the history knows how they stood.
+-- Returns 1 if a fan-out task had no turn before it lost these dependencies, else 0. The last
+-- status of a deleted dependency comes from the task history.
 create or replace function devart_private.turns_lacked(p_task_id uuid, p_lost uuid[])
 returns int language plpgsql stable
 set search_path = pg_catalog, pg_temp
@@ -85,10 +85,10 @@ begin
 end
 $$;
 
--- The first task of a fan-out that waits for its turn, and for nothing but that or other tasks.
--- p_locks: locks it, and passes over what somebody else has locked. With sorting off, since only
--- the indexes that go by a range of ids give that order: by statistics from before the fan-out, any
--- that has the status looks as good, and each task that ends would read all of them.
+-- Returns the first BLOCKED task of a fan-out that is waiting for its turn. With p_locks, locks it
+-- and skips locked tasks. enable_sort is off to force an index on the id range. With statistics
+-- from before the fan-out, an index on status looks as good, and each finishing task would then
+-- read all tasks.
 create or replace function devart_private.next_in_turn(p_node devart.run_nodes, p_locks boolean)
 returns uuid language plpgsql
 set search_path = pg_catalog, pg_temp
@@ -120,9 +120,10 @@ begin
 end
 $$;
 
--- Lets the next task of a fan-out go, as far as it depends on nothing else. Tasks are locked before
--- nodes, and the caller has the node: who has a task locked may be about to cancel it, and wait for
--- the caller. So one that is free goes before it; if none is, maintain() gives the turn.
+-- Gives a turn to the next task of a fan-out, and queues it unless it has other dependencies. The
+-- caller has locked the node, which comes after tasks in the lock order, so locked tasks are
+-- skipped: their holder may be cancelling them and waiting for the caller. If all are locked,
+-- maintain() assigns the turn.
 create or replace function devart_private.release_next(p_node devart.run_nodes)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -146,7 +147,7 @@ begin
 end
 $$;
 
--- A task gives its turn back. Returns whether it had one.
+-- Releases a task's turn. Returns whether it had one.
 create or replace function devart_private.give_turn_back(p_task_id uuid)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp
@@ -161,8 +162,8 @@ begin
 end
 $$;
 
--- Has maintain() look at the turns of a fan-out, of which this task has given its own back, or
--- waits for one again.
+-- Asks maintain() to reassign a fan-out's turns, after this task has released its turn or started
+-- waiting for one.
 create or replace function devart_private.look_at_turns(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp
@@ -179,10 +180,9 @@ begin
 end
 $$;
 
--- Lets the next of a fan-out go while an agent leaves this task until something happens, or until
--- its next attempt (pg_devart/src/tasks/runs.rs). What the agent waits for is locked already, and
--- nodes come before that: the turn is passed on at once only if nobody has the node, and else by
--- maintain().
+-- Passes a task's turn on while it is suspended or waits for its next attempt
+-- (pg_devart/src/tasks/runs.rs). The object that it waits for is already locked, and nodes come
+-- earlier in the lock order. So if the node is locked, maintain() passes the turn on instead.
 create or replace function devart_private.pass_turn_on(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp
@@ -208,8 +208,8 @@ begin
 end
 $$;
 
--- How many of the tasks that wait for their turn could have it. Most depend on nothing, which is
--- quickly seen.
+-- Returns the number of waiting tasks that could get a turn. Most tasks have no dependencies, which
+-- is checked first because it is cheap.
 create or replace function devart_private.turns_left(p_node devart.run_nodes)
 returns int language sql stable
 set search_path = pg_catalog, pg_temp
@@ -229,8 +229,9 @@ set max_parallel_workers_per_gather = 0 as $$
     ) o
 $$;
 
--- Gives the turns of a run that nobody has had: all that waited were locked (release_next), who had
--- it was deleted, or nobody was in line. What somebody has locked now comes with the next call.
+-- Assigns a run's unused turns. A turn is left unused if all waiting tasks were locked
+-- (release_next), its holder was deleted, or no task was waiting. Locked nodes are left to the next
+-- call.
 create or replace function devart_private.give_turns(p_run_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -245,7 +246,7 @@ declare
         order by n.position for no key update skip locked);
     v_position int;
 begin
-    -- Whoever is in line again may come before all others.
+    -- Reset the cursor, since a task that is waiting again may precede it.
     update devart.run_nodes n set released_to = null
     where n.run_id = p_run_id and n.position = any (v_locked);
     for v_position in

@@ -1,7 +1,6 @@
--- Runs of workflows: how people start and cancel them, and how they see them. How they go on by
--- themselves: run_progress.sql.
+-- Starts, cancels and lists workflow runs. run_progress.sql advances them.
 
--- The nodes of a new run: one for each template, and its end.
+-- Creates the nodes of a new run: one for each template, and an end node.
 create or replace function devart_private.begin_nodes(p_run devart.workflow_runs)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -19,8 +18,8 @@ begin
 end
 $$;
 
--- From its first run on a version stays as it is (keep_version_after_run), also for those who do
--- not see that run.
+-- A version is immutable after its first run (keep_version_after_run). Touching its row enforces
+-- that for transactions whose snapshot lacks the run.
 create or replace function devart_private.note_first_run(p_run devart.workflow_runs)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -35,10 +34,11 @@ begin
 end
 $$;
 
--- Starts a run in somebody's name; the same key from the same person gives the run that it started
--- the first time (is_new false), with which nothing is to be done. p_as: what else its row says
--- (forked_from, schedule_id, trust, repository, priority). Errors: P0002 no such workflow, 55000 it
--- is not active, 22023 variables.<path>, 23505 the key was used for another run.
+-- Creates a run on behalf of p_started_by. The same key from the same caller returns the existing
+-- run with is_new false, which must not be started again. p_as has further columns of the run
+-- (forked_from, schedule_id, trust, repository, priority, customer).
+-- Errors: P0002 no such workflow, 55000 it is not active, 22023 variables.<path>, 23505 the key was
+-- used for another run.
 create or replace function devart_private.start_run(
     p_workflow_id uuid, p_variables jsonb, p_idempotency_key text, p_started_by uuid,
     p_as jsonb default '{}', out run devart.workflow_runs, out is_new boolean
@@ -115,7 +115,7 @@ begin
 end
 $$;
 
--- Lets a run that was just started go on with all that depends on nothing.
+-- Starts the templates of a new run that have no dependencies.
 create or replace function devart_private.begin_run(p_run devart.workflow_runs)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -128,8 +128,8 @@ begin
 end
 $$;
 
--- Starts a run of a workflow: checks the variables, fills their defaults in and makes the first
--- tasks. The same idempotency_key from the same caller gives the first run. Returns its id.
+-- Starts a run of a workflow and returns its id. Validates the variables, fills in their defaults
+-- and creates the first tasks. The same idempotency_key from the same caller returns the first run.
 -- Errors: P0002, 55000 the workflow is not active, 22023 variables.<path>, 23505, 42501.
 drop function if exists devart.trigger_workflow(uuid, jsonb, text);
 create or replace function devart.trigger_workflow(
@@ -162,7 +162,7 @@ begin
 end
 $$;
 
--- How a run stands. Errors: P0002 no such run, or none that the caller may see.
+-- Returns a run's status. Errors: P0002 no such run, or none that the caller may see.
 create or replace function devart.check_workflow_completion(run_id uuid)
 returns devart.run_status language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -195,8 +195,8 @@ begin
 end
 $$;
 
--- The run, locked, for who manages tasks, if it is in one of the states. p_verb: what is to be done
--- to it. Errors: P0002, 55000, 42501.
+-- Locks and returns a run for a supervisor, if its status is in p_states. p_verb names the action
+-- in the error message. Errors: P0002, 55000, 42501.
 create or replace function devart_private.run_in_state(
     p_run_id uuid, p_states devart.run_status[], p_verb text
 )
@@ -219,7 +219,7 @@ begin
 end
 $$;
 
--- Ends a run and cancels what is open of it; who works on a task learns it with the next heartbeat.
+-- Cancels a run and its unfinished tasks. An agent learns of it at its next heartbeat.
 -- Errors: P0002, 55000 it has ended, 22023 reason is longer than 10,000 characters, 42501.
 create or replace function devart.cancel_run(run_id uuid, reason text default null)
 returns devart.workflow_runs language plpgsql security definer
@@ -238,8 +238,8 @@ begin
 end
 $$;
 
--- What the tasks of a run and all below them cost: own_usd, and total_usd with all below. Those of
--- the run first, each before its children. Rows that the caller may not see are left out.
+-- Returns the cost of each task of a run and of their descendants: own_usd, and total_usd including
+-- its descendants. Each task precedes its children. Rows that the caller may not see are omitted.
 create or replace function devart.run_costs(run_id uuid)
 returns table (task_id uuid, parent_task_id uuid, own_usd numeric, total_usd numeric)
 language sql stable
@@ -264,8 +264,9 @@ set search_path = pg_catalog, pg_temp as $$
     order by s.path
 $$;
 
--- Ids of the runs that the caller may see, newest first, through an index (tasks/task_lists.sql says
--- why by a function): at most max_rows (1 to 1000), of those before an id; null asks for any.
+-- Returns the ids of the runs that the caller may see, newest first: at most max_rows (1 to 1000)
+-- with ids below before. Null filters are ignored. It is a function so that it can use an index
+-- (see tasks/task_lists.sql).
 -- Errors: 22023 max_rows out of range.
 create or replace function devart.find_runs(
     status devart.run_status default null, workflow_id uuid default null,
@@ -307,8 +308,8 @@ begin
 end
 $$;
 
--- The templates of a run in their order: what became of each, when, and what its tasks and all
--- below them have cost so far. What had not ended when its run did is shown as CANCELLED.
+-- Returns a run's templates in order, with their status, times and cost including descendants. A
+-- template that was unfinished when the run ended is shown as CANCELLED.
 create or replace function devart.run_templates(run_id uuid)
 returns table (
     key text, "position" int, level int, depends_on text[], status devart.task_status, reason text,
@@ -331,7 +332,7 @@ set search_path = pg_catalog, pg_temp as $$
         case when n.status in ('BLOCKED', 'IN_PROGRESS') and r.status not in ('RUNNING', 'PAUSED')
             then 'CANCELLED' else n.status end::devart.task_status,
         n.reason, n.items,
-        -- Of another run, whose results a fork reuses: as many as there were.
+        -- A template whose results a fork reuses has no tasks here, so use its item count.
         coalesce(w.done, case when n.status = 'DONE' then coalesce(n.items, 1) end, 0),
         coalesce(w.failed, 0),
         coalesce(w.task_id, n.first_task_id), w.started_at,
@@ -342,7 +343,7 @@ set search_path = pg_catalog, pg_temp as $$
     join devart.task_templates t on t.id = n.template_id
     left join work w on w.template_id = n.template_id
     where n.run_id = run_templates.run_id
-      -- What only runs after a failure is nothing to wait for.
+      -- Hide compensation templates that have not started.
       and (n.status <> 'BLOCKED' or not t.compensates)
     order by t.position
 $$;

@@ -1,5 +1,5 @@
--- Schedules start workflows. Which minutes of a wall clock a cron expression names is decided by
--- devart_private.next_cron (pg_devart/core/src/cron.rs), and which moments these are by Postgres.
+-- Schedules, which start workflows. devart_private.next_cron (pg_devart/core/src/cron.rs) evaluates
+-- cron expressions in local time, and Postgres converts the results to timestamps.
 
 create or replace trigger schedules_audit after insert or delete on devart.schedules
     for each row execute function devart_private.audit();
@@ -10,8 +10,8 @@ create or replace trigger schedules_update_audit
     for each row when (old.* is distinct from new.*)
     execute function devart_private.audit();
 
--- The moment at which a clock on a wall shows this time. One that daylight saving leaves out counts
--- as the first moment after the gap; one that it repeats comes once.
+-- Converts a local time to a timestamp. A time that daylight saving skips becomes the first moment
+-- after the gap, and a repeated time maps to a single moment.
 create or replace function devart_private.moment_of(p_local timestamp, p_time_zone text)
 returns timestamptz language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -59,7 +59,7 @@ declare
     v_next timestamptz;
 begin
     if devart_private.cron_is_interval(p_cron) then
-        -- The next start if the offset from UTC stays as it is now.
+        -- The next start, assuming that the UTC offset does not change.
         v_local := devart_private.next_cron(p_cron, v_now);
         v_first_pass := ((p_after at time zone 'UTC') + (v_local - v_now)) at time zone 'UTC';
         if (v_first_pass at time zone v_zone) <> v_local then
@@ -67,7 +67,7 @@ begin
         end if;
         v_local := v_now;
     end if;
-    -- The clock is about to go back: what it shows once more counts the second time.
+    -- If the clocks are about to go back, a repeated local time counts on its second occurrence.
     if ((p_after + interval '3 hours') at time zone v_zone) - v_local < interval '3 hours' then
         v_local := v_local - interval '3 hours';
     end if;
@@ -81,7 +81,7 @@ begin
 end
 $$;
 
--- The next n starts of a schedule (1 to 100), as it is. Errors: 22023, P0002.
+-- Returns the next n (1 to 100) start times of a schedule. Errors: 22023, P0002.
 create or replace function devart.next_starts(schedule_id uuid, n int default 5)
 returns setof timestamptz language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -106,7 +106,7 @@ begin
 end
 $$;
 
--- What next_starts would say of a schedule that is not there yet. For people and scripts with a
+-- Like next_starts, for a schedule that does not exist yet. For users and service accounts with a
 -- role. Errors: 22023.
 create or replace function devart.preview_starts(
     cron text, time_zone text default 'UTC', n int default 5
@@ -134,8 +134,8 @@ begin
 end
 $$;
 
--- Whether a schedule that is changed still makes a start whose time has come, and which waits out
--- its jitter, say. With other times it does not, and the start is noted as left out.
+-- Whether an edited schedule keeps a start that is due but has not happened yet, for example
+-- because of jitter. If cron or time_zone changed, the start is recorded as skipped instead.
 create or replace function devart_private.keeps_start(
     p_old devart.schedules, p_new devart.schedules
 )
@@ -154,7 +154,8 @@ begin
 end
 $$;
 
--- Refuses what could never start anything, and sets the next start: no new one that is past.
+-- Refuses a schedule that could never start a run, and sets its next start. A newly computed start
+-- is never in the past.
 create or replace function devart_private.schedules_before_change()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -198,7 +199,7 @@ create or replace trigger schedules_before_change before insert or update of
     cron, time_zone, is_active, workflow, variables, jitter_seconds on devart.schedules
     for each row execute function devart_private.schedules_before_change();
 
--- Whoever changes what a schedule starts, or when, wishes its runs.
+-- Records the editor of a schedule's workflow, variables or timing as a requester of its runs.
 create or replace function devart_private.schedules_after_edit()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -227,10 +228,13 @@ set search_path = pg_catalog, pg_temp as $$
     order by w.version desc limit 1
 $$;
 
--- Starts a workflow by the clock. cron: five fields, or @daily and its like. overlap, when the run
--- before is still open: skip, allow or cancel_previous. catch_up_seconds: how late a start may
--- still be made up for. jitter_seconds: up to so much later. pause_after_failures: pauses itself
--- after so many failed runs in a row; 0: never.
+-- Creates a schedule that starts a workflow.
+-- - cron: five fields, or a shortcut such as @daily.
+-- - overlap: skip, allow or cancel_previous, for when the previous run is unfinished.
+-- - catch_up_seconds: how late a missed start may still happen.
+-- - jitter_seconds: the maximum random delay.
+-- - pause_after_failures: the number of consecutive failed runs that pauses it, or 0 for never.
+--
 -- Errors: 22023 naming the argument, 23505 the name is taken, 42501.
 create or replace function devart.create_schedule(
     name text, workflow text, cron text, time_zone text default 'UTC',
@@ -261,7 +265,8 @@ begin
 end
 $$;
 
--- Edits a schedule; is_active false pauses it, true lets it go on with the next start to come.
+-- Edits a schedule. Setting is_active to false pauses it, and true resumes it at the next future
+-- start.
 -- Errors: P0002, 22023 naming the field, 23505, 42501.
 create or replace function devart.update_schedule(schedule_id uuid, changes jsonb)
 returns devart.schedules language plpgsql security definer
@@ -310,8 +315,8 @@ begin
 end
 $$;
 
--- Whether the last starts of a schedule, as many as it takes to pause it, have all failed, or their
--- runs have. What was left out by its rules does not count, nor what has not ended.
+-- Whether a schedule's last pause_after_failures starts, or their runs, all failed. Skipped starts
+-- and unfinished runs do not count.
 create or replace function devart_private.keeps_failing(p_schedule devart.schedules)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -330,8 +335,8 @@ set search_path = pg_catalog, pg_temp as $$
     ) l
 $$;
 
--- Pauses a schedule that keeps failing, which the caller has locked; people are told. Gives the
--- reason; null when it goes on.
+-- Pauses a schedule that keeps failing, and sends an alert. The caller has locked it. Returns the
+-- reason, or null if it was not paused.
 create or replace function devart_private.pause_if_failing(p_schedule devart.schedules)
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -351,8 +356,8 @@ begin
 end
 $$;
 
--- The same for the schedule of a run that has failed. One that somebody has locked, or whose start
--- is due, is paused at that start.
+-- Calls pause_if_failing for the schedule of a failed run. A schedule that is locked or due is
+-- checked at its next start instead.
 create or replace function devart_private.pause_schedule_of(p_run_id uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -372,7 +377,7 @@ set search_path = pg_catalog, pg_temp as $$
     select 'it could not be started in time, and is older than catch_up_seconds'
 $$;
 
--- Makes one start of a schedule, or says why not.
+-- Starts one run of a schedule, or returns the reason why it did not.
 create or replace function devart_private.make_start(
     p_schedule devart.schedules, out run_id uuid, out reason text, out has_failed boolean
 )
@@ -387,7 +392,7 @@ begin
         reason := 'its project is archived';
         return;
     end if;
-    -- maintain() is always somewhat late itself.
+    -- Allow an extra minute, because maintain() is always slightly late.
     if p_schedule.due_at
         < now() - make_interval(secs => p_schedule.catch_up_seconds) - interval '1 minute' then
         reason := devart_private.why_too_late();
@@ -409,7 +414,7 @@ begin
         devart_private.newest_workflow(p_schedule.workflow, p_schedule.project_id),
         p_schedule.variables, null,
         p_schedule.created_by, jsonb_build_object('schedule_id', p_schedule.id));
-    -- Whoever made the version that runs wishes it as much as who made the schedule.
+    -- The author of the workflow version counts as a requester, like the schedule's creator.
     insert into devart_private.schedule_editors as e (schedule_id, editor, edited_at)
     select p_schedule.id, w.created_by, w.created_at from devart.workflows w
     where w.id = (v_started.run).workflow_id and w.created_by is not null
@@ -427,8 +432,8 @@ exception when others then
 end
 $$;
 
--- Notes each start after the one that is due which is too old to be made up for, up to a thousand,
--- and gives the one that comes next: after more of them it is too old, too.
+-- Records as skipped up to 1000 starts after the due one that are too old to catch up on. Returns
+-- the next start, which is also too old if there were more.
 create or replace function devart_private.pass_over_starts(p_schedule devart.schedules)
 returns timestamptz language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -448,7 +453,7 @@ begin
 end
 $$;
 
--- Makes the starts of these schedules that are due, for two seconds; the rest stays due.
+-- Performs the due starts of these schedules for up to two seconds. The rest stay due.
 create or replace function devart_private.start_schedules(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -491,8 +496,8 @@ begin
 end
 $$;
 
--- Whether nobody has the version locked that a schedule would start: who changes it, or is about to
--- commit its first run (note_first_run). Periodic work waits for nobody.
+-- Tries to lock the version that a schedule would start. False if another transaction is changing
+-- it or committing its first run (note_first_run), because maintenance never waits for locks.
 drop function if exists devart_private.is_free_to_start(text);
 create or replace function devart_private.is_free_to_start(p_workflow text, p_project_id uuid)
 returns boolean language plpgsql
@@ -519,7 +524,7 @@ begin
 end
 $$;
 
--- Forgets what became of starts after 90 days.
+-- Deletes the records of starts after 90 days.
 create or replace function devart_private.forget_old_starts(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$

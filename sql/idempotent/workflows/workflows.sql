@@ -1,23 +1,23 @@
--- Workflows: graphs of task templates. What is wrong with one is found here, before it can run, by
--- devart_private.check_workflow (pg_devart/core/src/workflow). A version that has run stays as it
--- is. How runs go on: run_progress.sql.
+-- Workflows: graphs of task templates. devart_private.check_workflow (pg_devart/core/src/workflow)
+-- validates one when it is created. A version that has run is immutable. run_progress.sql advances
+-- runs.
 
 create or replace trigger workflows_audit after insert or delete on devart.workflows
     for each row execute function devart_private.audit();
 create or replace trigger workflows_update_audit after update on devart.workflows
     for each row when (new.* is distinct from old.*) execute function devart_private.audit();
 
--- Writes a workflow's row as it is: who sees it as it was before, and changes it or starts its
--- first run, fails with 40001.
+-- Updates a workflow's row without changing it, so that a transaction with an older snapshot fails
+-- with 40001 if it changes the workflow or starts its first run.
 create or replace function devart_private.touch_workflow(p_workflow_id uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     update devart.workflows w set created_at = w.created_at where w.id = p_workflow_id
 $$;
 
--- A version that has run stays as it is, whoever writes: its runs go on by its templates. Called
--- with the name of the column that says which workflow it is. Errors: 55000; 40001 its first run
--- is younger than what the transaction sees.
+-- Refuses any change to a version that has run, because its runs depend on its templates. The
+-- trigger's argument names the column with the workflow's id.
+-- Errors: 55000; 40001 its first run is newer than the transaction's snapshot.
 create or replace function devart_private.keep_version_after_run()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -26,7 +26,7 @@ declare
     v_ids uuid[] := array[to_jsonb(old) ->> tg_argv[0], to_jsonb(new) ->> tg_argv[0]];
     v_version int;
 begin
-    -- Waits for who is starting a run, whom the next statement sees.
+    -- Wait for transactions that are starting a run, so that the next statement sees it.
     perform from devart.workflows w where w.id = any (v_ids) order by w.id for update;
     select w.version into v_version
     from devart.workflows w
@@ -36,7 +36,8 @@ begin
         perform devart_private.refuse_argument(
             'version', format('%s has already run and cannot be changed', v_version), '55000');
     end if;
-    -- Its templates are not in its row. (A new one nobody else has seen.)
+    -- A template change does not update the workflow's row, so touch it, unless this transaction
+    -- created it.
     perform devart_private.touch_workflow(w.id)
     from devart.workflows w
     where tg_table_name = 'task_templates' and w.id = any (v_ids) and w.created_at <> now();
@@ -78,7 +79,7 @@ begin
 end
 $$;
 
--- Stores the templates of a workflow as check_workflow gives them. Errors: 22023.
+-- Stores a workflow's templates, as returned by check_workflow. Errors: 22023.
 create or replace function devart_private.put_templates(p_workflow_id uuid, p_templates jsonb)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -87,7 +88,7 @@ begin
         format('templates.%s.required_capabilities', t.key), 'must be 20 at most')
     from jsonb_to_recordset(p_templates) as t (key text, required_capabilities text[])
     where cardinality(t.required_capabilities) > 20;
-    -- Refused here, and not when its first run comes to them.
+    -- Validate here, so that the error does not wait until a run reaches the template.
     perform devart_private.lane_of(
         devart_private.canonical_capabilities(c.required_capabilities),
         format('templates.%s.required_capabilities', c.key))
@@ -121,10 +122,10 @@ begin
 end
 $$;
 
--- Creates a workflow, or a new version of one. definition: name, version (null: the next one),
--- description, variables_schema, timeout_seconds, templates (docs/guides/workflows.md). The same
--- definition again gives what is there; a version that has not run yet is replaced.
--- Errors: 22023 naming the place: templates.review.condition, 55000 this version has run already,
+-- Creates a workflow, or a new version of one. definition has name, version (null for the next
+-- one), description, variables_schema, timeout_seconds and templates (docs/guides/workflows.md). An
+-- identical definition returns the existing version. A version that has not run yet is replaced.
+-- Errors: 22023 with a path such as templates.review.condition, 55000 this version has already run,
 -- 42501.
 create or replace function devart.create_workflow(definition jsonb)
 returns devart.workflows language plpgsql security definer
@@ -141,11 +142,11 @@ begin
     if create_workflow.definition is null then
         perform devart_private.refuse_argument('definition', 'must be given');
     end if;
-    -- It measures the definition, of which nothing is written out before.
+    -- check_workflow limits the definition's size, so call it before converting any part to text.
     v_templates := devart_private.check_workflow(create_workflow.definition);
     v_name := create_workflow.definition ->> 'name';
     v_version := (create_workflow.definition ->> 'version')::int;
-    -- Two that are created at once do not get the same number.
+    -- The lock keeps concurrent calls from choosing the same version number.
     perform devart_private.take_lock(
         hashtextextended('devart workflow ' || v_project_id || v_name, 0));
     select w.* into v_workflow from devart.workflows w
@@ -172,7 +173,7 @@ begin
 end
 $$;
 
--- Lets a version be started or not. What runs goes on. Errors: P0002, 42501.
+-- Activates or deactivates a version. Runs in progress continue. Errors: P0002, 42501.
 create or replace function devart.set_workflow_activation(workflow_id uuid, active boolean)
 returns devart.workflows language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
