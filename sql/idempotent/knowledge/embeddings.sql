@@ -1,16 +1,16 @@
--- Vectors: what asks for them, and how the bridge that makes them (services/openai) takes work and
--- gives it back.
+-- Embeddings: how they are requested, and how the bridge (services/openai) claims texts and stores
+-- their vectors.
 --
--- A row of devart_private.embeddings is a text that has or wants a vector of some model. Messages
--- of the topic openai.embedding only tell the bridge to look. A batch is taken by moving due_at, so
--- that it comes back by itself when its bridge dies; a vector is welcome from whoever brings it.
+-- A row of devart_private.embeddings is a text that has or needs a vector of one model. Messages of
+-- the topic openai.embedding only wake the bridge. Claiming a batch advances due_at, so the batch
+-- becomes due again if its bridge dies. A vector is accepted from any bridge, even after the lease.
 --
--- A batch that costs money is one call, which its hold names. As long as nobody has said what
--- became of it, the same texts come again together and under the same idempotency key, so that a
--- provider that knows such keys does the work once (docs/design/bridges.md).
+-- A paid batch is one provider call, identified by its hold. While its outcome is unknown, the same
+-- texts are retried together under the same idempotency key, so that a provider that supports such
+-- keys does the work once (docs/design/bridges.md).
 --
--- Locks: documents and passages, embeddings by their digest, then money. Who has embeddings first
--- takes only passages that are free, and leaves the others to maintain().
+-- Lock order: documents and passages, embeddings by digest, then money. A transaction that has
+-- locked embeddings first skips locked passages and leaves them to maintain().
 
 -- The projects for which nothing is sent to a paid model at present.
 create or replace function devart_private.embedding_paused_in()
@@ -19,7 +19,7 @@ set search_path = pg_catalog, pg_temp as $$
     select p.project_id from devart_private.embedding_pauses p where p.until > now()
 $$;
 
--- Tells the bridge that there is work.
+-- Wakes the bridge.
 create or replace function devart_private.call_embedder(p_queries boolean)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -27,8 +27,8 @@ set search_path = pg_catalog, pg_temp as $$
         'openai.embedding', null, jsonb_build_object('queries', p_queries))
 $$;
 
--- Gives these passages the vectors that the present model has made of their text, or the reason why
--- there is none. p_replace: also those that have one of another model. Returns how many.
+-- Copies the current model's vectors, or its permanent errors, to these passages. p_replace also
+-- replaces vectors of another model. Returns the number of passages updated.
 create or replace function devart_private.give_vectors(p_ids uuid[], p_replace boolean)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -46,7 +46,7 @@ begin
         join devart_private.embeddings e on e.model = s.model
         where k.id = any (p_ids) and e.input_sha256 = k.input_sha256
           and (e.embedding is not null or e.due_at = 'infinity')
-          -- Also one that was refused before.
+          -- Includes a passage whose text was rejected earlier but has since been embedded.
           and (k.embedding_model is distinct from e.model
                or k.embedding is null and e.embedding is not null)
           and (k.embedding is null or p_replace)
@@ -59,9 +59,8 @@ begin
 end
 $$;
 
--- Asks for vectors of these passages, and gives them those that are there. A text that is there
--- already, with a vector or without, is not asked for again; nor is one of which some passage has a
--- vector of this model.
+-- Requests vectors for these passages and copies those that exist. A text is not requested twice,
+-- nor if another passage with that text has a vector of this model.
 create or replace function devart_private.embed_passages(
     p_ids uuid[], p_replace boolean default false
 )
@@ -70,13 +69,13 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_model text;
 begin
-    -- Shared: whoever changes the model waits for those who ask under the old one.
+    -- A shared lock: a model change waits for requests made under the old model.
     select s.model into v_model from devart_private.embedder s for key share;
     if not found then
         return 0;
     end if;
-    -- On conflict the row is locked: a vector that somebody stores at this moment is seen below, or
-    -- given by them.
+    -- A conflict locks the row, so a vector stored concurrently is either seen below or copied by
+    -- the transaction that stores it.
     insert into devart_private.embeddings as e (input_sha256, model, input, project_id)
     select distinct on (k.input_sha256) k.input_sha256, v_model,
         devart_private.passage_text(k.title, k.headings, k.content), k.project_id
@@ -102,8 +101,8 @@ begin
 end
 $$;
 
--- The service that pays for a model of others: the one with this name, made if need be with a
--- budget of 10 US dollars a month, and a price for its tokens if it has none.
+-- Returns the service that is charged for a paid model. Creates it if necessary with a budget of 10
+-- US dollars a month, and sets its token price if it has none.
 create or replace function devart_private.embedding_service(
     p_name text, p_usd_per_token numeric
 )
@@ -128,13 +127,16 @@ begin
 end
 $$;
 
--- A bridge says what it embeds with from now on: model; models: all that it can do, null for any;
--- free_models: those that cost nothing. service and usd_per_token: what pays for the others.
--- Another model than before has all vectors recreated in the background: searches go on with old
--- ones until all are there (renew_vectors). What was refused is tried once more: it may have been a
--- setting that was wrong.
--- replaces: the models whose vectors this one may replace; null for any, when the operator has
--- named it. A missing setting must not re-embed the knowledge base.
+-- Registers the bridge's embedding model.
+--
+-- - models: all models that the bridge supports, or null for any.
+-- - free_models: the models that cost nothing.
+-- - service, usd_per_token: the service charged for the others, and its price.
+-- - replaces: the models whose vectors this one may replace, or null for any, when the operator has
+--   named the model. A missing setting must not re-embed the knowledge base.
+--
+-- A model change recreates all vectors in the background, and searches use the old ones until then
+-- (renew_vectors). Rejected texts are retried once, since a wrong setting may have been the cause.
 -- Errors: 42501 another login, 55000 it would replace the vectors of another model.
 drop function if exists devart_private.use_embedder(text, text[], text[], text, numeric);
 create or replace function devart_private.use_embedder(
@@ -170,7 +172,7 @@ begin
         use_embedder.model, use_embedder.models, use_embedder.free_models, v_service_id)
     on conflict (is_only_row) do update
     set model = excluded.model, models = excluded.models, free_models = excluded.free_models,
-        -- For a model of before, in which people still search.
+        -- Keep the service for the previous model, which searches may still use.
         service_id = coalesce(excluded.service_id, s.service_id), paused_until = '-infinity',
         asked_to = case when s.model = excluded.model then s.asked_to else excluded.asked_to end;
     update devart_private.embeddings e set due_at = now()
@@ -179,8 +181,8 @@ begin
 end
 $$;
 
--- Reserves money for a batch in a project, and answers as reserve_charge does. A refusal that does
--- not apply to other projects has the scope "project".
+-- Reserves money for a batch in a project, and returns the result of reserve_charge. A refusal that
+-- does not apply to other projects has the scope "project".
 create or replace function devart_private.reserve_for_embedding(
     p_service_id uuid, p_tokens bigint, p_project_id uuid
 )
@@ -212,8 +214,8 @@ $$;
 
 drop function if exists devart_private.hold_for_embedding(text, bigint);
 
--- Holds money for a batch; null for a model that costs nothing. After a refusal nothing that costs
--- money is tried for a moment, in this project or in all.
+-- Reserves money for a batch. Returns null for a free model. A refusal pauses paid embedding for 30
+-- seconds, in this project or in all.
 create or replace function devart_private.hold_for_embedding(
     p_model text, p_tokens bigint, p_project_id uuid
 )
@@ -236,7 +238,7 @@ begin
         on conflict (project_id) do update set until = excluded.until;
     else
         update devart_private.embedder s
-        -- Not for longer: people may raise the budget, or end a deferral.
+        -- Keep the pause short: a user may raise the budget or end a deferral.
         set paused_until = now() + interval '30 seconds'
         where s.is_only_row;
     end if;
@@ -244,9 +246,9 @@ begin
 end
 $$;
 
--- The texts of a call of which nobody knows what became, locked: all of them, as it can only be
--- repeated as it was; none while somebody else has one. After five times it is given up: its texts
--- come again with fewer others, and what was held for it is presumed spent.
+-- Locks and returns the texts of a call whose outcome is unknown. The call can only be repeated
+-- unchanged, so none are returned if one is locked. After five attempts the call is abandoned: its
+-- texts are retried in smaller batches, and its holds are presumed spent.
 create or replace function devart_private.texts_of_call(p_hold_ids uuid[])
 returns bytea[] language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -272,13 +274,14 @@ begin
 end
 $$;
 
--- Takes up to max_inputs texts of one model for a lease: those that people search for (queries) or
--- passages. Gives model, inputs (digest, text), and where that costs money hold_id and
--- idempotency_key, which is the same when the call is repeated; or refused, and why. Null when
--- there is nothing to do. Forgotten are texts that no passage has any more, and those of passages
--- that waited for an earlier model.
--- What was given back comes with fewer others each time, in the end alone: one text that brings its
--- provider down keeps the others waiting only for so long.
+-- Leases up to max_inputs texts of one model: search queries if queries is true, else passages.
+-- Returns model and inputs (digest, text). A paid batch also has hold_id and idempotency_key, which
+-- stays the same when the call is repeated. Returns refused with the reason if the hold is refused,
+-- and null if there is no work. Deletes the claimed texts that no passage uses, or that were
+-- waiting for an earlier model.
+--
+-- Failed texts are retried in ever smaller batches and finally alone, so a text that crashes the
+-- provider delays the others only briefly.
 -- Errors: 42501 another login.
 create or replace function devart_private.claim_embeddings(
     queries boolean, max_inputs int, lease interval
@@ -329,8 +332,8 @@ begin
                    jsonb_build_object('digest', encode(e.input_sha256, 'hex'), 'text', e.input)
                    order by e.input_sha256),
                string_agg(e.input_sha256, '' order by e.input_sha256),
-               -- The most that the bridge pays for (`counted` in services/openai/src/provider.rs):
-               -- should it die, no provider has served more than is presumed.
+               -- The most that the bridge pays for (`counted` in services/openai/src/provider.rs),
+               -- so that the presumed charge covers the call if the bridge dies.
                sum(octet_length(e.input) + 16)
         into v_inputs, v_all, v_tokens
         from devart_private.embeddings e
@@ -353,14 +356,14 @@ begin
     where e.input_sha256 = any (v_digests) and e.model = v_first.model;
     return jsonb_build_object(
         'model', v_first.model, 'inputs', v_inputs, 'hold_id', v_hold -> 'hold_id',
-        -- Of the texts, too: should one be gone, it is another call.
+        -- The key includes the texts: if one has been deleted, it is a different call.
         'idempotency_key', encode(sha256(uuid_send(v_hold_ids[1]) || v_all), 'hex'));
 end
 $$;
 
--- Pays for a call: its last hold is settled with what it took, or given back for nothing; null when
--- nobody knows, and the hold is presumed spent when its time is up. p_replayed: the provider has
--- done it once, however often it was asked, so the holds of the other times have cost nothing.
+-- Settles a call's last hold with p_tokens, or releases it if that is 0. Null means that usage is
+-- unknown, and the hold is presumed spent when it expires. p_replayed means that the provider did
+-- the work only once, so the holds of earlier attempts are settled at zero.
 create or replace function devart_private.pay_for_call(
     p_hold_ids uuid[], p_tokens bigint, p_replayed boolean
 )
@@ -371,18 +374,18 @@ declare
 begin
     if p_tokens is null or exists (
         select from devart.holds h
-        -- By who stored it before, or had the same answer later and stored it first.
+        -- Already settled by an earlier store, or by a retry that stored its result first.
         where h.id = v_last and h.status = 'SETTLED' and not h.presumed
     ) then
         return;
     end if;
-    -- All of them before what they count in.
+    -- Lock order: all holds before their budgets.
     perform h.id from devart.holds h where h.id = any (p_hold_ids) order by h.id for no key update;
     perform devart_private.as_devart(
         case
             when p_tokens > 0 then 'select devart.settle_charge(
                 ($1 ->> ''hold_id'')::uuid, usage => $1 -> ''usage'')'
-            -- The bridge could not say so in time: the database was away.
+            -- The hold expired before the bridge could report, as in a database outage.
             when exists (select from devart.holds h where h.id = v_last and h.presumed)
                 then 'select devart.settle_charge(($1 ->> ''hold_id'')::uuid, 0)'
             else 'select to_jsonb(devart.release_charge(($1 ->> ''hold_id'')::uuid))'
@@ -401,10 +404,12 @@ $$;
 
 drop function if exists devart_private.store_embeddings(text, bytea[], real[], uuid, bigint);
 
--- What became of a batch, all in one transaction. digests and vectors: what was embedded, 1536
--- numbers for each. tokens: what that and the rest took, 0 for nothing; null when nobody knows, and
--- the hold is presumed spent when its time is up. replayed: the provider has only repeated what it
--- had answered to the same call before.
+-- Stores the outcome of a batch in one transaction.
+-- - digests, vectors: the embedded texts, with 1536 numbers for each.
+-- - tokens: the usage of the whole batch. Null if unknown: the hold is then presumed spent when it
+--   expires.
+-- - replayed: the provider returned its stored response to the same call.
+--
 -- Errors: 42501 another login, 22023 vectors of another length.
 create or replace function devart_private.store_embeddings(
     model text, digests bytea[], vectors real[], hold_id uuid, tokens bigint,
@@ -446,13 +451,13 @@ begin
     if store_embeddings.hold_id is not null then
         perform devart_private.pay_for_call(
             coalesce(v_hold_ids, array[store_embeddings.hold_id]),
-            -- Said again of a call that is open no more: somebody has paid for that.
+            -- A replayed call that is already closed has been paid for.
             case when store_embeddings.replayed and v_hold_ids is null then 0
                 else store_embeddings.tokens end,
             store_embeddings.replayed);
     end if;
     if v_are_queries then
-        -- Searches wait for it.
+        -- Wake the searches that are waiting for these vectors.
         perform devart_private.wake('knowledge');
     end if;
 end
@@ -461,12 +466,15 @@ $$;
 drop function if exists devart_private.return_embeddings(
     text, bytea[], text, boolean, float8, boolean);
 
--- Gives texts back that could not be embedded. is_final: they never can, for this reason; else they
--- come again, later each time. pause_seconds: nothing that costs money is embedded for so long;
--- null: one of them is to blame, so they come again at once, with fewer others. is_busy: the
--- provider wants to be left alone, which puts its service off for everybody
--- (docs/guides/metering.md, "Rate-limited providers"). is_open: nobody knows what became of
--- the call, so it is repeated as it was. Errors: 42501 another login.
+-- Releases texts that could not be embedded.
+-- - is_final: they failed permanently. Otherwise they are retried with exponential backoff.
+-- - pause_seconds: how long to pause paid embedding. Null means that one of the texts caused the
+--   failure, so they are retried immediately in smaller batches.
+-- - is_busy: the provider is rate limiting, which defers its service for all callers
+--   (docs/guides/metering.md, "Rate-limited providers").
+-- - is_open: the outcome of the call is unknown, so it is repeated unchanged.
+--
+-- Errors: 42501 another login.
 create or replace function devart_private.return_embeddings(
     model text, digests bytea[], reason text, is_final boolean,
     pause_seconds float8 default null, is_busy boolean default false, is_open boolean default false
@@ -477,7 +485,7 @@ declare
     v_embedder devart_private.embedder;
     v_pause interval := case when return_embeddings.pause_seconds is not null then make_interval(
         secs => least(greatest(return_embeddings.pause_seconds, 1), 86400)) end;
-    -- A service that is put off says by itself how long that lasts, and people may end it.
+    -- A deferred service has its own end time, and a user may end the deferral early.
     v_until timestamptz := now() + case when return_embeddings.is_busy
         then least(v_pause, interval '30 seconds') else v_pause end;
 begin
@@ -487,8 +495,8 @@ begin
     order by e.input_sha256 for no key update;
     update devart_private.embeddings e
     set error = left(return_embeddings.reason, 1000), failures = least(e.failures, 999999999) + 1,
-        -- One that was repeated stays open, too: that the provider is busy now says nothing of the
-        -- first time.
+        -- A repeated call also stays open: a busy provider reveals nothing about the outcome of the
+        -- first attempt.
         hold_ids = case
             when not return_embeddings.is_final and v_pause is not null
                  and (return_embeddings.is_open or cardinality(e.hold_ids) > 1) then e.hold_ids
@@ -529,9 +537,10 @@ begin
 end
 $$;
 
--- After a change of the model: asks for the vectors of all passages, so many at a time, and when
--- all are made gives them to the passages, so many at a time. Until then searches go on with the
--- old ones. Looks after passages that were left without a vector, too. Returns how many.
+-- Re-embeds after a model change, in batches of p_limit. It first requests vectors for all
+-- passages, and copies them to the passages once all exist. Until then searches use the old
+-- vectors. It also handles passages that were left without a vector. Returns the number of passages
+-- processed.
 create or replace function devart_private.renew_vectors(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -559,7 +568,7 @@ begin
     ) then
         return 0;
     end if;
-    -- Left behind by bridges that stored vectors of one document at the same time.
+    -- These were skipped when bridges stored vectors of the same document concurrently.
     perform devart_private.refresh_documents(array(
         select k.id from devart.knowledge_base k
         where k.status = 'PENDING' and k.position is null limit p_limit));
@@ -570,7 +579,7 @@ begin
           and k.project_id not in (select devart_private.embedding_paused_in())
         limit p_limit
         for no key update skip locked);
-    -- Also why there is none: what was refused is not asked for again, and leaves the old model.
+    -- This copies errors too, so a rejected text loses its old model and is not requested again.
     perform devart_private.give_vectors(v_ids, true);
     perform devart_private.embed_passages(array(
         select k.id from devart.knowledge_base k
@@ -579,8 +588,8 @@ begin
 end
 $$;
 
--- Tells the bridge of work that is due and of which no message tells: it was given back, or its
--- bridge died. Returns how many messages that took.
+-- Wakes the bridge for due texts that have no outbox message, because they were released or their
+-- bridge died. Returns the number of messages queued.
 create or replace function devart_private.recall_embedder()
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -603,9 +612,9 @@ begin
 end
 $$;
 
--- These texts were replaced in a document, which the caller has locked. Their vectors go with it,
--- or after retention_days_vectors, so that a text that comes back is not paid again. That time
--- begins now, unless some passage has the text, or somebody at this moment.
+-- Records texts that were replaced in a document, which the caller has locked. Their vectors are
+-- deleted with the document or after retention_days_vectors, so that restoring a text costs
+-- nothing. The retention period restarts here, unless a passage has the text or its row is locked.
 create or replace function devart_private.leave_texts(p_digests bytea[], p_document_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -628,13 +637,13 @@ begin
 end
 $$;
 
--- Forgets these texts with their vectors, unless some passage has them. The caller has deleted
--- theirs.
+-- Deletes these texts and their vectors, unless a passage still has them. The caller has already
+-- deleted its own passages.
 create or replace function devart_private.forget_texts(p_digests bytea[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    -- Whoever adds one of them at this moment is waited for, and seen below.
+    -- Wait for transactions that are adding one of these texts, so that the delete sees their rows.
     perform e.input_sha256 from devart_private.embeddings e
     where e.input_sha256 = any (p_digests)
     order by e.input_sha256, e.model
@@ -646,10 +655,10 @@ end
 $$;
 drop function if exists devart_private.forget_texts(bytea[], uuid);
 
--- Forgets what people searched for a week ago, and asked for in vain an hour ago; and texts that no
--- passage has any more: without a vector after a month, the others after retention_days_vectors, so
--- that a text that comes back is not paid again. One in use is looked at again after as long.
--- Returns how many went.
+-- Deletes queries after a week, or after an hour if they have no vector. Deletes texts that no
+-- passage uses after 30 days if they have no vector, else after retention_days_vectors, so that
+-- restoring a text costs nothing. A text in use is checked again after the same period. Returns the
+-- number deleted.
 create or replace function devart_private.forget_embeddings(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$

@@ -1,8 +1,8 @@
--- Documents: how they are added, replaced and deleted. Long ones are cut into passages
--- (pg_devart/core/src/passages.rs). Vectors: embeddings.sql. Searches:
--- knowledge_search.sql.
+-- Adds, replaces and deletes documents. Long ones are split into passages
+-- (pg_devart/core/src/passages.rs). See embeddings.sql for vectors and knowledge_search.sql for
+-- searches.
 
--- What is embedded of a passage: its text below the titles above it.
+-- Returns the text that is embedded for a passage: its title, headings and content.
 create or replace function devart_private.passage_text(
     p_title text, p_headings text, p_content text
 )
@@ -30,8 +30,9 @@ $$;
 
 drop function if exists devart_private.passage_digest(text, text, text);
 
--- By what it is told whether a passage has a vector already. Titles say a good part of what a short
--- text means. A long one means the same under any, and is not paid again for another.
+-- Returns the key under which a passage's vector is looked up. The key of a short passage includes
+-- its title and headings, which carry much of its meaning. The key of a long one does not, so a new
+-- title does not cost a new embedding.
 create or replace function devart_private.passage_digest(
     p_project_id uuid, p_title text, p_headings text, p_content text
 )
@@ -43,8 +44,8 @@ set search_path = pg_catalog, pg_temp as $$
         else p_content end)
 $$;
 
--- What the audit log says of a document; null of none. Of its text the hash, so that the log does
--- not grow with it.
+-- Returns a document's audit log entry, or null for no document. It has only the hash of the
+-- content, to keep the log small.
 create or replace function devart_private.audited_document(p_document devart.knowledge_base)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -55,7 +56,7 @@ set search_path = pg_catalog, pg_temp as $$
     where p_document.id is not null
 $$;
 
--- Refuses what is no document. Errors: 22023.
+-- Validates a document. Errors: 22023.
 create or replace function devart_private.check_document(
     p_title text, p_content text, p_metadata jsonb, p_source text, p_trust devart.task_trust
 )
@@ -74,7 +75,7 @@ begin
         perform devart_private.refuse_argument('metadata', 'must be an object');
     end if;
     perform devart_private.check_length('source', p_source, 1000);
-    -- What an index holds.
+    -- The size limit of an index entry.
     if octet_length(p_source) > 2600 then
         perform devart_private.refuse_argument('source', 'must have at most 2600 bytes');
     end if;
@@ -84,8 +85,8 @@ begin
 end
 $$;
 
--- The document that this one replaces, locked; an empty row when there is none. One writer at a
--- time for what has the same name.
+-- Locks and returns the document that this one replaces, or an empty row. An advisory lock
+-- serializes writers of the same source, or of the same content if there is no source.
 create or replace function devart_private.document_like(
     p_source text, p_title text, p_digest bytea
 )
@@ -108,13 +109,17 @@ begin
 end
 $$;
 
--- Adds a document; one that is there under the same source, or without one with the same title and
--- content, is replaced and keeps its id. It can be found by its words at once, and by its meaning
--- when it is embedded, which follows by itself (status: PENDING, then READY). content: text or
--- Markdown, at most 1 MiB. metadata: what searches can ask for, an object. source: what names it,
--- such as a path or URL. trust: external for what strangers wrote, which agents see only while they
--- work on something from outside. Gives its row.
--- Errors: 42501 neither a supervisor nor their script, 22023 an argument makes no sense.
+-- Adds a document and returns its row. It replaces a document with the same source, or without a
+-- source one with the same title and content, and keeps that id. Keyword search finds it
+-- immediately, and vector search once it is embedded in the background (status PENDING, then
+-- READY).
+--
+-- - content: text or Markdown, at most 1 MiB.
+-- - metadata: an object that searches can filter on.
+-- - source: its identifier, such as a path or URL.
+-- - trust: external for untrusted input, which agents see only while running an external task.
+--
+-- Errors: 42501 not a supervisor or a supervisor's service account, 22023 an argument is invalid.
 create or replace function devart.add_knowledge(
     title text, content text, metadata jsonb default '{}', source text default null,
     trust devart.task_trust default 'internal'
@@ -176,7 +181,7 @@ begin
         where k.id = v_before.id
         returning k.* into v_document;
     end if;
-    -- Agents act on what documents say, so it counts who wrote them.
+    -- Agents act on documents, so their authors are audited.
     insert into devart.audit_log (actor, action, table_name, row_id, before, after, project_id)
     values (
         devart_private.actor(), case when v_before.id is null then 'insert' else 'update' end,
@@ -186,7 +191,7 @@ begin
     if v_is_long then
         perform devart_private.add_passages(v_document);
     end if;
-    -- Before the old passages go: what did not change keeps its vectors.
+    -- Do this before deleting the old passages, so that unchanged texts keep their vectors.
     perform devart_private.embed_passages(array(
         select k.id from devart.knowledge_base k
         where (k.id = v_document.id or k.chunk_of = v_document.id) and k.position is not null
@@ -199,7 +204,7 @@ begin
 end
 $$;
 
--- Cuts a document into passages, which are found by what is said of it.
+-- Splits a document into passages, which inherit its title, metadata and trust.
 create or replace function devart_private.add_passages(p_document devart.knowledge_base)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -215,8 +220,8 @@ set search_path = pg_catalog, pg_temp as $$
         with ordinality as s (headings, content, position)
 $$;
 
--- Of documents that were cut: how far their passages are. One that somebody has is left to them, or
--- to maintain().
+-- Derives the status of split documents from their passages. A locked document is left to the
+-- lock's holder or to maintain().
 create or replace function devart_private.refresh_documents(p_ids uuid[])
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -238,7 +243,7 @@ set search_path = pg_catalog, pg_temp as $$
     where d.id = free.id and (d.status, d.error) is distinct from (n.status, n.error)
 $$;
 
--- The digests of what is embedded of a document.
+-- Returns the digests of a document's embedded texts.
 create or replace function devart_private.texts_of_document(p_id uuid)
 returns bytea[] language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -247,10 +252,10 @@ set search_path = pg_catalog, pg_temp as $$
         where (k.id = p_id or k.chunk_of = p_id) and k.input_sha256 is not null)
 $$;
 
--- Deletes a document with its passages, and the vectors of all texts that it has had, since they
--- tell what these were about; what another document says, too, keeps its own. False when there is
--- none, or the id is a passage's.
--- Errors: 42501 neither a supervisor nor their script.
+-- Deletes a document, its passages, and the vectors of its current and past texts, since vectors
+-- reveal content. A text that another document also has keeps its vector. Returns false if there is
+-- no such document, or the id is a passage's.
+-- Errors: 42501 not a supervisor or a supervisor's service account.
 create or replace function devart.delete_knowledge(document_id uuid)
 returns boolean language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

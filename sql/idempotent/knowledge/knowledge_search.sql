@@ -1,11 +1,11 @@
--- Searches: by vectors (match_knowledge), and by words and vectors together (search_knowledge).
+-- Vector search (match_knowledge) and hybrid keyword and vector search (search_knowledge).
 --
--- What compares vectors runs as the caller, whose policies then say which passages there are. An
--- index for words cannot be used under a policy, so words are looked up with the owner's rights,
--- and what the caller may not see is taken out before anything is said about it.
+-- Vector search runs as the caller, so row-level security filters the passages. The full-text index
+-- cannot be used under a policy, so keyword search runs with the owner's rights and removes the
+-- rows that the caller may not see before returning anything.
 
--- Whether an agent has a task in hand that is from outside. Then it may read what else strangers
--- wrote: what it makes counts as theirs already (tasks/trust.sql).
+-- Whether the calling agent is running an external task. If so, it may read other untrusted input,
+-- because its output is already untrusted (tasks/trust.sql).
 create or replace function devart.works_outside()
 returns boolean language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -16,16 +16,18 @@ begin
 end
 $$;
 
--- The passages whose vectors are nearest to this one by cosine similarity, the nearest first: up to
--- match_count (1 to 1000) of those that the caller may see, that are at least as similar as
--- match_threshold (-1 to 1), and whose metadata contain filter. The vector must be of the model
--- that knowledge_base.embedding_model names; embedding_model: only vectors of this one. model: the
--- one that made the passage's vector.
--- As many come as may be seen: the index goes on until it has found them and, if that was not
--- enough, or the project has few passages, all are compared.
--- Without sorting, as long as an index has the order: Postgres takes comparing all for cheap, since
--- it does not count that vectors lie outside of their rows. Planned once for all arguments, as that
--- takes a good part of a search.
+-- Returns the passages nearest to a vector by cosine similarity, nearest first: up to match_count
+-- (1 to 1000) that the caller may see, whose similarity is at least match_threshold (-1 to 1), and
+-- whose metadata contains filter. The vector must come from the model in
+-- knowledge_base.embedding_model. The argument embedding_model restricts the search to one model,
+-- and the column model is that of the passage's vector.
+--
+-- The index scan continues until it has enough visible rows. If it finds too few, or the project
+-- has few passages, all vectors are compared.
+--
+-- enable_sort is off to prefer the index: the planner underestimates a full comparison, because it
+-- ignores that vectors are stored out of line. The plan is generic, since planning is a large part
+-- of a search's time.
 -- Errors: 22023 match_count out of range.
 do $do$
 declare
@@ -33,7 +35,7 @@ declare
         select n.nspname from pg_extension e join pg_namespace n on n.oid = e.extnamespace
         where e.extname = 'vector');
 begin
-    -- Its earlier form gives no model.
+    -- Drop the older version, which has no model column.
     if exists (
         select from pg_proc p
         where p.pronamespace = 'devart'::regnamespace and p.proname = 'match_knowledge'
@@ -72,12 +74,12 @@ begin
             where k.project_id = v_project_id and k.embedding_model is not null
             order by k.embedding_model offset 1000 limit 1))
     then
-        -- The first comparison loads pgvector with its settings. From 0.8 on the index goes on.
+        -- The first comparison loads pgvector and its settings. Version 0.8 adds iterative scans.
         perform query_embedding operator(%1$I.<=>) query_embedding;
         perform set_config(c.name, c.value, true)
         from (values
             ('hnsw.iterative_scan', 'strict_order'),
-            -- Before 0.8 no more than these come.
+            -- Before 0.8, a scan returns at most this many rows.
             ('hnsw.ef_search', greatest(100, match_count)::text)) c (name, value)
         where current_setting(c.name, true) is not null;
         v_ids := array(
@@ -90,7 +92,7 @@ begin
             limit match_count);
     end if;
     if cardinality(v_ids) < match_count then
-        -- Plus 0: no index has that.
+        -- Adding 0 keeps the planner from using the index.
         v_ids := array(
             select k.id from devart.knowledge_base k
             where k.project_id = v_project_id
@@ -105,7 +107,7 @@ begin
         1 - d.distance, k.embedding_model
     from devart.knowledge_base k
     cross join lateral (
-        -- Offset 0: compared once, not for each place where the distance is used.
+        -- "offset 0" computes the distance once instead of at each use.
         select k.embedding operator(%1$I.<=>) match_knowledge.query_embedding offset 0
     ) d (distance)
     where k.id = any (v_ids) and d.distance <= 1 - match_threshold
@@ -116,10 +118,10 @@ $sql$, v_schema);
 end
 $do$;
 
--- The passages with some of these words, the best first: up to max_rows of those that the caller
--- may see and whose metadata contain filter. A word counts the more the fewer passages have it;
--- those that more than 5,000 have only order what the others find.
--- Errors: 22023 an argument makes no sense.
+-- Returns the passages that contain any of the query's words, best first: up to max_rows that the
+-- caller may see and whose metadata contains filter. Rarer words weigh more. Words in more than
+-- 5,000 passages only affect the ranking, unless the query has no rarer word.
+-- Errors: 22023 an argument is invalid.
 create or replace function devart.knowledge_with_words(
     query text, filter jsonb default '{}', max_rows int default 50
 )
@@ -198,7 +200,7 @@ set search_path = pg_catalog, pg_temp as $$
     select m.model from models m where m.model is not null
 $$;
 
--- Whether there is anything for the caller to find: people with a role, and agents that may act.
+-- Whether the caller may search: a user who can see the project, or an active agent.
 create or replace function devart_private.may_search()
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -206,9 +208,9 @@ set search_path = pg_catalog, pg_temp as $$
         or coalesce(devart.my_agent_id(), devart.my_task_id()) is not null
 $$;
 
--- Whether what is searched for has a vector, so that search_knowledge finds by meaning, too. If
--- not, the bridge makes one within a moment: ask again. True also when there is nobody to make one
--- at present (its provider asked to wait, or there is no money), or no passage has any.
+-- Returns whether the query has a vector, so that search_knowledge can use vector search. If not,
+-- it requests one from the bridge, and the caller should retry shortly. Also returns true if no
+-- vector can be made at present (rate limit or budget), or no passage has one.
 -- Errors: 22023 query is missing or too long.
 create or replace function devart.prepare_search(query text)
 returns boolean language plpgsql security definer
@@ -233,10 +235,10 @@ begin
           and not exists (
             select from devart_private.embeddings e
             where e.input_sha256 = v_digest and e.model = m
-              -- Or it was refused.
+              -- A text that failed permanently is not missing either.
               and (e.embedding is not null or e.due_at = 'infinity'))
         order by m);
-    -- Others wait already, or this is a moment in which nothing can be written.
+    -- Request nothing in a read-only transaction, or if 1000 queries are already waiting.
     if v_missing <> '{}' and not current_setting('transaction_read_only')::boolean
        and (select count(*) from (
                 select from devart_private.embeddings e
@@ -253,8 +255,8 @@ begin
 end
 $$;
 
--- The vectors that the bridge has made of what is searched for. None for who may not search: a text
--- that has one is in some passage, or somebody has searched for it.
+-- Returns the stored vectors of a query. A caller who may not search gets none, because a hit
+-- reveals that the text is in a passage or has been searched for.
 do $do$
 declare
     v_schema name := (
@@ -277,13 +279,18 @@ $sql$, v_schema);
 end
 $do$;
 
--- The passages that say most about what is searched for, by words and by meaning: each half gives
--- its best 50, and a passage counts 1 / (60 + rank) for its place in each. By words alone as long
--- as the query has no vector: devart.prepare_search waits for one, and this asks for it.
--- embedding_model: what has compared meanings, also where a passage only has the words; null:
--- nothing. max_results: 1 to 200, of those that the caller may see and whose metadata contain
--- filter. highlights: where the words are, between **.
--- Errors: 22023 an argument makes no sense.
+-- Hybrid search with reciprocal rank fusion: keyword and vector search each return their best 50 or
+-- max_results passages, and a passage scores 1 / (60 + rank) in each. Until the query has a vector,
+-- only keywords are used. This function requests the vector; poll devart.prepare_search to wait for
+-- it.
+--
+-- - max_results: 1 to 200, among passages that the caller may see and whose metadata contains
+--   filter.
+-- - embedding_model: the model of the vector search, even for a keyword-only match. Null if there
+--   was no vector search.
+-- - highlights: excerpts with the matching words between **.
+--
+-- Errors: 22023 an argument is invalid.
 create or replace function devart.search_knowledge(
     query text, max_results int default 10, filter jsonb default '{}'
 )
@@ -309,7 +316,7 @@ begin
             using errcode = '22023', detail = '{"field": "filter"}';
     end if;
     perform devart.prepare_search(search_knowledge.query);
-    -- Each once and not too many: ts_headline takes long for a word that is said a hundred times.
+    -- Use a limited number of distinct terms: ts_headline is slow if a word is repeated many times.
     select coalesce(string_agg(
         '''' || replace(replace(l.lexeme, '\', '\\'), '''', '''''') || '''', ' | '), '')::tsquery
     into v_words

@@ -69,7 +69,7 @@ set search_path = pg_catalog, pg_temp as $$
         order by length(t.term) desc, t.term limit 32)
 $$;
 
--- Passages that were indexed before 0.4.0.
+-- Reindexes passages that were indexed before 0.4.0.
 update devart.knowledge_base k
 set search = devart_private.passage_search_vector(k.title, k.headings, k.content)
 where case when k.position is not null

@@ -1,12 +1,12 @@
--- The marketplace: people who supervise publish workflows and agents there as versions, which stay
--- as they are. What changes is whether a version can be installed. (Installing:
--- marketplace_installs.sql; lists and figures: marketplace_lists.sql.)
+-- The marketplace, where supervisors publish workflows and agents as immutable versions. Only a
+-- version's status can change. See marketplace_installs.sql for installing, and
+-- marketplace_lists.sql for lists and statistics.
 
 create or replace trigger marketplace_items_audit after insert or update or delete
     on devart.marketplace_items
     for each row execute function devart_private.audit();
 
--- Refuses what cannot be published. Errors: 22023.
+-- Validates an item before it is published. Errors: 22023.
 create or replace function devart_private.check_item(p_item devart.marketplace_items)
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -42,8 +42,8 @@ begin
 end
 $$;
 
--- Refuses a workflow that could not be created here, or an agent that lacks something; each by the
--- place in its manifest. Errors: 22023.
+-- Validates a workflow or agent manifest, including that the services it names exist here.
+-- Errors: 22023 with the path in the manifest.
 create or replace function devart_private.check_manifest(p_type devart.item_type, p_manifest jsonb)
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -86,12 +86,11 @@ begin
 end
 $$;
 
--- Publishes a version of a workflow or an agent, for everybody here. manifest: the workflow as
--- create_workflow takes it; or what an agent can do and needs, and where its program is
--- (docs/guides/marketplace.md). description: of a workflow its own, when left out. With the setting
--- marketplace_approval it can be installed once somebody else has approved it.
--- Errors: 22023 naming an argument or the place in the manifest, 23505 there is this version
--- already, 42501.
+-- Publishes a version of a workflow or an agent to all projects. manifest is a workflow definition
+-- as for create_workflow, or an agent's capabilities, requirements and image
+-- (docs/guides/marketplace.md). description defaults to the manifest's. With the setting
+-- marketplace_approval, another user must approve the version before it can be installed.
+-- Errors: 22023 naming an argument or a path in the manifest, 23505 the version exists, 42501.
 create or replace function devart.publish_item(
     name text, version text, type devart.item_type, manifest jsonb,
     description text default null, tags text[] default '{}', repository_url text default null
@@ -114,7 +113,7 @@ begin
     v_item.repository_url := publish_item.repository_url;
     perform devart_private.check_item(v_item);
     perform devart_private.check_manifest(publish_item.type, publish_item.manifest);
-    -- Two that are published at once are of one type, too.
+    -- The lock ensures that versions published concurrently also have the same type.
     perform devart_private.take_lock(hashtextextended('devart item ' || publish_item.name, 0));
     select i.type, i.publisher_project_id into v_type, v_project_id
     from devart.marketplace_items i where i.name = publish_item.name limit 1;
@@ -148,7 +147,7 @@ begin
 end
 $$;
 
--- The version, locked. Errors: P0002.
+-- Locks and returns a version. Errors: P0002.
 create or replace function devart_private.item_to_change(p_name text, p_version text)
 returns devart.marketplace_items language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -167,10 +166,10 @@ begin
 end
 $$;
 
--- Says whether a version can be installed: active; deprecated, which tells people that something
--- else is better; or yanked, not any more. What was installed goes on in any case. reason: for
--- people, at most 1000 characters.
--- Errors: P0002 no such version, 55000 people have not approved it yet, 22023, 42501.
+-- Sets a version's status: active, deprecated (installable but discouraged) or yanked (not
+-- installable). Existing installations are unaffected. reason is shown to users and has at most
+-- 1000 characters.
+-- Errors: P0002 no such version, 55000 it is not approved yet, 22023, 42501.
 create or replace function devart.set_item_status(
     name text, version text, status devart.item_status, reason text default null
 )

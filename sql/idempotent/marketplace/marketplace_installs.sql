@@ -1,7 +1,7 @@
--- Installing from the marketplace: a workflow is created here, an agent registered.
+-- Installs marketplace items: creates a workflow or registers an agent.
 
--- The version, or the newest of the name (p_version null), locked so that nobody yanks it before it
--- is installed. Errors: P0002, 55000 it cannot be installed.
+-- Returns the version, or the newest one if p_version is null, and locks it so that it cannot be
+-- yanked during the installation. Errors: P0002, 55000 it cannot be installed.
 create or replace function devart_private.item_to_install(p_name text, p_version text)
 returns devart.marketplace_items language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -29,9 +29,9 @@ begin
 end
 $$;
 
--- Makes the workflow one of here, under the item's name. Its newest version is this one afterwards,
--- and can be started. Each version of the item is another of the workflow, also with the same
--- manifest: what was observed of one stays with it.
+-- Creates a workflow under the item's name, as its newest version, and activates it. Each item
+-- version gets its own workflow version, even if the manifest is the same, so that their statistics
+-- stay separate.
 create or replace function devart_private.install_workflow(p_item devart.marketplace_items)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -51,8 +51,8 @@ begin
 end
 $$;
 
--- Registers an agent with what it can do. Its configuration is completed and given back, to be
--- given to its program: nothing of it is stored, since it may hold secrets.
+-- Registers an agent with the manifest's capabilities. Its configuration is filled with defaults
+-- and returned for its program. It is not stored, since it may contain secrets.
 create or replace function devart_private.install_agent(
     p_item devart.marketplace_items, p_name text, p_configuration jsonb
 )
@@ -75,14 +75,15 @@ begin
 end
 $$;
 
--- Installs something from the marketplace; version null: the newest that is no pre-release.
--- A workflow becomes one of here, owner/name, and can be started. Of an agent it gives the API key,
--- which is shown this once, and the configuration with its defaults. agent_name: what it is called
--- here, when not as in the marketplace.
--- Returns item_id, name, version, type, status, status_reason and workflow_id, workflow_version; or
--- agent_id, agent_name, key_id, api_key, configuration.
--- Errors: P0002 nothing to install, 55000 it was yanked, or people have not approved it, 22023
--- configuration.<path>, or something that is missing here, 23505 the agent's name is taken, 42501.
+-- Installs a marketplace item. A null version selects the one in the view devart.marketplace. A
+-- workflow is created as owner/name and can be started. For an agent, the result has the API key,
+-- which is shown only once, and the configuration with its defaults. agent_name overrides the
+-- item's name.
+--
+-- Returns item_id, name, version, type, status and status_reason, plus either workflow_id and
+-- workflow_version, or agent_id, agent_name, key_id, api_key and configuration.
+-- Errors: P0002 nothing to install, 55000 it is yanked or not approved, 22023 configuration.<path>
+-- or a missing dependency, 23505 the agent's name is taken, 42501.
 create or replace function devart.install_item(
     name text, version text default null, agent_name text default null,
     configuration jsonb default '{}'

@@ -1,7 +1,7 @@
--- What there is in the marketplace, and what was observed of it in the current project.
+-- Lists and searches marketplace items, with their usage statistics in the current project.
 
--- Of each name the version that is installed when none is asked for: the newest that can be; no
--- pre-release as long as there is another, and then rather one that is not deprecated.
+-- The default version of each item: the newest installable one, preferring releases to
+-- pre-releases, and then active versions to deprecated ones.
 create or replace view devart.marketplace with (security_invoker = true) as
 select distinct on (i.name)
     i.id, i.name, i.version, i.type, i.description, i.tags, i.repository_url, i.digest,
@@ -10,9 +10,9 @@ from devart.marketplace_items i
 where i.status in ('active', 'deprecated')
 order by i.name, strpos(i.version, '-') > 0, i.status, i.precedence desc;
 
--- How the latest uses of these versions ended, and what they cost by the ledger: runs of workflows
--- and tasks of agents that were installed from them. Of each workflow and agent at most p_most, so
--- that it takes no longer the more there are.
+-- Returns the outcome and ledger cost of the latest uses of these versions: the runs of installed
+-- workflows and the tasks of installed agents. It reads at most p_most per workflow and agent, to
+-- bound its running time.
 create or replace function devart_private.uses_of_items(p_item_ids uuid[], p_most int)
 returns table (installed_id uuid, ended_at timestamptz, has_failed boolean, cost_usd numeric)
 language plpgsql stable
@@ -39,7 +39,7 @@ begin
         cross join lateral (
             select t.id, t.status, t.finished_at from devart.tasks t
             where t.agent_id = a.id and t.status = s and t.priority = p and t.trust = r
-              -- As tasks_agent_idx has it.
+              -- Matches the predicate of tasks_agent_idx.
               and t.status <> 'IN_PROGRESS'
             order by uuid_send(t.id) desc limit p_most
         ) l
@@ -49,12 +49,12 @@ begin
 end
 $$;
 
--- What was observed here in the last 30 days of a version, or of all of a name (version null):
---   uses          runs of the workflow, or tasks of the agent, that have ended; about, where there
---                 were more than 200 of one
---   failure_rate  how many of them failed, from 0 to 1
---   p50_cost_usd, p95_cost_usd  what half of them cost at most, and what 95 in 100
--- The last three are null before the first use. Null for who may not see the marketplace.
+-- Returns the statistics of the last 30 days for a version, or for all versions if it is null:
+-- - uses: finished runs of the workflow or tasks of the agent, estimated from 200 upward
+-- - failure_rate: the share that failed, from 0 to 1
+-- - p50_cost_usd, p95_cost_usd: percentiles of the cost
+--
+-- The last three are null before the first use. Returns null if the caller cannot see the project.
 create or replace function devart.item_figures(name text, version text default null)
 returns jsonb language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -74,7 +74,7 @@ begin
         where u.ended_at > now() - v_days
     ), installed (uses) as (
         select count(*) * case when count(*) < v_most then 1
-            -- So many in so short a time are that many in 30 days.
+            -- Extrapolate the rate of the sample to 30 days.
             else extract(epoch from v_days)
                 / greatest(extract(epoch from now() - min(u.ended_at)), 1) end
         from used u group by u.installed_id
@@ -89,8 +89,8 @@ begin
 end
 $$;
 
--- The condition on an item i that it is the version to install, and what is looked for. Word by
--- word, since an index of trigrams does not answer "like all".
+-- Builds the SQL condition that item i is a default version and matches the search. Each word gets
+-- its own LIKE, since a trigram index does not support "like all".
 create or replace function devart_private.item_condition(
     p_query text, p_tag text, p_type devart.item_type
 )
@@ -106,7 +106,7 @@ set search_path = pg_catalog, pg_temp as $$
          from regexp_split_to_table(lower(p_query), '[[:space:]]+') w where w <> ''))
 $$;
 
--- What comes before the name in the place of an item that was used so often.
+-- Returns the prefix of an item's sort key, which orders items by descending use.
 create or replace function devart_private.rank_of_uses(p_uses numeric)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -115,10 +115,10 @@ $$;
 
 drop function if exists devart.search_marketplace(text, text, devart.item_type, boolean);
 
--- What the caller finds in the marketplace. query: words that are all in name, description or tags,
--- whatever their case. place: what a list is ordered by, the name or (by_use) how often it was used
--- in the last 30 days. At most max_rows (1 to 1000; null: all), of those after a place. With its
--- owner's rights, since behind a policy "like" uses no index.
+-- Searches the marketplace. Every word of query must occur in the name, description or tags,
+-- ignoring case. place is the sort key: the name, preceded with by_use by the rank of its uses in
+-- the last 30 days. Returns at most max_rows (1 to 1000, or null for all) whose place follows
+-- after. It runs with the owner's rights, since LIKE uses no index under a policy.
 -- Errors: 22023 max_rows out of range.
 create or replace function devart.search_marketplace(
     query text default null, tag text default null, type devart.item_type default null,
@@ -132,12 +132,12 @@ declare
     v_installed text[] := '{}';
 begin
     perform devart_private.check_max_rows(coalesce(max_rows, 1));
-    -- Nobody looks for so much, and each item would be compared with all of it.
+    -- An oversized query returns nothing, since comparing it with each item would be expensive.
     if greatest(char_length(query), char_length(tag)) > 2000
        or not devart_private.sees_project(devart.current_project()) then
         return;
     end if;
-    -- Only what is installed has uses to count; the rest comes by name.
+    -- Only installed items have uses. The others are sorted by name.
     if by_use then
         v_installed := array(
             select distinct i.name from devart.marketplace_items i where i.id = any (array(
@@ -163,8 +163,8 @@ begin
 end
 $$;
 
--- An agent as the protocol A2A describes one to others (version 1.0 of its agent card). url: where
--- the agent answers that protocol, which only who runs it knows. Null when there is no such agent.
+-- Returns an agent's A2A agent card (version 1.0), or null if there is no such agent. url is the
+-- agent's A2A endpoint, which only its operator knows.
 create or replace function devart.agent_card(name text, version text, url text)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -184,7 +184,7 @@ set search_path = pg_catalog, pg_temp as $$
             select jsonb_agg(jsonb_build_object(
                 'id', s, 'name', s, 'description', coalesce(i.description, s),
                 'tags', to_jsonb(array_append(i.tags, s))))
-            -- An agent without any takes the tasks that require none.
+            -- An agent without capabilities gets one skill, named after the item.
             from unnest(coalesce(nullif(array(
                 select jsonb_array_elements_text(i.manifest -> 'capabilities')), '{}'),
                 array[split_part(i.name, '/', 2)])) s)))

@@ -1,13 +1,13 @@
--- Messages about tasks, for agents that are pushed to rather than claim: topic rabbitmq.task of the
--- outbox. invite: the task can be started. delay: it can be from run_at on. dead: it failed for
--- good.
--- A message is only an invitation, and start_task decides: one too many costs nothing, one too few
--- would leave a task to those who claim. New tasks and changes of status are noticed in
+-- Outbox messages (topic rabbitmq.task) that notify agents of tasks, so that they need not poll.
+-- Their kinds are invite (the task can start), delay (it can start at run_at) and dead (it failed
+-- permanently).
+--
+-- A message is only a notification, and start_task decides. A duplicate is harmless, but a missing
+-- one leaves the task to polling agents. New tasks and status changes are detected in
 -- pg_devart/src/tasks/history.rs.
 
--- Where messages about tasks with these (canonical) capabilities go: each set of capabilities is a
--- lane. What could be mistaken for another lane, or does not fit into a name, is told apart by its
--- digest.
+-- Returns the routing key of the lane with these canonical capabilities. A digest is used if the
+-- plain name would be ambiguous or too long.
 create or replace function devart_private.task_routing_key(p_capabilities text[])
 returns text language plpgsql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
@@ -24,7 +24,7 @@ begin
 end
 $$;
 
--- What the routing keys of a project begin with. With the longest project name and capabilities, a
+-- Returns the prefix of a project's routing keys. With the longest project name and capabilities, a
 -- queue's name has 254 of the 255 bytes that RabbitMQ allows.
 create or replace function devart_private.routing_prefix(p_project_id uuid)
 returns text language plpgsql stable
@@ -58,8 +58,8 @@ begin
 end
 $$;
 
--- Whether anybody delivers messages about tasks. Asked once per statement, since it is usually the
--- whole cost.
+-- Whether a bridge delivers task messages. Call it once per statement, since this check is usually
+-- the whole cost.
 create or replace function devart_private.task_messages_wanted()
 returns boolean language sql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -90,8 +90,8 @@ begin
 end
 $$;
 
--- Invites again to a waiting task that was edited: its earlier message lies in another lane, or
--- queues with another priority.
+-- Sends a new notification for an edited queued task, because its earlier message is in another
+-- lane or has another priority.
 create or replace function devart_private.tasks_after_edit_invite()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -111,8 +111,9 @@ create or replace trigger tasks_after_edit_invite after update of priority, requ
     )
     execute function devart_private.tasks_after_edit_invite();
 
--- Every lane by its routing key, and whether tasks have waited in it for more than waiting_seconds;
--- no while messages have waited for that long too, since invitations are among them.
+-- Returns each lane's routing key, and whether a task has waited in it for more than
+-- waiting_seconds. That is false while the outbox has a backlog as old, which may contain the
+-- task's notification.
 create or replace function devart_private.task_lanes(waiting_seconds float8)
 returns table (routing_key text, has_waiting boolean) language sql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -135,7 +136,7 @@ set search_path = pg_catalog, pg_temp as $$
     ) backlog
 $$;
 
--- Lanes that were deleted leave queues behind, which the bridge deletes in its turn.
+-- Records deleted lanes, so that the bridge deletes their queues.
 create or replace function devart_private.lanes_after_delete_retire()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -153,8 +154,8 @@ create or replace trigger lanes_after_delete_retire after delete on devart_priva
     referencing old table as gone
     for each statement execute function devart_private.lanes_after_delete_retire();
 
--- The routing keys of up to 1000 deleted lanes whose queues may still be there. A lane that has
--- come back is forgotten.
+-- Returns the routing keys of up to 1000 deleted lanes whose queues may still exist. Lanes that
+-- have been recreated are removed from the list.
 create or replace function devart_private.retired_lanes()
 returns setof text language sql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -164,7 +165,7 @@ set search_path = pg_catalog, pg_temp as $$
     select r.routing_key from devart_private.retired_lanes r order by r.retired_at limit 1000
 $$;
 
--- The queues of these lanes are gone.
+-- Records that the bridge has deleted the queues of these lanes.
 create or replace function devart_private.forget_retired_lanes(routing_keys text[])
 returns void language sql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -172,8 +173,8 @@ set search_path = pg_catalog, pg_temp as $$
     where r.routing_key = any (forget_retired_lanes.routing_keys)
 $$;
 
--- Invites to every waiting task, or to those of some lanes: what the bridge does when it finds that
--- queues are new, or empty while tasks wait. Returns how many.
+-- Sends a notification for every queued task, or for those of the given lanes. The bridge calls it
+-- when queues are new, or empty while tasks wait. Returns the number of tasks.
 drop function if exists devart_private.invite_waiting_tasks(text);
 create or replace function devart_private.invite_waiting_tasks(routing_keys text[] default null)
 returns bigint language plpgsql security definer
@@ -195,7 +196,7 @@ begin
 end
 $$;
 
--- The same for one lane: what bridges of the release before call.
+-- The variant for one lane, which bridges of the previous release call.
 create or replace function devart_private.invite_waiting_tasks(routing_key text)
 returns bigint language sql security definer
 set search_path = pg_catalog, pg_temp as $$

@@ -1,7 +1,7 @@
--- What an agent may do at RabbitMQ, which asks the API at each login, virtual host and queue
--- (docs/design/fleet.md). It is told an agent's id, and no key after the login.
+-- Authorizes agents at RabbitMQ, which asks the API about each login, virtual host and queue
+-- (docs/design/fleet.md). After the login, RabbitMQ sends only the agent's id and not its key.
 
--- Whether an agent may be at the broker: it is in service and has a key that counts.
+-- Whether an agent may connect to the broker: it is not deactivated and has a valid API key.
 create or replace function devart_private.agent_may_listen(agent_id uuid)
 returns boolean language sql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -15,8 +15,8 @@ set search_path = pg_catalog, pg_temp as $$
     )
 $$;
 
--- Whether an agent may also take invitations from this queue: it is the queue of a lane that the
--- agent can serve, as heartbeats name them.
+-- Whether an agent may consume from this queue. It must be the queue of a lane that the agent can
+-- serve, as listed in heartbeat responses.
 create or replace function devart_private.agent_may_take_from(agent_id uuid, queue text)
 returns boolean language sql stable security definer
 set search_path = pg_catalog, pg_temp as $$

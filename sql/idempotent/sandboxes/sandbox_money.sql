@@ -1,16 +1,16 @@
--- The money of sandboxes: set aside for ten minutes ahead, settled by the second, and set aside
--- again while one runs. It costs from when it runs until devart ends or suspends it. Where there is
--- no more, it is suspended, and comes back when there is.
+-- Sandbox billing. Money is reserved ten minutes ahead, settled by the second, and reserved again
+-- while the sandbox runs. It is billed from when it starts running until devart ends or suspends
+-- it. A sandbox over budget is suspended, and resumes when there is budget again.
 
--- For how many seconds money is set aside at once.
+-- The number of seconds that one hold covers.
 create or replace function devart_private.sandbox_portion()
 returns int language sql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
     select 600
 $$;
 
--- The service that pays for new sandboxes: the one that the setting sandbox_service names, if it
--- has a price for them. Null: they cost nothing. Errors: 55000.
+-- Returns the service that new sandboxes are charged to: the one in the setting sandbox_service, if
+-- it has a price for them. Null means that they are free. Errors: 55000.
 create or replace function devart_private.service_of_sandboxes()
 returns uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -28,7 +28,7 @@ begin
             format('The setting sandbox_service refers to an unknown service: %s',
                    left(v_name, 200)), '55000');
     end if;
-    -- With a price for one unit only, the other is refused.
+    -- If only one unit has a price, the hold is refused for the other.
     if devart_private.has_prices(v_id, '{"cpu_second": 1}')
        or devart_private.has_prices(v_id, '{"gib_second": 1}') then
         return v_id;
@@ -37,7 +37,7 @@ begin
 end
 $$;
 
--- What a sandbox uses in so many seconds.
+-- Returns a sandbox's usage over p_seconds.
 create or replace function devart_private.usage_of_sandbox(
     p_sandbox devart.agent_sandboxes, p_seconds numeric
 )
@@ -49,7 +49,7 @@ set search_path = pg_catalog, pg_temp as $$
         round((p_sandbox.resources ->> 'memory_mib')::numeric * p_seconds / 1024, 6))
 $$;
 
--- Sets money aside for the next portion. Answers as reserve_charge.
+-- Reserves money for the next period. Returns the result of reserve_charge.
 create or replace function devart_private.hold_for_sandbox(p_sandbox devart.agent_sandboxes)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -66,28 +66,28 @@ begin
         p_sandbox.service_id,
         devart_private.usage_of_sandbox(p_sandbox, greatest(1, least(
             devart_private.sandbox_portion(),
-            -- (The time of a suspension is added to the end.)
+            -- Time spent suspended extends the expiry.
             ceil(extract(epoch from p_sandbox.expires_at - case p_sandbox.status
                 when 'SUSPENDED' then p_sandbox.changed_at else clock_timestamp() end))))),
         p_sandbox.agent_id, p_sandbox.task_id,
-        -- One that is long in coming is looked after before, too.
+        -- The hold lasts long enough to be renewed even if the sandbox is slow to start.
         make_interval(secs => 3 * devart_private.sandbox_portion()));
-    -- Nobody gives it back while the sandbox runs (pg_devart/src/money/hold.rs).
+    -- Prevents the hold from being released while the sandbox runs (pg_devart/src/money/hold.rs).
     update devart.holds h set for_sandbox = true
     where h.id = (v_answer ->> 'hold_id')::uuid;
     return v_answer;
 end
 $$;
 
--- When the next portion is to be set aside: a minute before this one is used up.
+-- The time of the next reservation: a minute before the current one is used up.
 create or replace function devart_private.next_sandbox_payment()
 returns timestamptz language sql volatile
 set search_path = pg_catalog, pg_temp as $$
     select clock_timestamp() + make_interval(secs => devart_private.sandbox_portion() - 60)
 $$;
 
--- Locks all that paying for these sandboxes takes, each kind in its order (ARCHITECTURE.md), so
--- that they can be paid one after the other. The caller has locked them.
+-- Locks all rows needed to bill these sandboxes, in the global lock order (ARCHITECTURE.md), so
+-- that they can then be billed one by one. The caller has locked the sandboxes.
 create or replace function devart_private.lock_money_of_sandboxes(p_ids uuid[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -120,16 +120,16 @@ begin
 end
 $$;
 
--- What an operator of the database settled a sandbox's hold at is not what that cost (others
--- cannot: pg_devart/src/money/hold.rs). It counts as presumed, which the truth replaces. What
--- people corrected stays.
+-- Marks a hold that a database operator settled as presumed, so that the measured cost replaces
+-- that amount. Other callers cannot settle it (pg_devart/src/money/hold.rs). A user's correction is
+-- kept.
 create or replace function devart_private.doubt_settlement(p_hold_id uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     update devart.holds h
     set settlement = null, presumed = s.said_usd is not null,
         amount_usd = coalesce(s.said_usd, h.amount_usd),
-        -- Given back before it was settled.
+        -- The hold was released before it was settled.
         status = case when s.said_usd is null then 'RELEASED' else h.status end
     from (select (
         select devart_private.corrected_amount(c.id) from devart.charges c
@@ -138,7 +138,7 @@ set search_path = pg_catalog, pg_temp as $$
       and not (h.settlement ? 'corrected_usd')
 $$;
 
--- Settles what is held for a sandbox at what it has used, and begins to count again.
+-- Settles a sandbox's hold at its actual usage, and starts the next metering period.
 create or replace function devart_private.settle_sandbox(p_sandbox devart.agent_sandboxes)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -165,8 +165,8 @@ begin
 end
 $$;
 
--- Sets money aside for a sandbox that is to run, and suspends it where there is none; lets a
--- suspended one run where there is, unless people stopped it.
+-- Reserves money for a sandbox's next period, or suspends it if that is refused. Resumes a
+-- suspended sandbox if there is budget, unless it is stopped or paused.
 create or replace function devart_private.fund_sandbox(p_sandbox devart.agent_sandboxes)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -207,7 +207,7 @@ begin
 end
 $$;
 
--- Tells people what became of a sandbox.
+-- Sends an alert about a sandbox.
 create or replace function devart_private.alert_sandbox(p_kind text, p_id uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -218,7 +218,8 @@ set search_path = pg_catalog, pg_temp as $$
     where s.id = p_id
 $$;
 
--- Pays for these sandboxes, which the caller has locked. Returns how many.
+-- Settles and renews the holds of these sandboxes, which the caller has locked. Returns their
+-- number.
 create or replace function devart_private.pay_for_these_sandboxes(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -234,7 +235,7 @@ begin
 end
 $$;
 
--- Pays for those whose time has come, so many at most.
+-- Bills up to p_limit sandboxes that are due.
 create or replace function devart_private.pay_for_sandboxes(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$

@@ -1,14 +1,14 @@
--- Asking for a sandbox: what can be asked, by whom, and what stands against it.
+-- Sandbox requests: their validation, authorization, approval and quotas.
 
--- A pattern as a LIKE pattern: * is anything.
+-- Whether a text matches a pattern in which * is the only wildcard.
 create or replace function devart_private.fits_pattern(p_text text, p_pattern text)
 returns boolean language sql immutable parallel safe
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select p_text like replace(regexp_replace(p_pattern, '([\\%_])', '\\\1', 'g'), '*', '%')
 $$;
 
--- Refuses an image that is no name of one, or that the settings do not allow. "host", which is the
--- machine of the local runner, has no digest. Errors: 22023.
+-- Refuses an invalid image name, or an image that the settings do not allow. "host", the local
+-- runner's machine, needs no digest. Errors: 22023.
 create or replace function devart_private.check_sandbox_image(p_image text)
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -34,7 +34,7 @@ begin
 end
 $$;
 
--- One of the resources: what was asked for, or as much as usual; rounded to so many decimals.
+-- Returns the requested amount of one resource rounded to p_decimals, or its default p_usual.
 -- Errors: 22023.
 create or replace function devart_private.sandbox_resource(
     p_resources jsonb, p_name text, p_usual numeric, p_least numeric, p_decimals int
@@ -59,7 +59,7 @@ begin
 end
 $$;
 
--- All resources of a sandbox; what is left out is as usual. Errors: 22023.
+-- Returns all resources of a sandbox, with defaults for those omitted. Errors: 22023.
 create or replace function devart_private.sandbox_resources(p_resources jsonb)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -84,7 +84,7 @@ begin
 end
 $$;
 
--- An address or a network; null when the text is none.
+-- Parses an address or a network. Returns null if the text is invalid.
 create or replace function devart_private.as_network(p_text text)
 returns inet language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -95,7 +95,7 @@ exception when invalid_text_representation then
 end
 $$;
 
--- The addresses of IPv4 that a gateway reaches for these of IPv6; all others as they are.
+-- Maps a NAT64 address or network to its IPv4 form. Returns any other unchanged.
 create or replace function devart_private.behind_gateway(p_address inet)
 returns inet language sql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -105,10 +105,10 @@ set search_path = pg_catalog, pg_temp as $$
         else p_address end
 $$;
 
--- Whether this text is an address or a network, and neither the machine itself nor a service that
--- the cloud has for it alone and that gives its rights away. Runners look at each connection, since
--- a name, or a network around them, may lead there: services/kit/src/sandbox/network.rs has the
--- same list, and a test compares (tests/sandboxes/egress.rs).
+-- Whether the text is an address or network other than the host itself and the cloud metadata
+-- services, which hand out its credentials. Runners also check each connection, since a host name
+-- or a wider network may lead there. services/kit/src/sandbox/network.rs has the same list, and a
+-- test compares them (tests/sandboxes/egress.rs).
 create or replace function devart_private.is_beyond_machine(p_text text)
 returns boolean language sql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -120,8 +120,8 @@ set search_path = pg_catalog, pg_temp as $$
     from (select devart_private.behind_gateway(devart_private.as_network(p_text))) as a (address)
 $$;
 
--- The one form of what can be reached: lower case, networks in full (10/8 is 10.0.0.0/8), addresses
--- of IPv6 in short. What is nothing of this stays as it is.
+-- Returns the canonical form of an egress target: lowercase, with networks in full (10/8 becomes
+-- 10.0.0.0/8) and IPv6 addresses compressed. Other text is only lowercased.
 create or replace function devart_private.canonical_target(p_target text)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
@@ -132,9 +132,9 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     from (select regexp_match(p_target, '^\[([0-9A-Fa-f:.]+)\]:([0-9]+)$')) as v6 (parts)
 $$;
 
--- Whether something can be reached from a sandbox by this name, in its one form: host:port,
--- [IPv6]:port, or a network (10.0.0.0/8). People approve what they read, so no number is written
--- in a way that some programs read otherwise: 0200.1.1.1 is 128.1.1.1 to many.
+-- Whether a canonical target is valid: host:port, [IPv6]:port, or a network (10.0.0.0/8). Approvers
+-- rely on what they read, so ambiguous numbers are refused: many programs read 0200.1.1.1 as
+-- 128.1.1.1.
 create or replace function devart_private.is_egress(p_target text)
 returns boolean language plpgsql immutable
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
@@ -152,14 +152,14 @@ begin
         return devart_private.is_beyond_machine(host(v_address)) and v_host = case
             when family(v_address) = 6 then '[' || host(v_address) || ']' else host(v_address) end;
     end if;
-    -- The last part begins with a letter: 0x7f000001 would be an address.
+    -- The last label must begin with a letter, because 0x7f000001 would resolve as an address.
     return char_length(v_host) <= 253 and v_host not in ('localhost', 'localhost.localdomain')
         and v_host ~ '^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)*[a-z]([a-z0-9-]{0,61}[a-z0-9])?$';
 end
 $$;
 
--- What a sandbox may reach, in the one form that it is approved in and that runners read: without
--- doubles, in the order of bytes. Errors: 22023.
+-- Returns the egress list in the form that approvers and runners see: canonical, deduplicated and
+-- sorted by bytes. Errors: 22023.
 create or replace function devart_private.canonical_egress(p_egress text[])
 returns text[] language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -186,8 +186,8 @@ begin
 end
 $$;
 
--- What people approve when a sandbox is to reach the network for work from outside: the bytes of an
--- action of subject sandbox. Errors: 22023.
+-- Returns the action (subject sandbox) that must be approved before a sandbox of a task with
+-- untrusted input gets network access. Errors: 22023.
 create or replace function devart.sandbox_action(
     image text, egress text[], runtime_class text default null
 )
@@ -200,8 +200,8 @@ begin
 end
 $$;
 
--- What people said to a sandbox as this one for its task, if that is yes, still counts, and no
--- other sandbox is there on the strength of it.
+-- Returns the task's valid approval for a sandbox like this one, unless another live sandbox uses
+-- it.
 create or replace function devart_private.approval_of_sandbox(p_sandbox devart.agent_sandboxes)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -217,8 +217,8 @@ set search_path = pg_catalog, pg_temp as $$
     order by a.id desc limit 1
 $$;
 
--- Whether the caller opens a way into the network by asking for it: people who supervise do, and
--- operators of the database. Agents and scripts do not.
+-- Whether the caller can grant network access without an approval. Supervisors and database
+-- operators can. Agents and service accounts cannot.
 create or replace function devart_private.may_open_network()
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -227,9 +227,9 @@ begin
 end
 $$;
 
--- Refuses a way into the network that nobody has allowed. Who may open it does by asking; others
--- ask in the name of a task, and where that is from outside, people must have approved it.
--- Gives the approval. Errors: 55000, with the action to approve in DETAIL.
+-- Authorizes a sandbox's egress, and returns the approval if one is needed. Callers that
+-- may_open_network need none. Others must name a task, and need an approval if it has untrusted
+-- input. Errors: 55000, with the action to approve in DETAIL.
 create or replace function devart_private.approval_for_egress(p_sandbox devart.agent_sandboxes)
 returns uuid language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -258,7 +258,7 @@ begin
             using errcode = '55000',
             detail = jsonb_build_object('field', 'egress', 'action', v_action)::text;
     end if;
-    -- Used by the first; the next attempt at the task has the same sandbox again.
+    -- The first sandbox consumes it. A later attempt of the task can reuse it for an identical one.
     update devart.approvals a
     set consumed_at = clock_timestamp(), consumed_by = devart_private.actor()
     where a.id = v_approval_id and a.consumed_at is null;
@@ -266,8 +266,8 @@ begin
 end
 $$;
 
--- The runner that makes new sandboxes: a cluster rather than this machine. Errors: 55000 there is
--- none, or what keeps it from making any.
+-- Returns the runner for new sandboxes, preferring a cluster to the local machine.
+-- Errors: 55000 no runner is online, or it cannot create sandboxes.
 create or replace function devart_private.runner_at_work()
 returns devart_private.sandbox_runners language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -288,8 +288,8 @@ begin
 end
 $$;
 
--- Refuses one sandbox too many, of this agent or in all. One request at a time comes past here, and
--- each writes the same row: who sees sandboxes as they were before another one fails with 40001.
+-- Enforces the per-agent and global sandbox limits. Every request writes the same row, which
+-- serializes them: a transaction with an outdated snapshot fails with 40001.
 -- Errors: 53400, 40001.
 create or replace function devart_private.check_sandbox_quota(p_agent_id uuid)
 returns void language plpgsql
@@ -318,8 +318,8 @@ begin
 end
 $$;
 
--- The agent that a sandbox is for: the one that calls, or whom people name. Never by a token for
--- one task: code in a sandbox without a network would give itself one that has it.
+-- Returns the agent that a sandbox is for: the calling agent, or the one that a supervisor names.
+-- Task tokens are refused, or code in a sandbox without network access could request one with it.
 -- Errors: 42501, P0002, 22023, 55000.
 create or replace function devart_private.agent_of_sandbox(p_agent_id uuid)
 returns uuid language plpgsql stable
@@ -347,8 +347,8 @@ begin
 end
 $$;
 
--- The task that a sandbox is for, locked, in the hands of this agent; with the lease when it is
--- given. Errors: P0002, 55P03, 22023.
+-- Locks and returns the task of a sandbox. This agent must hold its lease, and p_lease_token must
+-- match if given. Errors: P0002, 55P03, 22023.
 create or replace function devart_private.task_of_sandbox(
     p_task_id uuid, p_lease_token uuid, p_agent_id uuid
 )
@@ -381,9 +381,9 @@ begin
 end
 $$;
 
--- A sandbox for a task has a token that acts as its agent there (sandbox_tokens.sql). Whoever
--- else says what runs in it, or reads its files or logs, may have that token: refuses who may not
--- have a key. Errors: 42501.
+-- A task's sandbox has a token that acts as its agent (sandbox_tokens.sql). Any other caller that
+-- runs code in it, or reads its files or logs, can obtain that token, and must therefore be allowed
+-- to issue agent keys. Errors: 42501.
 create or replace function devart_private.require_right_to_token(p_task_id uuid)
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -394,17 +394,22 @@ begin
 end
 $$;
 
--- Asks for a sandbox for an agent (null: the one that calls): a place of its own, in which the
--- agent runs what it does not trust. It is made soon after (status RUNNING), and lasts for
--- ttl_seconds unless it is extended; one for a task, no longer than the lease that this has now.
--- image: what it is made of; null: what the setting sandbox_image says. resources: cpu (cores),
--- memory_mib, disk_mib; what is left out is as usual. egress: what can be reached from it, as
--- host:port or network; nothing by default. For work from outside people must approve that
--- (sandbox_action). runtime_class: of the cluster.
--- For the agent itself, and for who manages agents; one for a task, for who may give agents keys.
+-- Requests a sandbox, in which an agent runs untrusted code. A runner creates it asynchronously
+-- (status RUNNING). It lasts for ttl_seconds unless extended, and a task's sandbox ends with the
+-- task's current lease.
+--
+-- - agent_id: null for the calling agent.
+-- - image: defaults to the setting sandbox_image.
+-- - resources: cpu (cores), memory_mib and disk_mib, each with a default.
+-- - egress: the reachable destinations, as host:port or networks, and none by default. A task with
+--   untrusted input needs an approval for them (sandbox_action).
+-- - runtime_class: a runtime class of the cluster.
+--
+-- For the agent itself and for supervisors. For a task's sandbox, a supervisor must also be allowed
+-- to issue agent keys.
 -- Errors: 22023 naming an argument; P0002 no such agent or task; 55P03 not the current lease; 53400
--- too many sandboxes, or no money; 55000 nobody makes any, egress is not approved, or the work is
--- stopped; 42501.
+-- too many sandboxes, or over budget; 55000 no runner is available, egress is not approved, or the
+-- work is stopped; 42501.
 create or replace function devart.request_sandbox(
     agent_id uuid, image text, task_id uuid default null, resources jsonb default null,
     egress text[] default '{}', ttl_seconds int default 3600, runtime_class text default null,
@@ -469,7 +474,7 @@ begin
 end
 $$;
 
--- Of the agent's key that the caller's token was made from; null for everybody else.
+-- Returns the id of the API key behind the calling agent's token, or null for other callers.
 create or replace function devart_private.my_key_id()
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -477,8 +482,9 @@ set search_path = pg_catalog, pg_temp as $$
     where devart.my_agent_id() is not null
 $$;
 
--- Sets money aside for a new sandbox, and tells its runner. Errors: 53400 there is none, 55000 the
--- work is stopped, or the service of sandboxes cannot pay now.
+-- Reserves money for a new sandbox and wakes its runner.
+-- Errors: 53400 the reservation is refused, 55000 the work is stopped or its service is
+-- unavailable.
 create or replace function devart_private.begin_sandbox(p_sandbox devart.agent_sandboxes)
 returns devart.agent_sandboxes language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -505,7 +511,7 @@ begin
 end
 $$;
 
--- Writes into the audit log what somebody else than its agent does with a sandbox.
+-- Writes an audit log entry for an action on a sandbox, unless the caller is an agent.
 create or replace function devart_private.note_management(
     p_sandbox devart.agent_sandboxes, p_action text, p_detail jsonb default null
 )

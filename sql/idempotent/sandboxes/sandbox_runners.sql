@@ -1,17 +1,17 @@
--- Who makes sandboxes: a cluster (devart-kubernetes) or this machine (devart-sandbox). Both log in
--- as devart_bridge_kubernetes, and look at all that is wanted again and again, so that nothing
--- depends on a message (services/kit/src/sandbox).
+-- The interface for sandbox runners: a cluster (devart-kubernetes) or the local machine
+-- (devart-sandbox). Both log in as devart_bridge_kubernetes and keep reconciling the full desired
+-- state, so nothing depends on a message (services/kit/src/sandbox).
 
 drop function if exists devart_private.lead_sandboxes(text, uuid, text, text);
 drop function if exists devart_private.desired_sandboxes(text, uuid);
 drop function if exists devart_private.desired_sandboxes(text, uuid, uuid);
 drop function if exists devart_private.report_sandboxes(text, jsonb);
 
--- A process of a runner says that it lives; p_trouble: why it can make no sandbox, in words for
--- people, null when it can; p_enforced: how it isolates. Gives the one that acts its lease token,
--- which it shows with all that it asks and says, and others null. Another one acts when that was
--- silent for 15 seconds, or can make none while the other can. (Drawn by lot, not counted: a number
--- would come again after a fail-over that has lost who acted last.)
+-- Heartbeat and leader election for a runner's processes. p_trouble is the user-facing reason why
+-- the process cannot create sandboxes, or null. p_enforced describes its isolation. Returns the
+-- lease token to the leader, which passes it in every call, and null to the others. Another process
+-- takes over if the leader was silent for 15 seconds, or has trouble while that process has none.
+-- The token is random, because a counter could repeat after a failover that lost the last leader.
 create function devart_private.lead_sandboxes(
     p_runner text, p_holder uuid, p_trouble text, p_enforced text
 )
@@ -34,9 +34,8 @@ begin
 end
 $$;
 
--- Refuses a process of a runner that does not act, or not any more: it may have been paused while
--- another one took over, and knows of nothing since. Nobody takes over until the caller is done.
--- Errors: 55P03.
+-- Refuses a runner process that is not the leader. It may have been paused while another took over,
+-- so its view is stale. The lock blocks a takeover until the caller commits. Errors: 55P03.
 create or replace function devart_private.require_sandbox_lead(p_runner text, p_lease_token uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -52,12 +51,14 @@ begin
 end
 $$;
 
--- What is wanted of this runner: all sandboxes that are not at their end, up to 1000 behind
--- p_after, by id. A sandbox that is REQUESTED or PROVISIONING is to be made, one that is SUSPENDED
--- to be stopped with its files kept, and one that is TERMINATING to be removed within
--- grace_seconds. What is seen of a generation before begun_generation is what is left of an earlier
--- life. image: once one has run, by the digest of then. is_missed: its runner said that it is not
--- there, maybe another process of it. Errors: 55P03 another process acts.
+-- Returns a runner's desired state: up to 1000 of its sandboxes that have not ended, by id after
+-- p_after. The runner creates those that are REQUESTED or PROVISIONING, stops SUSPENDED ones but
+-- keeps their files, and removes TERMINATING ones within grace_seconds.
+--
+-- An observed generation below begun_generation is left over from before a suspension or
+-- resumption. image is pinned to the digest with which it first ran. is_missed means that a process
+-- of this runner reported the sandbox as missing.
+-- Errors: 55P03 another process is the leader.
 create function devart_private.desired_sandboxes(
     p_runner text, p_lease_token uuid, p_after uuid default null
 )
@@ -71,7 +72,7 @@ language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.require_sandbox_lead(p_runner, p_lease_token);
-    -- Whose row is there again was none to be removed, and has all its time should it go again.
+    -- If a sandbox's row has reappeared, reset its grace period in case the row disappears again.
     delete from devart_private.unknown_sandboxes u
     where u.runner = p_runner and exists (
         select from devart.agent_sandboxes s where s.id = u.id);
@@ -87,8 +88,8 @@ begin
 end
 $$;
 
--- The status of a sandbox after its runner has seen this. Missing for 30 seconds is lost: a cluster
--- may be slow to show what it has.
+-- Returns a sandbox's new status, given the phase that its runner observed. It is LOST only after
+-- being missing for 30 seconds, since a cluster may be slow to list it.
 create or replace function devart_private.status_as_seen(
     p_sandbox devart.agent_sandboxes, p_phase text, p_generation int
 )
@@ -107,9 +108,9 @@ set search_path = pg_catalog, pg_temp as $$
         else p_sandbox.status::text end::devart.sandbox_status
 $$;
 
--- Of these, which a runner has and no row knows, those that it has shown for a minute. A database
--- that is being restored has their rows a moment later, and whoever gave a runner the wrong one has
--- time to stop it.
+-- Of these sandboxes, which a runner has but the database does not, returns those first reported
+-- over a minute ago. The delay lets a restore bring back their rows, and lets an operator stop a
+-- runner that is connected to the wrong database.
 create or replace function devart_private.forgotten_sandboxes(p_runner text, p_ids uuid[])
 returns setof uuid language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -129,12 +130,12 @@ begin
 end
 $$;
 
--- A runner says what it sees: a JSON array of {id, phase, reason, generation, started_at,
--- exit_code, namespace, pod_name, node, image_digest}, of all that it has or only of what is new.
--- phase: PROVISIONING, RUNNING, SUSPENDED, TERMINATING, TERMINATED, FAILED, or MISSING for one that
--- ran and is not there. reason: for people. Gives the ids of those that nobody wants: it removes
--- them. Sandboxes that somebody has locked stay as they are, for the next time. Errors: 55P03
--- another process acts: nothing of this counts.
+-- Records a runner's observations: a JSON array of {id, phase, reason, generation, started_at,
+-- exit_code, namespace, pod_name, node, image_digest}, for all its sandboxes or only changed ones.
+-- phase is PROVISIONING, RUNNING, SUSPENDED, TERMINATING, TERMINATED, FAILED, or MISSING for one
+-- that ran and has disappeared. reason is shown to users. Locked sandboxes are skipped until the
+-- next report. Returns the ids of the sandboxes that the runner must remove.
+-- Errors: 55P03 another process is the leader, and nothing is recorded.
 create or replace function devart_private.report_sandboxes(
     p_runner text, p_lease_token uuid, p_observed jsonb
 )

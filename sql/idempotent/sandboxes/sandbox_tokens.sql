@@ -1,16 +1,17 @@
--- How the program in a sandbox shows who it is: by a token that its runner gives it, good once. The
--- API exchanges it for one that is short and counts for the sandbox's task only, as long as lease
--- and sandbox do (pg_devart/src/caller/sandbox_token.rs). A sandbox without a task is nobody.
+-- Authenticates the program in a sandbox. Its runner delivers a single-use token. The API exchanges
+-- that for a short-lived token limited to the sandbox's task, which is valid only while the lease
+-- and the sandbox last (pg_devart/src/caller/sandbox_token.rs). A sandbox without a task has no
+-- identity.
 
--- A secret text: 244 random bits.
+-- Returns a new token with 244 random bits.
 create or replace function devart_private.new_sandbox_token()
 returns text language sql volatile
 set search_path = pg_catalog, pg_temp as $$
     select 'dvb_' || replace(gen_random_uuid()::text || gen_random_uuid()::text, '-', '')
 $$;
 
--- What comes after a token. Drawn by lot; or made from it and a key that only the program in the
--- sandbox knows, so that the same question has the same answer.
+-- Returns the successor of a token. It is random, or derived from the token and a key that only the
+-- sandbox's program knows, so that a repeated request gets the same response.
 create or replace function devart_private.next_sandbox_token(p_token text, p_key text)
 returns text language sql volatile
 set search_path = pg_catalog, pg_temp as $$
@@ -21,10 +22,11 @@ $$;
 drop function if exists devart_private.sandbox_token(uuid);
 drop function if exists devart_private.exchange_sandbox_token(text);
 
--- A new token for the runner to deliver; the one before counts no more. Null for who needs none:
--- there is no task, it does not run, or has exchanged one in this life. (A life is told by its
--- generation: when it began is known by the clock of its runner, which may differ from ours.)
--- Errors: 55P03 another process acts (sandbox_runners.sql).
+-- Returns a new token for the runner to deliver, and invalidates the previous one. Returns null if
+-- the sandbox has no task, is not starting or running, or has exchanged a token since it last
+-- started. A start is identified by its generation, because its time comes from the runner's clock,
+-- which may differ from the database's.
+-- Errors: 55P03 another process is the leader (sandbox_runners.sql).
 create or replace function devart_private.sandbox_token(p_id uuid, p_lease_token uuid)
 returns text language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -46,16 +48,15 @@ begin
 end
 $$;
 
--- Whom a token is for, and the next token, since this one is used up. No row for one that is
--- unknown or used, or whose lease or sandbox is over. key_id: of the agent's key that the sandbox
--- was asked for with; null: by people.
+-- Consumes a token, and returns its identity and the next token. Returns no row if the token is
+-- unknown or used, or its lease or sandbox has ended. key_id is the agent's API key that requested
+-- the sandbox, or null if a user did.
 --
--- An answer may get lost, and the program would be locked out for good. So for a minute the same
--- token with the same idempotency_key is answered the same, unless the next token was used, which
--- shows that the answer arrived; seconds_ago says when it was answered first. The token alone is
--- worth nothing then, as it was: it lies in a file that others may read, or have copied, and the
--- key is known to nobody but who asked first. Nor does asking again make anything last longer.
--- Errors: 22023 an idempotency_key that can be guessed.
+-- A lost response would lock the program out permanently. So for one minute, the same token with
+-- the same idempotency_key gets the same response, unless the next token has been used. seconds_ago
+-- is the age of the first response, so a repeated request extends nothing. The used token alone
+-- stays worthless: others may read or copy its file, but only the first caller knows the key.
+-- Errors: 22023 the idempotency_key is too short.
 create or replace function devart_private.exchange_sandbox_token(
     token text, idempotency_key text default null
 )

@@ -1,7 +1,7 @@
--- What time causes in the life of sandboxes, called by maintain().
+-- Sandbox maintenance, called by maintain(): expiry, silent runners and retention.
 
--- The sandboxes that are to end, and why: their time is up, nobody needs them, or whoever they are
--- for has lost the right to them, in a way that told nobody.
+-- Returns the sandboxes that must end, with the reason: they have expired or are idle, or their
+-- agent or lease has ended without a trigger ending them.
 create or replace function devart_private.sandboxes_to_end()
 returns table (id uuid, reason text, is_fenced boolean) language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -26,7 +26,7 @@ set search_path = pg_catalog, pg_temp as $$
     where s.ended_at is null and s.status <> 'TERMINATING' and e.applies
 $$;
 
--- Ends these, each for its first reason. Returns how many.
+-- Terminates these sandboxes, preferring a reason that fences them. Returns the number terminated.
 create or replace function devart_private.end_these_sandboxes(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -56,8 +56,8 @@ begin
 end
 $$;
 
--- Gives these up, of which no runner said in a day that they are gone, and tells people: something
--- of them may still run. Returns how many.
+-- Marks these sandboxes as LOST, because no runner confirmed their removal within a day. Sends an
+-- alert, since they may still be running. Returns the number marked.
 create or replace function devart_private.give_up_sandboxes(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -76,8 +76,8 @@ begin
 end
 $$;
 
--- Gives up what is forgotten, and tells people, once, of a runner that was silent for five minutes
--- while it had sandboxes. Returns how many were given up.
+-- Marks sandboxes that have been TERMINATING for a day as LOST, and returns their number. Also
+-- alerts once about a runner that has sandboxes and has been silent for five minutes.
 create or replace function devart_private.watch_sandbox_runners(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -91,7 +91,7 @@ begin
             where not o.was_told and o.seen_at < now() - interval '5 minutes' and exists (
                 select from devart.agent_sandboxes s
                 where s.ended_at is null and s.runner = o.runner)
-            -- Who has it locked says something just now.
+            -- A locked row means that the runner is reporting at this moment.
             for no key update skip locked))
         returning r.*
     loop
@@ -108,8 +108,8 @@ begin
 end
 $$;
 
--- Deletes sandboxes that ended as long ago as tasks are kept, with what was done in them. Returns
--- how many.
+-- Deletes sandboxes that ended more than retention_days_tasks ago, with their recorded uses.
+-- Returns the number deleted.
 create or replace function devart_private.forget_old_sandboxes(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off

@@ -1,6 +1,6 @@
--- What people and agents do with sandboxes: use, extend and end them, and look for them.
+-- Functions with which users and agents use, extend, terminate and list sandboxes.
 
--- The sandbox, locked, for its agent, and for who manages agents. Errors: P0002, 42501.
+-- Locks and returns a sandbox. The caller must be its agent or a supervisor. Errors: P0002, 42501.
 create or replace function devart_private.sandbox_to_manage(p_id uuid)
 returns devart.agent_sandboxes language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -23,7 +23,7 @@ begin
 end
 $$;
 
--- Refuses what cannot be done to a sandbox that has ended, or is about to. Errors: 55000.
+-- Raises an error if the sandbox has ended or is terminating. Errors: 55000.
 create or replace function devart_private.refuse_ended_sandbox(p_sandbox devart.agent_sandboxes)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -37,12 +37,12 @@ begin
 end
 $$;
 
--- Notes that somebody does something in a sandbox, or refuses it: exec, logs, read or write
--- (files). detail: {"command": [...]} or {"path": "..."}. Whoever lets them do it asks this before.
--- For its agent, as long as it has the lease, and for who manages agents; in one for a task, only
--- for who may give agents keys.
--- Errors: P0002 no such sandbox; 42501 another agent's; 55000 it does not run, is stopped, or
--- reaches a network that people must approve by now; 55P03 the lease of its task is over; 22023 an
+-- Authorizes and records an action in a sandbox: exec, logs, or the read or write of a file. Call
+-- it before performing the action. detail is {"command": [...]} or {"path": "..."}. For the
+-- sandbox's agent while it holds the lease, and for supervisors. For a task's sandbox, a supervisor
+-- must also be allowed to issue agent keys.
+-- Errors: P0002 no such sandbox; 42501 it is another agent's; 55000 it is not running, is stopped,
+-- or has egress that has come to need an approval; 55P03 its task's lease has ended; 22023 an
 -- argument.
 create or replace function devart.use_sandbox(
     sandbox_id uuid, action text, detail jsonb default null
@@ -84,8 +84,8 @@ begin
 end
 $$;
 
--- Refuses agents and scripts what one of them opened to the network when nobody had to approve
--- that, once strangers may speak through the agent. Errors: 55000.
+-- Refuses agents and service accounts the use of a sandbox whose egress needed no approval when it
+-- was requested, once the agent has untrusted input. Errors: 55000.
 create or replace function devart_private.refuse_opened_network(p_sandbox devart.agent_sandboxes)
 returns void language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -101,7 +101,7 @@ begin
 end
 $$;
 
--- Refuses an agent whose lease of a sandbox's task is over, also before anybody has noticed.
+-- Refuses an agent whose lease on the sandbox's task has expired, even before maintenance notices.
 -- Errors: 55P03.
 create or replace function devart_private.require_sandbox_lease(p_sandbox devart.agent_sandboxes)
 returns void language plpgsql stable
@@ -118,8 +118,8 @@ begin
 end
 $$;
 
--- Lets a sandbox last for so many seconds more than it would, up to the setting sandbox_max_seconds
--- from now. For its agent, and for who manages agents.
+-- Adds seconds to a sandbox's lifetime, up to the setting sandbox_max_seconds from the present. For
+-- its agent and for supervisors.
 -- Errors: P0002, 55000 it has ended, 22023 seconds, 42501.
 create or replace function devart.extend_sandbox(sandbox_id uuid, seconds int)
 returns devart.agent_sandboxes language plpgsql security definer
@@ -140,7 +140,7 @@ begin
     update devart.agent_sandboxes s
     set expires_at = s.expires_at + make_interval(secs => extend_sandbox.seconds),
         generation = s.generation + 1,
-        -- Money was set aside up to the end that it had.
+        -- The current hold covers only the time up to the old expiry.
         pay_at = case when s.charge_id is not null
             then least(s.pay_at, s.expires_at - interval '1 minute') else s.pay_at end
     where s.id = v_sandbox.id
@@ -151,9 +151,9 @@ begin
 end
 $$;
 
--- Ends a sandbox; nothing in it is kept. One that has ended stays as it is. reason: for people, 1
--- to 1000 characters. For its agent, and for who manages agents. Errors: P0002, 22023 reason,
--- 42501.
+-- Terminates a sandbox and discards its contents. Does nothing if it has already ended. reason is
+-- shown to users and has 1 to 1000 characters. For its agent and for supervisors.
+-- Errors: P0002, 22023 reason, 42501.
 create or replace function devart.terminate_sandbox(sandbox_id uuid, reason text default null)
 returns devart.agent_sandboxes language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -173,16 +173,16 @@ begin
 end
 $$;
 
--- Ids of the sandboxes that the caller may see, newest first: at most max_rows (1 to 1000), of
--- those before an id. What is null is not asked for; is_live: whether they have not ended. (Why by
--- a function: tasks/task_lists.sql.) Errors: 22023 max_rows out of range.
+-- Returns the ids of the sandboxes that the caller may see, newest first: at most max_rows (1 to
+-- 1000) with ids below before. Null filters are ignored. is_live selects sandboxes that have not
+-- ended. tasks/task_lists.sql explains why this is a function. Errors: 22023 max_rows out of range.
 create or replace function devart.find_sandboxes(
     status devart.sandbox_status default null, agent_id uuid default null,
     task_id uuid default null, is_live boolean default null, before uuid default null,
     max_rows int default 50
 )
 returns setof uuid language plpgsql stable security definer
--- Planned for what is asked for: each has its index.
+-- Use a custom plan, because each filter has its own index.
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_custom_plan
 set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
@@ -199,7 +199,7 @@ begin
         select s.id from devart.agent_sandboxes s
         where s.project_id = v_project_id and (v_me is null or s.agent_id = v_me)
           and (find_sandboxes.agent_id is null or s.agent_id = find_sandboxes.agent_id)
-          -- A range, and both in the order: by the id alone Postgres would go through all.
+          -- Use a range and order by both columns. Ordering by id alone would scan all rows.
           and s.status >= find_sandboxes.status
           and (s.status, s.id) < (
               find_sandboxes.status,

@@ -1,19 +1,18 @@
--- Sandboxes: their life, and what ends it. (How one is asked for: 731; its money: 732; who makes
--- it: 733; how the program in it shows who it is: 734; what people and agents do with it: 735; what
--- time causes: 736.)
+-- The sandbox lifecycle, and the events that suspend or end a sandbox. README.md in this folder
+-- lists the other files.
 --
 --   REQUESTED ─► PROVISIONING ─► RUNNING ─► TERMINATING ─► TERMINATED
 --                     ▲             │   └─► FAILED, LOST
 --                     └─ SUSPENDED ◄┘
 --
--- The database writes what is wanted, a runner what it sees. Any state before TERMINATING becomes
--- SUSPENDED or TERMINATING when devart or people want it so.
+-- The database writes the desired state, and a runner reports the observed state. devart or a user
+-- can change any state before TERMINATING to SUSPENDED or TERMINATING.
 --
--- Lock order: a sandbox comes after its task and approvals, and before holds. Who has locked one
--- waits for no task.
+-- Lock order: a sandbox comes after its task and approvals, and before holds. A transaction that
+-- has locked a sandbox must not wait for a task.
 
--- What follows from a new status, whoever writes it: since when it is so, what is to be paid, and
--- who must look. One that has ended stays so. Errors: 55000.
+-- Applies the effects of every status change: timestamps, metering, generations and wake-ups. An
+-- ended sandbox cannot change. Errors: 55000.
 create or replace function devart_private.sandboxes_before_status_change()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -26,7 +25,7 @@ begin
     end if;
     new.changed_at := v_now;
     if new.status = 'RUNNING' then
-        -- By the clock of its runner, as far as that can be.
+        -- Use the runner's start time, clamped to the possible range.
         new.started_at := greatest(old.changed_at, least(new.started_at, v_now));
         new.metered_from := new.started_at;
         new.metered_to := null;
@@ -50,7 +49,7 @@ begin
     if new.status in ('TERMINATED', 'FAILED', 'LOST') then
         new.ended_at := v_now;
     end if;
-    -- What is held is settled, unless whoever writes this has seen to it.
+    -- Schedule the hold for settlement, unless this update sets pay_at itself.
     if new.status not in ('PROVISIONING', 'RUNNING') and new.pay_at is not distinct from old.pay_at
     then
         new.pay_at := v_now;
@@ -67,8 +66,8 @@ create or replace trigger agent_sandboxes_before_status_change before update of 
     for each row when (old.status is distinct from new.status)
     execute function devart_private.sandboxes_before_status_change();
 
--- Ends these sandboxes, for a reason that people are told. p_is_fenced: at once, since whoever
--- works in them has lost the right to. Returns how many.
+-- Terminates these sandboxes with a reason that users see. p_is_fenced skips the grace period,
+-- because their agent has lost the right to use them. Returns the number terminated.
 create or replace function devart_private.end_sandboxes(
     p_ids uuid[], p_reason text, p_is_fenced boolean
 )
@@ -89,8 +88,7 @@ begin
 end
 $$;
 
--- The task has left its worker (pg_devart/src/tasks/sandboxes.rs), and with the lease goes what
--- runs under it.
+-- Terminates a task's sandboxes when its lease ends (pg_devart/src/tasks/sandboxes.rs).
 create or replace function devart_private.end_sandboxes_of_task(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -106,8 +104,9 @@ begin
 end
 $$;
 
--- An agent is taken out of service. Its sandboxes that are for a task end with the lease, which it
--- loses (take_tasks_back): who has such a task locked may wait for one of them.
+-- Terminates a deactivated agent's sandboxes that have no task. The others end with the leases that
+-- it loses (take_tasks_back). Locking them here could deadlock with a transaction that has locked
+-- the task.
 create or replace function devart_private.agents_end_sandboxes()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -124,7 +123,7 @@ create or replace trigger agents_end_sandboxes after update of status on devart.
     for each row when (new.status = 'DEACTIVATED' and old.status <> 'DEACTIVATED')
     execute function devart_private.agents_end_sandboxes();
 
--- Whether people have stopped or paused what a sandbox is for.
+-- Whether a stop or pause applies to the sandbox's project, agent, service, run or task.
 create or replace function devart_private.sandbox_is_stopped(p_sandbox devart.agent_sandboxes)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -140,7 +139,7 @@ begin
 end
 $$;
 
--- Suspends these sandboxes, since people paused what they are for. Returns how many.
+-- Suspends these sandboxes because of a stop or pause. Returns the number suspended.
 create or replace function devart_private.pause_sandboxes(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -154,8 +153,8 @@ begin
 end
 $$;
 
--- The same of all that are stopped, so many at most. Those that somebody has locked come with the
--- next call: they may wait for the stop.
+-- Suspends up to p_limit sandboxes that are stopped or paused. Locked ones are left to the next
+-- call, because their lock holders may be waiting for the stop.
 create or replace function devart_private.pause_stopped_sandboxes(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -173,7 +172,7 @@ begin
 end
 $$;
 
--- What runs is stopped with the commit of the stop, as nothing begins after it.
+-- Suspends sandboxes in the transaction that creates the stop. None can start after it commits.
 create or replace function devart_private.stops_pause_sandboxes()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

@@ -24,7 +24,7 @@ begin
 end
 $$;
 
--- A text with the spaces, quotes and hyphens of a keyboard, and one space between words.
+-- Replaces typographic spaces, quotes and hyphens with ASCII ones, and collapses repeated spaces.
 create or replace function devart_private.as_typed(p_text text)
 returns text language plpgsql immutable strict
 set search_path = pg_catalog, pg_temp as $$
@@ -61,7 +61,7 @@ begin
 end
 $$;
 
--- A phrase as excerpt() takes it. Errors: 22023.
+-- Normalizes a search phrase for excerpt(). Errors: 22023.
 create or replace function devart_private.search_phrase(p_text text)
 returns text language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -101,7 +101,7 @@ begin
             v_text := normalize(v_text);
         end if;
         v_at := strpos(devart_private.caseless(v_text, v_is_ascii), p_phrase);
-        -- An image contains every short word.
+        -- Ignore base64 data such as images, which contains almost every short word by chance.
         if v_is_ascii and v_at > 0 and substr(v_text, v_at - 201, 402) ~ v_base64 then
             v_text := regexp_replace(v_text, v_base64, ' ', 'g');
             v_at := strpos(devart_private.caseless(v_text, true), p_phrase);

@@ -82,7 +82,7 @@ begin
         id := v_call.id;
         excerpt := devart_private.excerpt(to_json(v_call.error)::text, v_phrase);
         v_parts := '{}';
-        -- The rule of model_call_bodies.
+        -- The same access rule as in model_call_bodies.
         if excerpt is null and (v_reads_prompts or v_call.user_id = v_user_id) then
             select b.excerpt, b.part_ids into excerpt, v_parts
             from devart_private.search_model_body(v_call.original_id, v_phrase, v_searched) b;

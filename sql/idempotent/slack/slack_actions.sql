@@ -1,7 +1,8 @@
--- What users do in Slack. Each function returns the reply that only this user sees.
+-- Handles users' commands and clicks in Slack. Each function returns a reply that only that user
+-- sees.
 
--- A user who is linked must unlink first, so that a code from somebody else cannot make them act
--- for another account. Errors: 42501.
+-- A linked user must unlink first, so that another user's code cannot make them act for a different
+-- account. Errors: 42501.
 create or replace function devart_private.link_slack_user(p_slack_user text, p_code text)
 returns text language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

@@ -45,8 +45,8 @@ create or replace trigger approvals_to_slack after update of status, last_vote_a
     )
     execute function devart_private.approvals_to_slack();
 
--- The request as a channel should show it now, and the ts of the message to update, if there is
--- one. No row if there is nothing to send. Errors: 42501.
+-- Returns the current content of an approval request for a channel, and the ts of the message to
+-- update, if there is one. No row if there is nothing to send. Errors: 42501.
 create or replace function devart_private.slack_request(p_approval_id uuid, p_channel text)
 returns table (question jsonb, digest text, state text, ts text)
 language plpgsql security definer
@@ -67,8 +67,8 @@ begin
 end
 $$;
 
--- Records what a message shows. The approval is locked, so either this sees a concurrent vote, or
--- that vote's trigger sees the message. Errors: 42501.
+-- Records the state that a message shows. The approval is locked, so either this sees a concurrent
+-- vote, or that vote's trigger sees the message. Errors: 42501.
 create or replace function devart_private.slack_request_shown(
     p_approval_id uuid, p_channel text, p_ts text, p_state text
 )

@@ -1,5 +1,5 @@
--- What users set up for Slack: the link to their account, and a project's channel. Link codes have
--- the same form as Telegram's.
+-- Slack settings: a user's account link and a project's channel. Link codes have the same format as
+-- Telegram's.
 
 -- The calling user. Errors: 42501 for any other caller, and for a user without a role.
 create or replace function devart_private.slack_link_owner()

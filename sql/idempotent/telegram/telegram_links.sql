@@ -1,8 +1,8 @@
--- Which account somebody at Telegram acts for: linked by a code that the person got from devart and
--- sends to the bot. It counts once, for ten minutes, and who guesses may do so five times.
+-- Links Telegram users to devart accounts. The user gets a code from devart and sends it to the
+-- bot. A code works once, for ten minutes, and a Telegram user gets five guesses in ten minutes.
 
--- A code's SHA-256, however people write it: capitals and marks do not count, and letters that look
--- like digits are these.
+-- Returns the SHA-256 of a normalized code. Case and punctuation are ignored, O is read as 0, and I
+-- and L as 1.
 create or replace function devart_private.telegram_code_hash(p_code text)
 returns bytea language sql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -10,7 +10,8 @@ set search_path = pg_catalog, pg_temp as $$
         translate(upper(regexp_replace(p_code, '[^0-9A-Za-z]', '', 'g')), 'OIL', '011'), 'UTF8'))
 $$;
 
--- Twelve characters of 32, each from five random bits of a UUID: ABCD-EFGH-JKMN.
+-- Returns a code such as ABCD-EFGH-JKMN: twelve base32 characters, each from five random bits of a
+-- UUID.
 create or replace function devart_private.new_telegram_code()
 returns text language sql volatile
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
@@ -18,12 +19,12 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
         substr('0123456789ABCDEFGHJKMNPQRSTVWXYZ', (get_byte(r.bytes, b.place) & 31) + 1, 1), ''
         order by b.place), '(....)(....)(....)', '\1-\2-\3')
     from (select uuid_send(gen_random_uuid()) as bytes) r,
-        -- Without those that hold the UUID's version.
+        -- Skips the bytes around the UUID's version.
         unnest('{0,1,2,3,4,5,8,9,10,11,12,13}'::int[]) as b (place)
 $$;
 
--- The person whose link this is about: the caller, or whom an admin or operator names.
--- Errors: 42501, 22023 an operator names nobody.
+-- Returns the user whose link is meant: the caller, or the user that an admin or operator names.
+-- Errors: 42501, 22023 an operator omitted the user.
 create or replace function devart_private.telegram_link_owner(p_user_id uuid)
 returns uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -45,9 +46,10 @@ begin
 end
 $$;
 
--- A code that links whoever sends it to the bot, as `/link CODE` in a private chat, to the caller's
--- account; operators name the account. It counts once, until expires_at, and ends an earlier one.
--- Errors: 42501 for agents and whoever names another person, P0002, 22023.
+-- Creates a link code for the caller's account, or for the account that an operator names. The
+-- Telegram user who sends `/link CODE` to the bot in a private chat is linked to that account. The
+-- code works once, until expires_at, and replaces an earlier one.
+-- Errors: 42501 for agents and for users who name another user, P0002, 22023.
 create or replace function devart.create_telegram_link_code(
     user_id uuid default null, out code text, out expires_at timestamptz
 )
@@ -58,7 +60,7 @@ declare
 begin
     perform devart_private.lock_own_account();
     v_user_id := devart_private.telegram_link_owner(create_telegram_link_code.user_id);
-    -- Not even admins: the code would let them act in another's name.
+    -- This applies to admins too, since the code would let them act as the other user.
     if devart_private.is_api_caller() and v_user_id is distinct from devart.my_user_id() then
         raise exception 'users may link only their own account' using errcode = '42501';
     end if;
@@ -76,8 +78,8 @@ begin
 end
 $$;
 
--- Ends the link of the caller's account, or of another one for admins and operators, and a code
--- that was not used yet. Whether there was a link.
+-- Deletes the caller's link and any unused code. Admins and operators can name another user.
+-- Returns whether there was a link.
 -- Errors: 42501, 22023.
 create or replace function devart.unlink_telegram(user_id uuid default null)
 returns boolean language plpgsql security definer
@@ -91,7 +93,7 @@ begin
 end
 $$;
 
--- Whether the caller is linked to somebody at Telegram.
+-- Whether the caller's account is linked to a Telegram user.
 create or replace function devart.has_telegram_link()
 returns boolean language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -105,7 +107,7 @@ create or replace trigger telegram_links_audit after insert or update or delete
     on devart_private.telegram_links
     for each row execute function devart_private.audit();
 
--- Counts a code that was none. Errors: 55000 there were too many.
+-- Counts an attempt to use a code. Errors: 55000 too many attempts.
 create or replace function devart_private.check_telegram_guesses(p_telegram_user_id bigint)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -127,10 +129,10 @@ begin
 end
 $$;
 
--- Links somebody at Telegram to the account that the code was made for, and nobody else any more.
--- Whether the code is one; a guess counts, also when it is right.
--- Errors: 55000 too many guesses, or linked already: a link with a code in it, which anybody can
--- send, must not make people act for another account.
+-- Links a Telegram user to the code's account, replacing that account's previous link. Returns
+-- whether the code was valid. A correct code also counts as an attempt.
+-- Errors: 55000 too many attempts, or the user is already linked. Anyone can send a URL that
+-- contains a code, and opening it must not switch a user to another account.
 create or replace function devart_private.link_telegram(p_telegram_user_id bigint, p_code text)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -160,7 +162,7 @@ begin
 end
 $$;
 
--- Whether somebody who is not linked is told how to: once in an hour.
+-- Whether to send linking instructions to an unlinked user, which happens at most once an hour.
 create or replace function devart_private.is_stranger_to_be_told(p_telegram_user_id bigint)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$

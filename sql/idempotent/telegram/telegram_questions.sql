@@ -1,11 +1,12 @@
--- Approvals in Telegram: each is announced in a message with buttons, which follows what becomes of
--- it, whoever decides, and however. A button says a random id, good for exactly what was asked.
+-- Approvals in Telegram. Each is announced in a message with buttons, which is updated when the
+-- approval changes through any interface. A button carries a random id that is bound to the exact
+-- request.
 --
--- The bridge takes the words from here when it writes, so that no message is older than its row in
--- the outbox. Rows about one approval have one key: what changes a message comes after the message.
+-- The bridge reads the content when it sends, so a message is never older than its outbox row. The
+-- rows of one approval share a key, so an edit is delivered after the original message.
 
--- Asks one person, to whom somebody gave their vote, in their private chat: its number is theirs.
--- Nobody who is not linked, and nobody while no bridge delivers alerts.
+-- Sends an approval request to one user's private chat, whose id is their Telegram user id. Does
+-- nothing if the user is not linked or no bridge delivers alerts.
 create or replace function devart_private.ask_in_telegram(p_approval_id uuid, p_person uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -15,7 +16,7 @@ set search_path = pg_catalog, pg_temp as $$
     where l.user_id = p_person and devart_private.setting('outbox_topics') ? 'telegram.alert'
 $$;
 
--- Has the messages about an approval changed, if there are any.
+-- Queues an update of the messages about an approval, if there are any.
 create or replace function devart_private.write_telegram_change(p_approval_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -45,11 +46,13 @@ create or replace trigger approvals_after_change after update of status, last_vo
     )
     execute function devart_private.approvals_after_change();
 
--- What a message about this approval says, and the id that its buttons have; null when it takes no
--- votes any more. p_outbox_id: the row that asks, and asks again after a failure. Unless a person
--- wants to see it (p_is_wanted), a chat has at most 20 such messages at a time: more would hide all
--- else, and the last one says so (has_more).
--- The approval is locked, so that either we see its end, or who ends it sees the message.
+-- Returns the content of a message about this approval and the id for its buttons, or null if
+-- voting has closed. p_outbox_id is the outbox row, which stays the same across retries. Unless the
+-- user asked for the message (p_is_wanted), a chat has at most 20 open ones, so that they do not
+-- flood it. The last one has has_more set, and further ones return null.
+--
+-- The approval is locked, so either this sees its end, or the transaction that ends it sees the
+-- message.
 -- Errors: 42501.
 create or replace function devart_private.ask_by_telegram(
     p_approval_id uuid, p_outbox_id bigint, p_chat text, p_is_wanted boolean
@@ -64,7 +67,7 @@ declare
     v_id uuid;
 begin
     perform devart_private.require_bridge_of('telegram.alert');
-    -- Who counts the messages of a chat counts alone.
+    -- Serialize the counting of a chat's messages.
     perform devart_private.take_lock(hashtextextended('telegram chat ' || p_chat, 0));
     select a.* into v_approval from devart.approvals a where a.id = p_approval_id for share;
     if not found then
@@ -85,8 +88,8 @@ begin
 end
 $$;
 
--- The messages about an approval that show it otherwise than it stands. Forgets those that never
--- arrived when nothing is asked any more. Errors: 42501.
+-- Returns the messages that show an outdated state of an approval. Once it is closed, deletes the
+-- rows of messages that were never delivered. Errors: 42501.
 create or replace function devart_private.outdated_telegram_questions(p_approval_id uuid)
 returns table (chat_id bigint, message_id bigint, words jsonb)
 language plpgsql security definer
@@ -114,8 +117,8 @@ begin
 end
 $$;
 
--- The message of a question is there and shows p_words. One that shows the end is done with.
--- Errors: 42501.
+-- Records that a message was delivered and shows p_words. Deletes its row if it shows the final
+-- state. Errors: 42501.
 create or replace function devart_private.telegram_question_shown(
     p_chat_id bigint, p_message_id bigint, p_words jsonb
 )

@@ -1,9 +1,9 @@
--- What people do in Telegram: its bridge hands over what it was told, and each thing is done once,
--- by the ordinary functions, with the rights of the person who is linked (as_person). The answer is
--- a message of the outbox, written in the same transaction.
+-- Handles users' commands and clicks in Telegram. The bridge passes on each update, which is
+-- executed once by the ordinary functions, with the rights of the linked user (as_person). The
+-- reply is written to the outbox in the same transaction.
 
--- Writes a message that is Telegram's alone, for whoever was asked, answered or shown something
--- there: so there is somebody who delivers it, whatever the setting outbox_topics says.
+-- Queues a message for Telegram only. It does not check the setting outbox_topics: callers either
+-- check it or respond to Telegram activity, which implies a bridge.
 create or replace function devart_private.write_to_telegram(p_key text, p_payload jsonb)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -14,7 +14,8 @@ begin
 end
 $$;
 
--- What is stopped, paused, put off and suspended, and whether anything waits for people.
+-- Returns the active stops and pauses, the deferred and suspended services, and the number of
+-- pending approvals.
 create or replace function devart_private.telegram_status(p_person uuid)
 returns jsonb language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -44,8 +45,8 @@ set search_path = pg_catalog, pg_temp as $$
         $sql$, '{}')
 $$;
 
--- Lets everything go on, or what arguments name by kind and id; tells what that was, and what is
--- still stopped.
+-- Resumes all work, or the target given by kind and id. Returns the stop that ended and those that
+-- remain.
 create or replace function devart_private.resume_by_telegram(p_person uuid, p_arguments jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -67,7 +68,7 @@ begin
 end
 $$;
 
--- Sends the person the newest approvals that wait, of those before one: each with buttons.
+-- Sends the user the five newest pending approvals before a cursor, each with buttons.
 create or replace function devart_private.send_telegram_inbox(
     p_person uuid, p_chat_id bigint, p_arguments jsonb
 )
@@ -91,8 +92,8 @@ begin
 end
 $$;
 
--- What a person wants to have decided: by a button of a message that asked for it (question), or by
--- answering the message (message_id in a chat). Errors: 55000 it is decided or was changed.
+-- Finds the approval message that a user is responding to, by a button's id (question) or by a
+-- reply (chat_id and message_id). Errors: 55000 the approval is decided or has changed.
 create or replace function devart_private.question_of_telegram(p_arguments jsonb)
 returns devart_private.telegram_questions language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -112,9 +113,10 @@ begin
 end
 $$;
 
--- Gives the person's vote, or gives it away. Nobody says yes here to what no message shows as it
--- is, whatever buttons it has. Errors: 55000 that, or what the message asks is decided or was
--- changed; and those of decide_approval.
+-- Casts or delegates the user's vote. An action that a message cannot show exactly cannot be
+-- approved here, regardless of the buttons.
+-- Errors: 55000 in that case, or if the approval is decided or has changed; those of
+-- decide_approval.
 create or replace function devart_private.decide_by_telegram(p_person uuid, p_arguments jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -126,14 +128,14 @@ begin
     select a.* into v_approval from devart.approvals a where a.id = v_question.approval_id;
     return devart_private.decide_from_chat(
         p_person, v_approval, p_arguments ->> 'decision', p_arguments ->> 'comment',
-        -- Nobody learns here who has an account.
+        -- Do not reveal whether the email address has an account.
         case when p_arguments ? 'email' then coalesce(
             devart_private.user_of(p_arguments ->> 'email'),
             '00000000-0000-0000-0000-000000000000') end);
 end
 $$;
 
--- Does what a linked person wants. Errors: those of what is done.
+-- Executes a linked user's command. Errors: those of the command.
 create or replace function devart_private.do_by_telegram(
     p_person uuid, p_telegram_user_id bigint, p_chat_id bigint, p_command text, p_arguments jsonb
 )
@@ -175,7 +177,7 @@ begin
 end
 $$;
 
--- Why it was not done, in words for the person. Postgres' own are for nobody.
+-- Turns an error into a message for the user. Postgres' internal messages are not shown.
 create or replace function devart_private.refusal_in_words(p_sqlstate text, p_message text)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -186,8 +188,8 @@ set search_path = pg_catalog, pg_temp as $$
     end
 $$;
 
--- What becomes of a command: the answer as the bridge words it (services/telegram/src/answer.rs),
--- or null for none.
+-- Executes a command and returns the reply for the bridge to format
+-- (services/telegram/src/answer.rs), or null for no reply.
 create or replace function devart_private.answer_by_telegram(
     p_telegram_user_id bigint, p_chat_id bigint, p_command text, p_arguments jsonb
 )
@@ -202,12 +204,12 @@ begin
             p_telegram_user_id, p_arguments ->> 'code'));
     end if;
     if v_person is null then
-        -- A button must be answered. Messages are, now and then.
+        -- A button press must get a reply. Messages get one at most once an hour.
         return case when p_chat_id is null
                 or devart_private.is_stranger_to_be_told(p_telegram_user_id)
             then '{"command": "hint", "did": null}'::jsonb end;
     end if;
-    -- Who lost the role may still leave, to link another account.
+    -- A user without a role may still unlink, in order to link another account.
     if p_command <> 'unlink'
        and devart_private.role_in(devart_private.home_project(v_person), v_person) is null then
         raise exception 'your account has no role any more' using errcode = '42501';
@@ -219,7 +221,7 @@ exception when others then
         raise;
     end if;
     if p_command = 'decide' then
-        -- Its message may show something that is no more so.
+        -- Refresh the message, which may be outdated.
         perform devart_private.write_telegram_change(q.approval_id)
         from devart_private.telegram_questions q where q.id = (p_arguments ->> 'question')::uuid;
     end if;
@@ -228,9 +230,10 @@ exception when others then
 end
 $$;
 
--- Does what somebody at Telegram wants, unless this update was done before; answers in the chat, if
--- there is one, and gives the answer.
--- Errors: 42501 for others than the bridge, and those of the moment: tell it again.
+-- Processes a Telegram update, unless it was processed before. Returns the reply, and queues it for
+-- the chat if there is one.
+-- Errors: 42501 the caller is not the bridge; transient errors, after which the bridge should
+-- retry.
 create or replace function devart_private.take_telegram_update(
     p_bot_id bigint, p_update_id bigint, p_telegram_user_id bigint, p_chat_id bigint,
     p_command text, p_arguments jsonb
@@ -257,8 +260,8 @@ begin
 end
 $$;
 
--- Whether this process may ask Telegram for news, for so many seconds; 0 gives the turn back. Of
--- those that ask for one bot, one has the turn until it gives it back or its time is over.
+-- Acquires or renews the lease to poll Telegram for a bot, and returns whether this process holds
+-- it. p_seconds is its duration, and 0 releases it. One process per bot holds the lease at a time.
 create or replace function devart_private.take_telegram_turn(
     p_bot_id bigint, p_holder uuid, p_seconds int
 )
@@ -275,7 +278,8 @@ begin
 end
 $$;
 
--- Forgets what no Telegram tells again, and who was a stranger yesterday.
+-- Deletes update ids after three days, when Telegram no longer resends them, the records of
+-- unlinked users after a day, and expired link codes.
 create or replace function devart_private.forget_old_telegram()
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$

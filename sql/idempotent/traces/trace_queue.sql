@@ -1,7 +1,7 @@
 -- Queues finished tasks and calls for export as traces. A message only names a record. Its spans
 -- are built when it is sent (trace_spans.sql).
 
--- A task that is retried by hand finishes again, so the message also names its latest event.
+-- A manually retried task finishes again, so the message also names its latest event.
 create or replace function devart_private.trace_tasks(p_ids uuid[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -35,8 +35,8 @@ create or replace trigger model_calls_trace after insert or update of outcome on
 create or replace trigger tool_calls_trace after insert or update of outcome on devart.tool_calls
     for each row execute function devart_private.trace_call('tool_call');
 
--- Bounds the backlog to the newest 50,000 messages, those in flight, and 100 dead letters. This is
--- maintenance, so that it also happens while the exporter is down. Returns how many it deleted.
+-- Bounds the backlog to the newest 50,000 messages, those in flight, and 100 dead letters. It runs
+-- in maintenance, so it also works while the exporter is down. Returns the number deleted.
 create or replace function devart_private.trim_trace_backlog()
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off

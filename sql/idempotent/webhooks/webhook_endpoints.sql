@@ -159,7 +159,7 @@ begin
             coalesce(events, array[case format when 'slack' then 'alert.*' else '*' end]),
             coalesce(format, 'json'), devart_private.new_webhook_secret())
     returning e.* into v_endpoint;
-    -- Its lock also makes concurrent callers count one after the other.
+    -- Its lock also serializes concurrent callers for the count below.
     perform devart_private.sync_webhook_topic();
     if (select count(*) from devart_private.webhook_endpoints e
         where e.project_id = v_project_id) > 50 then
@@ -216,7 +216,8 @@ begin
 end
 $$;
 
--- Its messages can no longer be read or sent, and expire as usual. Errors: 42501, P0002.
+-- The endpoint's messages become unreadable, are not sent, and expire as usual.
+-- Errors: 42501, P0002.
 create or replace function devart.delete_webhook_endpoint(endpoint_id uuid)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

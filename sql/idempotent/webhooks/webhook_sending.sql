@@ -1,5 +1,5 @@
--- What devart-notify calls to send webhooks. It leases an endpoint rather than single messages, so
--- a slow endpoint occupies only its own sender, and a delivery costs one row update.
+-- The functions with which devart-notify sends webhooks. It leases an endpoint rather than single
+-- messages, so a slow endpoint occupies only its own sender, and a delivery costs one row update.
 -- Lock order: endpoint, then its messages or the setting outbox_topics.
 
 -- The endpoints that have a message due and no sender.
