@@ -1,4 +1,4 @@
--- The JSON Schema of a question, and whether an answer fits it.
+-- Validates the JSON Schema of a question, and validates answers against it.
 
 -- The extension checks schemas, including the cost of their references and patterns, only as part
 -- of a manifest. That check skips the top-level type. Errors: 22023.
@@ -46,9 +46,9 @@ set search_path = pg_catalog, pg_temp as $$
     ) as p (day, clock)
 $$;
 
--- The schema without the patterns that need backtracking. It accepts whatever the original does, so
--- a negation or a condition that has such a pattern is dropped as a whole. p_checks_dates adds the
--- formats of dates and times as patterns.
+-- Returns the schema without the patterns that need backtracking. The result accepts every value
+-- that the original does, so a negation or a condition that has such a pattern is dropped as a
+-- whole. p_checks_dates adds the formats of dates and times as patterns.
 create or replace function devart_private.applied_answer_schema(
     p_schema jsonb, p_checks_dates boolean
 )
@@ -127,7 +127,7 @@ exception when invalid_parameter_value then
 end
 $$;
 
--- As misfit, with the formats of dates and times.
+-- Returns the answer's validation error like misfit(), but also checks date and time formats.
 create or replace function devart_private.answer_misfit(p_schema jsonb, p_answer jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$

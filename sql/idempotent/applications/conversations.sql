@@ -1,4 +1,5 @@
--- Conversations. Their turns share a concurrency key, which offers only the first unfinished one.
+-- Conversations. The turns of a conversation share a concurrency key, which makes only the first
+-- unfinished turn claimable.
 
 create or replace function devart_private.conversation_key(p_conversation text)
 returns text language sql stable strict
@@ -17,7 +18,7 @@ declare
     v_last record;
 begin
     loop
-        -- If a replacement was deleted, what it replaced must stay hidden from the new turn.
+        -- If a replacement was deleted, the turns it replaced must stay hidden from the new turn.
         select greatest(c.turn, c.replaced_by - 1) as turn,
             (select t.customer from devart.tasks t where t.id = c.task_id)
         into v_last
@@ -36,7 +37,7 @@ begin
 end
 $$;
 
--- Errors: 55000 nobody would see the turn, or it would change what a later one has read.
+-- Errors: 55000 the turn has been replaced, or an unfinished later turn has read it.
 create or replace function devart_private.require_retryable_turn(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -82,7 +83,7 @@ begin
     return new;
 end
 $$;
--- By its name it runs after the triggers that can change the status.
+-- Triggers fire in name order, so this one runs after those that can change the status.
 create or replace trigger tasks_track_turn before update of status, lease_expires_at on devart.tasks
     for each row when (new.conversation is not null) execute function devart_private.track_turn();
 
@@ -100,8 +101,8 @@ begin
 end
 $$;
 
--- offer_slots for a conversation. After a retry of an earlier turn, a later one may be running or
--- on offer.
+-- The variant of offer_slots for a conversation. After a retry of an earlier turn, a later one may
+-- be running or claimable.
 create or replace function devart_private.offer_turn(p_key_id uuid, p_task_id uuid)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -123,7 +124,7 @@ begin
 end
 $$;
 
--- What devart.why says of a queued turn that is not the current one.
+-- Returns the explanation of devart.why for a queued turn that is not the current one.
 create or replace function devart_private.why_later_turn(p_task devart.tasks)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$

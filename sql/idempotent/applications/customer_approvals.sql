@@ -12,8 +12,9 @@ begin
 end
 $$;
 
--- Adds the customer's part to p_decision, the verdict on the call if it needed no confirmation.
--- Users alone decide about a second run, and they decide first about a possible repetition.
+-- Adds the customer's confirmation to p_decision, the verdict that the call would get without one.
+-- Only users decide whether a call runs a second time, and they decide before the customer if the
+-- call may repeat an effect.
 create or replace function devart_private.require_confirmation(
     p_call devart.tool_calls, p_decision jsonb
 )

@@ -46,7 +46,7 @@ set search_path = pg_catalog, pg_temp as $$
         where octet_length(left(p_name, n) || e.ending) <= 255 group by e.ending) end
 $$;
 
--- The declared type. If there is none, the extension gives that of a common image or document.
+-- Returns the declared content type, or else infers a common one from the file name's extension.
 create or replace function devart_private.type_of_file(p_name text, p_type text)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -57,7 +57,8 @@ set search_path = pg_catalog, pg_temp as $$
     }'::jsonb ->> lower(substring(p_name from '[.]([^.]*)$')), 'application/octet-stream')
 $$;
 
--- An empty upload: an output of this task, or without a task an input. Errors: 22023, 53400.
+-- Creates an empty upload: an output of the task, or an input if p_task_id is null.
+-- Errors: 22023, 53400.
 create or replace function devart_private.begin_upload(p_task_id uuid, p_name text, p_type text)
 returns uuid language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -180,7 +181,8 @@ begin
 end
 $$;
 
--- The bytes from p_start to the end of their part; none at the end of the file. Errors: P0002.
+-- Returns the bytes from p_start to the end of that part, or no bytes at the end of the file.
+-- Errors: P0002, 22023.
 create or replace function devart_private.file_part(
     p_task_id uuid, p_id uuid, p_kind text, p_start bigint
 )
@@ -206,7 +208,7 @@ begin
 end
 $$;
 
--- Files and streams are as private as prompts. A task's creator and its agent read them always.
+-- Files and streams are as private as prompts. A task's creator and its agent can always read them.
 -- Errors: those of visible_task, 42501.
 create or replace function devart.check_content_access(task_id uuid)
 returns void language plpgsql stable security definer
@@ -214,7 +216,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_task constant devart.tasks := devart_private.visible_task(task_id);
 begin
-    -- The files of a copy came from its original.
+    -- Creating a copy of a task grants no access, because its files came from the original.
     if (devart.reads_prompts() or v_task.created_by = devart.my_id() and v_task.replay_of is null
         or devart.is_my_task(task_id)) is not true then
         raise exception 'Your role may not read prompts in this project, so it may not read files '

@@ -55,7 +55,8 @@ begin
 end
 $$;
 
--- The same, unless it asks a user or an admin to connect an account.
+-- Like open_question, but returns null if the task is asking a user or an admin to connect an
+-- account.
 create or replace function devart_private.customers_question(p_task_id uuid)
 returns json language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -69,7 +70,7 @@ begin
 end
 $$;
 
--- Errors: 22023 the answer does not fit, 55000 the question is not open.
+-- Errors: 22023 the answer does not match the schema, 55000 the question is not open.
 create or replace function devart_private.record_answer(
     p_task_id uuid, p_id uuid, p_answer jsonb, p_by text
 )

@@ -186,8 +186,8 @@ begin
 end
 $$;
 
--- Deletes the streams of tasks that ended a day ago, up to about p_chunks chunks. Returns how many.
--- A turn keeps its transcript.
+-- Deletes the streams of tasks that ended over a day ago, up to about p_chunks chunks. Returns the
+-- number of streams deleted. A turn keeps its transcript.
 create or replace function devart_private.forget_old_streams(p_chunks int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off

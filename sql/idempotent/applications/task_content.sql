@@ -1,4 +1,4 @@
--- What this folder adds to creating, copying and deleting a task.
+-- Hooks for creating, copying and deleting a task that handle its files, turn and stream.
 
 -- The part of create_task that needs the owner's rights. Errors: 22023, 55000, 42501.
 drop function if exists devart.equip_new_task(uuid, numeric, uuid[]);
@@ -29,7 +29,7 @@ begin
 end
 $$;
 
--- Gives a fork or a repetition the input files and the history of its original.
+-- Copies the input files and the conversation history of a task to its fork or replay.
 create or replace function devart_private.copy_task_content(p_from uuid, p_to uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off

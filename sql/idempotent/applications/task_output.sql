@@ -1,4 +1,4 @@
--- What a task shows its customer: its status, question, result, output files and stream.
+-- The customer's view of a task: its status, question, result, output files and stream.
 
 -- Whether the task has lost its agent, and no new attempt has caught up with its stream.
 create or replace function devart_private.is_recovering(p_task_id uuid)
@@ -51,10 +51,10 @@ begin
 end
 $$;
 
--- One round for all readers of an API process, which has checked their access. Each passes the
--- version and the number of the chunks that it has (null if it wants none), and its last state.
--- Only readers with news get a row: about 64 KiB of chunks, from the start if is_reset, and the
--- output if the state has changed and no chunks are left. The state of a deleted task is null.
+-- Polls once for all readers of an API process, which has checked their access. Each reader passes
+-- its stream version, its chunk count (null if it wants no chunks) and its last state. A row is
+-- returned only for readers with changes: about 64 KiB of chunks, from the start if is_reset, and
+-- the output if the state has changed and no chunks are left. The state of a deleted task is null.
 create or replace function devart_private.poll_streams(
     p_task_ids uuid[], p_versions bigint[], p_seqs bigint[], p_states text[]
 )

@@ -1,4 +1,4 @@
--- Transcripts: what each turn of a conversation showed its customer, and which tools it called.
+-- Transcripts: the output that each turn of a conversation showed its customer, and its tool calls.
 
 -- The JSON text of a string or a delta, up to its opening quote. Null for any other chunk, and for
 -- a delta with further members. A regular expression takes several times as long.
@@ -28,7 +28,7 @@ set max_parallel_workers_per_gather = 0 as $$
 declare
     v_attempt bigint;
 begin
-    -- As in poll_streams.
+    -- Chooses the attempt in the same way as poll_streams.
     select case when t.status <> 'DONE' then s.shown_attempt
         when s.attempt = t.attempt or t.retry_count = 0 then s.attempt end
     into v_attempt from devart_private.streams s, devart.tasks t
@@ -140,13 +140,13 @@ begin
         select m.*, row_number() over (partition by m.tool, m.id order by m.first_at) as place,
             count(*) over (partition by m.tool, m.id) as total
         from matched m) c
-    -- A tool can pass other arguments on than the model gave it. Such calls are paired in order.
+    -- A tool can forward other arguments than the model supplied. Such calls are paired in order.
     left join others s on c.id is null and (s.tool, s.place, s.total) = (c.tool, c.place, c.total)
     order by c.first_at;
 end
 $$;
 
--- What the customer may know of the calls that a task streamed: their outcomes, by id.
+-- Returns the outcomes of the tool calls that a task streamed, by call id. The customer sees these.
 create or replace function devart_private.streamed_outcomes(p_task_id uuid)
 returns json language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -162,7 +162,8 @@ begin
 end
 $$;
 
--- Tells a model what a turn's text and tool calls do not. Null if there is nothing to tell.
+-- Returns a note for the model with facts that a turn's text and tool calls omit: how it ended, its
+-- irreversible steps and its output files. Null if there are none.
 create or replace function devart_private.note_on_turn(p_task devart.tasks)
 returns text language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off

@@ -1,4 +1,4 @@
--- What a new turn does to the turns before it: it replaces them, or declines their question.
+-- The effects of a new turn on earlier turns: it can replace them or decline their open question.
 
 -- Errors: 55000 a cancellation could leave an effect half done.
 create or replace function devart_private.require_interruptible(p_task_ids uuid[], p_field text)
@@ -47,7 +47,7 @@ begin
           and c.turn < p_new.turn and c.replaced_by is null);
     perform devart_private.lock_with_dependents(v_ids, false);
     perform devart_private.require_interruptible(v_ids, 'replaces');
-    -- The guard compares only tool calls, so nothing would keep such a step from running again.
+    -- The check for repeated effects covers only tool calls, so such a step would run again.
     perform devart_private.refuse_argument('replaces', 'The turn has taken an action that would '
         'be repeated. Send a new message instead.', '55000')
     from unnest(v_ids) t (id), devart_private.plain_steps(t.id) s

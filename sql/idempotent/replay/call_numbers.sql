@@ -1,7 +1,8 @@
--- Which recorded call an identical call corresponds to. Their order does not tell, since a list can
--- shrink between attempts, so the response that asked for each and its context count first.
+-- Matches a tool call to one of the identical recorded calls. Order alone is unreliable, since a
+-- list can shrink between attempts, so the response that requested each call and its context take
+-- precedence.
 
--- A field's value is one or two digests. The second is the same whatever the current time in it.
+-- A field's value is one or two digests. The second ignores any current time in the field.
 create or replace function devart_private.digests_fit(p_one text, p_other text)
 returns boolean language sql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -25,8 +26,8 @@ begin
 end
 $$;
 
--- The fields that both a recorded call and p_context have, with other values. Those that a user has
--- called the same work are left out.
+-- Returns the fields that have different values in a recorded call and in p_context, except those
+-- that a user has confirmed as the same work.
 create or replace function devart_private.differing_fields(
     p_recorded devart.tool_calls, p_task_id uuid, p_context jsonb
 )
@@ -42,8 +43,9 @@ begin
 end
 $$;
 
--- The differing fields that the record does not explain. It does if a parallel call changed the
--- field, or if a call that this attempt has not reached left either value in it.
+-- Returns the differing fields that the record does not explain. A difference is explained if a
+-- parallel call changed the field, or if a call that this attempt has not reached wrote either
+-- value.
 create or replace function devart_private.unexplained_fields(
     p_recorded devart.tool_calls, p_call devart.tool_calls, p_context jsonb
 )
@@ -99,8 +101,8 @@ begin
 end
 $$;
 
--- Null if a call may take the place of a recorded one. Otherwise the differences to ask a user
--- about, or none if it certainly is another call.
+-- Returns null if the call matches the recorded one. Otherwise returns the differences to ask a
+-- user about, or an empty array if it is certainly another call.
 create or replace function devart_private.differences_from(
     p_recorded devart.tool_calls, p_call devart.tool_calls, p_context jsonb, p_since timestamptz
 )
@@ -156,7 +158,7 @@ begin
         occurrence := p_call.occurrence;
         return;
     end if;
-    -- The client repeats its request.
+    -- The client is retrying its request.
     select c.occurrence into occurrence from devart.tool_calls c
     where c.task_id = p_call.task_id and c.digest = p_call.digest and c.attempt = p_call.attempt
       and c.attempt_occurrence = p_call.attempt_occurrence

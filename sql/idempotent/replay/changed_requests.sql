@@ -1,7 +1,8 @@
 -- Compares a changed request with the recorded one: what differs, and whether the recorded response
 -- depends on it.
 
--- Null for the JSON that jsonb refuses and providers accept.
+-- Parses JSON, dropping the escapes that providers accept but jsonb refuses. Null if that fails
+-- too.
 create or replace function devart_private.as_jsonb(p_json text)
 returns jsonb language plpgsql immutable
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
@@ -86,7 +87,8 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     where w ~ '[0-9@]' and char_length(w) <= 200
 $$;
 
--- The ways in which a word can tell a time within a period: each is a format and a time zone.
+-- Returns the ways in which each word can denote a time within the period. A reading is a format
+-- and a time zone.
 create or replace function devart_private.time_readings(
     p_words text[], p_from timestamptz, p_to timestamptz
 )
@@ -106,7 +108,7 @@ set search_path = pg_catalog, pg_temp set timezone = 'UTC' as $$
     from unnest(p_words) w,
         regexp_match(w, '^(?:([0-9]{4}-[0-9]{2}-[0-9]{2})t)?([0-9]{1,2}):([0-9]{2})') m, zones z
     where (m[1] is null or m[1] in (select d.word from days d))
-      -- In minutes, on a clock of twelve hours.
+      -- Compare in minutes, modulo twelve hours.
       and ((m[2]::int * 60 + m[3]::int - z.minutes - floor(extract(epoch from p_from) / 60)) % 720
            + 720) % 720 <= ceil(extract(epoch from p_to - p_from) / 60)
     union all
@@ -115,7 +117,7 @@ set search_path = pg_catalog, pg_temp set timezone = 'UTC' as $$
     where m[1]::bigint between extract(epoch from p_from) and extract(epoch from p_to)
 $$;
 
--- From when a request's prompt may have read the clock.
+-- The earliest time at which the call's prompt may have read the clock.
 create or replace function devart_private.earliest_clock(p_call devart.model_calls)
 returns timestamptz language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -123,8 +125,8 @@ set search_path = pg_catalog, pg_temp as $$
     where c.task_id = p_call.task_id and c.attempt = p_call.attempt
 $$;
 
--- Whether these words of the old request told its time, and the new request tells its own in the
--- same way. Both texts are from as_words.
+-- Whether these words of the old request denote its time, and the new request has its own time in
+-- the same format. Both texts come from as_words.
 create or replace function devart_private.is_time_of_request(
     p_words text, p_added text, p_old devart.model_calls, p_new devart.model_calls
 )
@@ -146,7 +148,7 @@ begin
 end
 $$;
 
--- The first sentences of the first lines that the others lack, for display.
+-- Returns up to 10 sentences or clauses of p_lines that p_others lacks, for display.
 create or replace function devart_private.changed_passages(p_lines text[], p_others text[])
 returns text[] language sql immutable
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$

@@ -1,5 +1,5 @@
--- Committed calls: the model calls that led to an effect, or to a request for approval. The model
--- does not decide them again (docs/design/replay.md).
+-- Committed calls: the model calls that led to an effect or to an approval request. Later attempts
+-- replay them instead of asking the model again (docs/design/replay.md).
 
 create or replace function devart_private.commit_calls(p_task_id uuid)
 returns void language plpgsql
@@ -35,7 +35,7 @@ create or replace trigger approvals_commit_calls after insert on devart.approval
     for each row when (new.action is not null)
     execute function devart_private.commit_calls_of_row();
 
--- Limits this attempt and all earlier ones to identical requests.
+-- Restricts the replay of this attempt and all earlier ones to identical requests.
 create or replace function devart_private.match_exactly(p_task_id uuid, p_attempt int)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$

@@ -71,7 +71,7 @@ set search_path = pg_catalog, pg_temp as $$
     where r.request is not null
 $$;
 
--- Up to 200 characters of a text, from shortly before it departs from another.
+-- Returns up to 200 characters of p_text, starting shortly before it first differs from p_other.
 create or replace function devart_private.differing_part(p_text text, p_other text)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -117,8 +117,9 @@ begin
 end
 $$;
 
--- The responses of a turn that broke off before p_next began, given the turn's first call. Empty if
--- it went on, or came to an end: with a text, a final-output tool, or tools that all succeeded.
+-- Returns the responses of a turn that was interrupted before p_next began, given its first call.
+-- Empty if the turn continued, or finished with a text, a final-output tool, or tools that all
+-- succeeded.
 create or replace function devart_private.broken_turn(
     p_start devart.model_calls, p_next devart.model_calls
 )

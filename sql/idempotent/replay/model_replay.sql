@@ -1,5 +1,5 @@
--- Which stored response a task's request gets. model_calls.turn describes a call's place in its
--- conversation; services/gateway/src/turn/mod.rs defines its members.
+-- Chooses the stored response to replay for a task's model request. model_calls.turn describes a
+-- call's place in its conversation; services/gateway/src/turn/mod.rs defines its members.
 
 -- The latest attempt whose failure a model's response may have caused, or 0. That is any attempt
 -- that used a retry, unless one of its requests was never answered: the provider or the gateway
@@ -34,8 +34,8 @@ begin
 end
 $$;
 
--- Whether a retry may be for a response that the client did not receive. That is not so if an
--- identical request of this attempt has failed or was refused.
+-- Whether a retry may be for a response that the client did not receive. False if an identical
+-- request of this attempt has failed or was refused.
 create or replace function devart_private.may_have_lost_response(p_call devart.model_calls)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -60,7 +60,7 @@ set search_path = pg_catalog, pg_temp as $$
                 and o.outcome in ('running', 'succeeded')))
 $$;
 
--- Whether a call's response is stored or on its way, and this attempt has not replayed it yet.
+-- Whether a call's response is stored or in flight, and this attempt has not replayed it yet.
 create or replace function devart_private.is_replayable(p_call devart.model_calls, p_id uuid)
 returns boolean language plpgsql stable cost 10000
 set search_path = pg_catalog, pg_temp as $$
@@ -119,7 +119,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_id uuid := coalesce(p_earlier.replay_of, p_earlier.id);
     v_resumed uuid[] := devart_private.resumed_responses(p_call.task_id, p_call.attempt);
-    -- They enclose the call, or merely ran at the same time.
+    -- The saved steps that enclose the call, or that merely ran at the same time.
     v_saved text[] := array(
         select s.key from devart.task_steps s
         where s.task_id = p_call.task_id and s.status = 'DONE' and s.attempt = p_earlier.attempt
@@ -136,7 +136,8 @@ begin
                 and not bool_or(s.status = 'RUNNING' and s.tries > 1)
             from devart_private.plain_steps(p_call.task_id) s), false);
     end if;
-    -- A text fits any agent, so any sign that the attempt is further along counts.
+    -- A text response could belong to any agent, so any sign that the attempt is further along
+    -- counts.
     return v_saved <> '{}' or v_resumed <> '{}' or exists (
         select from devart.tool_calls c
         where c.task_id = p_call.task_id and c.attempt in (p_earlier.attempt, p_call.attempt)
@@ -164,7 +165,7 @@ begin
     then
         return null;
     end if;
-    -- A text in another format is no answer to this request.
+    -- A text response matches only if the request asks for the same format.
     v_candidates := array(
         select c from devart.model_calls c
         where c.task_id = p_call.task_id and c.attempt < p_call.attempt and c.route = p_call.route
@@ -234,7 +235,8 @@ begin
 end
 $$;
 
--- The difference to ask about if this attempt gave the request's own response to a changed one.
+-- Returns the difference to ask about if this attempt has already replayed this request's recorded
+-- response for another, changed request.
 create or replace function devart_private.claimed_response(p_call devart.model_calls)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -276,8 +278,9 @@ begin
 end
 $$;
 
--- Pay once. p_options: as for begin_model_call. Returns the verdict replay, wait_for_response,
--- send_request or refused, or null if the model must be asked.
+-- Replays a stored response, so that a call is paid for only once. p_options is as for
+-- begin_model_call. Returns the verdict replay, wait_for_response, send_request or refused, or null
+-- if the model must be called.
 drop function if exists
     devart_private.replay_model_call(devart.model_calls),
     devart_private.replay_model_call(devart.model_calls, boolean),
@@ -289,7 +292,7 @@ returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_offered constant jsonb := p_options -> 'offered';
-    -- Gateways before 0.7.0 neither send requests nor know the refusal.
+    -- Gateways before 0.7.0 do not send the request body and do not handle this refusal.
     v_can_ask constant boolean := p_options ? 'request';
     v_id uuid := devart_private.identical_call(p_call, p_options @> '{"is_retry": true}');
     v_original devart.model_calls;
@@ -303,7 +306,7 @@ begin
             select (devart_private.open_change_request(t)).detail -> 'changed'
             from devart.tasks t where t.id = p_call.task_id
         ), devart_private.claimed_response(p_call));
-        -- A batch has no requests, and so suspends no task.
+        -- A batch carries no request bodies, so it never suspends a task.
         if v_changed is not null and p_options ->> 'request' is null then
             return '{"verdict": "send_request"}';
         elsif v_changed is not null then
@@ -317,7 +320,7 @@ begin
     end if;
     select b.* into v_body from devart_private.model_bodies b where b.call_id = v_id;
     v_response := devart_private.read_response(v_body);
-    -- Also if it has ended since it was chosen: the next request chooses again.
+    -- Also wait if the original has failed since it was chosen. The next request chooses again.
     if v_original.outcome <> 'succeeded' or v_response is null
        or v_original.request_digest <> p_call.request_digest
           and not v_offered @> (v_original.turn -> 'calls') then

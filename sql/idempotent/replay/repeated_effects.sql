@@ -1,4 +1,5 @@
--- The guard: a `once` call that may repeat an earlier one needs a user.
+-- The guard against repeated effects: a `once` call that may repeat an earlier one needs a user's
+-- approval. In this folder, a "run" is one execution of a tool.
 
 -- The responses that may have reached an attempt, and how often each calls this tool.
 create or replace function devart_private.responses_of(p_call devart.tool_calls, p_attempt int)
@@ -60,8 +61,8 @@ begin
 end
 $$;
 
--- Whether a deploy may have asked the customer again for a run that no model requested. Two calls
--- that one attempt has both made are separate, in whichever order they arrive.
+-- Whether a deploy may have made the task ask the customer again about a run that no model
+-- requested. If one attempt has made both calls, they are distinct, in whichever order they arrive.
 create or replace function devart_private.may_repeat_for_customer(
     p_call devart.tool_calls, p_run devart.tool_calls
 )
@@ -79,9 +80,9 @@ set search_path = pg_catalog, pg_temp as $$
         where c.task_id = p_call.task_id and c.digest = p_call.digest and r.digest = p_run.digest)
 $$;
 
--- The runs that this call may repeat, oldest first. The model or the customer has been asked anew
--- since the run, or the response that asked for the run now leads to other arguments, or a
--- user has said that an identical call is other work.
+-- Returns the runs that this call may repeat, oldest first. A run qualifies if the model or the
+-- customer has been asked again since, if the response that requested it leads to other arguments
+-- this time, or if a user has said that an identical call is other work.
 create or replace function devart_private.repeated_runs(p_call devart.tool_calls, p_options jsonb)
 returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -129,13 +130,15 @@ set search_path = pg_catalog, pg_temp as $$
         or devart_private.follow_other_messages(p_recorded.asked_by, p_call.asked_by)
 $$;
 
--- A user's decision about a run that holds for this call: approve (it runs too), reject (it gets
--- the run's result), or none. p_similarity: how many arguments the call shares with the run.
+-- Returns the user's decision about a run that applies to this call, if any: approve (the call runs
+-- too) or reject (it gets the run's result). p_similarity is the number of arguments that the call
+-- shares with the run.
 --
--- A decision about a call to Bob says nothing about a call to Ada, so it counts only if the user
--- saw a case that was no clearer. An approval ends when an unreplayed run is replayed, since it is
--- then part of the conversation again. A rejection covers the call shown and, for an unreplayed
--- run, a rewording of it. If the user message varies anyway, a shared argument must identify that.
+-- A decision about a call to Bob says nothing about a call to Ada, so it applies only if the case
+-- that the user saw was no clearer. An approval ends when an unreplayed run is replayed, since it
+-- is then part of the conversation again. A rejection covers the call shown and, for an unreplayed
+-- run, a rewording of it. If the user message varies anyway, the rewording must share an argument
+-- with the run.
 drop function if exists devart_private.decision_about_run(uuid, uuid, int);
 create or replace function devart_private.decision_about_run(
     p_call devart.tool_calls, p_context jsonb, p_run devart.tool_calls, p_reason text,
@@ -165,8 +168,8 @@ set search_path = pg_catalog, pg_temp as $$
     order by a.id desc limit 1
 $$;
 
--- Gives a call a success that is its own, so that a failed run stays failed and a run of another
--- task can be deleted.
+-- Records the call as succeeded with its own copy of the result, so that a failed run stays failed
+-- and a run of another task can be deleted.
 create or replace function devart_private.succeed_in_place_of(
     p_call devart.tool_calls, p_run devart.tool_calls
 )
@@ -191,9 +194,9 @@ begin
 end
 $$;
 
--- Null if the call repeats nothing. Otherwise the verdict is replay, running, or ask. That one has
--- the members of the request's detail: repeats (the runs to decide about), their reason, and how
--- the most similar one (closest) differs.
+-- Returns null if the call repeats nothing, else the verdict replay, running or ask. An ask verdict
+-- has the members of the approval's detail: repeats (the runs to decide about), their reason, and
+-- how the most similar one (closest) differs.
 create or replace function devart_private.guard_tool_call(p_call devart.tool_calls, p_options jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$

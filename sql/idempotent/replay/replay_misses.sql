@@ -1,5 +1,5 @@
--- What changed between attempts, and why one paid again for model calls that an earlier one had
--- made. Computed when devart.why is called, so it adds nothing to a call.
+-- Explains the changes between attempts, and why an attempt paid again for model calls that an
+-- earlier one had made. Computed when devart.why is called, so it adds no cost to a call.
 
 -- The tool whose result differs between two versions of a message, in the format of any route. Null
 -- if the message has no tool result.
@@ -103,8 +103,8 @@ set search_path = pg_catalog, pg_temp as $$
     from explained x where x.cause is not null
 $$;
 
--- What differed between attempts, oldest first: the last 20 distinct changes to replayed requests,
--- and each question about a change. An element has attempt, explanation, and call_id or
+-- Lists the differences between attempts, oldest first: the last 20 distinct changes to replayed
+-- requests, and each question about a change. An element has attempt, explanation, and call_id or
 -- approval_id. Only a caller who may read prompts gets the passages that were removed and added.
 create or replace function devart_private.replay_changes(p_task_id uuid)
 returns jsonb language sql stable

@@ -1,11 +1,11 @@
--- The question whether an attempt does the same work as its record, or other work. It is an
--- approval whose detail.changed lists the differences: approve means other work, and reject the
--- same. Each difference has a kind, and a key that the answer "the same work" covers:
---   request     call_id is the recorded call, whose response quotes values that are gone
---   claimed     call_id was replayed for a changed request, and now its own request has come
---   field       a field of a tool's context differs from that of call_id
---   message     call_id was asked for after another user message
---   unmade      the handler returned without the call that approval_id approved
+-- Asks a user whether an attempt does the same work as the task's record, or other work. The
+-- question is an approval whose detail.changed lists the differences. Approve means other work, and
+-- reject means the same work. Each difference has a key, which a rejection covers, and a kind:
+-- - request: the response of the recorded call call_id quotes values that the new request lacks
+-- - claimed: call_id was replayed for a changed request, and then its own request arrived
+-- - field: a field of a tool's context differs from that of call_id
+-- - message: call_id was requested after a different user message
+-- - unmade: the handler returned without making the call that approval_id approved
 
 create or replace function devart_private.is_same_work(p_task_id uuid, p_key text)
 returns boolean language plpgsql stable
@@ -103,8 +103,9 @@ begin
 end
 $$;
 
--- Asks about the differences. The verdict is that of ask_about_tool_call. The task waits in place
--- only while a step keeps it from being suspended, and if p_can_wait.
+-- Asks a user about the differences, and returns a verdict like ask_about_tool_call. The task waits
+-- in place, keeping its lease, only if a running step prevents its suspension and p_can_wait is
+-- true.
 create or replace function devart_private.ask_about_changes(
     p_task_id uuid, p_changed jsonb, p_can_wait boolean
 )
@@ -148,8 +149,8 @@ begin
 end
 $$;
 
--- The approved tool calls that this attempt has left out after a changed replay, as differences.
--- A call that only followed a failure need not come again.
+-- Returns, as differences, the approved tool calls that this attempt omitted after replaying a
+-- changed request. A call that only followed a restarted turn is exempt.
 create or replace function devart_private.unmade_calls(p_task devart.tasks)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -166,7 +167,8 @@ set search_path = pg_catalog, pg_temp as $$
           select from devart.model_calls m
           where m.task_id = p_task.id and m.attempt = p_task.attempt
             and m.request_changes is not null)
-      -- The call came again, or a rewording that needed another decision took its place.
+      -- Exclude a call that was made again, or replaced by a reworded one that needed its own
+      -- decision.
       and not exists (
           select from devart.tool_calls c
           where c.task_id = p_task.id and c.tool = w.tool and c.created_at > w.created_at and (
@@ -201,7 +203,8 @@ set search_path = pg_catalog, pg_temp as $$
       and (a.detail -> 'attempt')::int = p_task.attempt
 $$;
 
--- Suspends a task that ends in doubt, if this is its lease. Returns whether it did.
+-- Suspends a task for which ends_in_doubt holds, if p_lease_token is its lease. Returns whether it
+-- did.
 create or replace function devart_private.ask_before_completing(
     p_task_id uuid, p_lease_token uuid, p_result jsonb, p_agent_id uuid
 )
@@ -225,7 +228,7 @@ begin
       and s.hold_id is null;
     v_open := devart_private.open_change_request(v_task);
     if v_open.id is not null then
-        -- The handler gave up waiting and went on, so its result does not count.
+        -- The handler stopped waiting and continued, so its result is discarded.
         perform devart_private.await_approval(v_open, p_lease_token);
         return true;
     end if;
@@ -261,7 +264,7 @@ begin
 end
 $$;
 
--- A task never goes on without an effect because nobody decided about it.
+-- Fails the task when no decision arrives in time, so that it never silently skips an effect.
 create or replace function devart_private.fail_undecided_task(p_approval devart.approvals)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -275,7 +278,7 @@ set search_path = pg_catalog, pg_temp as $$
 $$;
 
 -- Counts a use of the standing grant "context field NAME" for each difference, if all have one.
--- Returns whether they had.
+-- Returns whether the grants were used.
 create or replace function devart_private.use_field_grants(p_task devart.tasks, p_changed jsonb)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -298,7 +301,8 @@ begin
 end
 $$;
 
--- Records the answer "the same work" if standing grants give it. Returns whether they did.
+-- Records the answer "the same work" if standing grants cover all differences. Returns whether they
+-- did.
 create or replace function devart_private.answer_by_field_grants(p_task_id uuid, p_changed jsonb)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$

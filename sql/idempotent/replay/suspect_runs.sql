@@ -1,4 +1,4 @@
--- The earlier runs that a `once` call may repeat, by the reason to think so. The guard asks a user
+-- Finds the earlier runs that a `once` call may repeat, each with a reason. The guard asks a user
 -- about them (repeated_effects.sql).
 
 -- Whether the task could call this tool when it made a run of another one.
@@ -72,7 +72,7 @@ set search_path = pg_catalog, pg_temp as $$
       and (c.asked_by = p_call.asked_by and c.digest <> p_call.digest) is not true
 $$;
 
--- Runs of this tool in a turn of this attempt that broke off, and which this call's turn repeats.
+-- Runs of this tool in an interrupted turn of this attempt, which this call's turn repeats.
 create or replace function devart_private.restarted_runs(p_call devart.tool_calls, p_context jsonb)
 returns setof uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -110,8 +110,8 @@ begin
 end
 $$;
 
--- Runs of this tool in the conversation's failed and cancelled turns since its last finished one,
--- and in the turns of which no model is told: replaced ones, and later ones after a retry.
+-- Runs of this tool in the conversation's failed and cancelled turns since its last successful one,
+-- and in the turns that the model does not see: replaced ones, and later ones after a retry.
 create or replace function devart_private.runs_of_earlier_turns(p_call devart.tool_calls)
 returns setof uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -156,8 +156,9 @@ set search_path = pg_catalog, pg_temp as $$
           and c.attempt = p_call.attempt)
 $$;
 
--- The reason is null for a run of an earlier attempt that this one has not replayed. p_options: as
--- for decide_tool_call. A customer who confirms the tool is told of earlier turns instead.
+-- The reason is null for a run of an earlier attempt that this one has not replayed. p_options is
+-- as for decide_tool_call. If the customer confirms the tool, earlier turns are mentioned in the
+-- confirmation instead.
 create or replace function devart_private.suspect_runs(p_call devart.tool_calls, p_options jsonb)
 returns table (id uuid, reason text) language sql stable
 set search_path = pg_catalog, pg_temp as $$

@@ -39,7 +39,7 @@ begin
 end
 $$;
 
--- The first original of a fork, or else the task itself.
+-- Returns the task from which a chain of forks started, or the task itself if it is not a fork.
 create or replace function devart_private.root_of_forks(p_task_id uuid)
 returns uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -50,7 +50,7 @@ begin
 end
 $$;
 
--- The other tasks among an original and all its forks.
+-- Returns the root task and all its forks, except p_task_id.
 create or replace function devart_private.related_tasks(p_task_id uuid)
 returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -63,7 +63,7 @@ begin
 end
 $$;
 
--- related_tasks, after waiting for any of them that is beginning an effect just now.
+-- Like related_tasks, but first waits for any of them that is starting an effect.
 create or replace function devart_private.lock_related_tasks(p_task_id uuid)
 returns uuid[] language plpgsql
 set search_path = pg_catalog, pg_temp as $$

@@ -11,9 +11,8 @@ set search_path = pg_catalog, pg_temp as $$
         where c.task_id = call_numbers.task_id and c.attempt > 0 and c.outcome = 'succeeded') n
 $$;
 
--- The model calls that lead to an attempt, each as it was last received: those of the attempt
--- itself, and those that it had from a checkpoint or from a saved step. p_with_steps: whether the
--- latter are included.
+-- Returns the latest row of each model call that leads to an attempt: the attempt's own calls,
+-- those from its checkpoint and, with p_with_steps, those inside saved steps.
 create or replace function devart_private.calls_leading_to(
     p_task_id uuid, p_attempt int, p_with_steps boolean
 )
@@ -66,7 +65,7 @@ set search_path = pg_catalog, pg_temp as $$
     where s.task_id = p_task_id and s.key !~ '^tool:.*:[0-9a-f]{32}:[0-9]+$'
 $$;
 
--- A wait that has expired is known only by its default key.
+-- An expired wait for children can be recognized only by its default key.
 create or replace function devart_private.is_children_wait(p_step devart.task_steps)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$

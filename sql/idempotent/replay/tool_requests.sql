@@ -1,9 +1,9 @@
 -- Asking a user about a tool call: waiting in place, suspending the task, or failing a task whose
 -- approvals make no progress.
 
--- How many decisions in a row were about calls that the next attempt did not make again. A call of
+-- Counts the consecutive decisions about calls that the next attempt did not make again. A call of
 -- the same response that has not arrived yet does not count. Without model calls that cannot be
--- told, so those count only if the client can wait in place, which gives them time to arrive.
+-- determined, so such calls count only if the client can wait in place, which lets them arrive.
 create or replace function devart_private.unused_approvals(
     p_call devart.tool_calls, p_can_wait boolean
 )
@@ -23,7 +23,7 @@ begin
               and a.decision is not null
               and a.created_at > (select devart_private.other_work_since(p_call.task_id))
               and case when a.detail ? 'repeats' and a.decision in ('approve', 'reject')
-                  -- Such a decision can also serve another call, or follow a passing failure.
+                  -- Such a decision can also apply to another call, or follow a transient failure.
                   then a.decision = 'reject'
                       and coalesce(a.detail ->> 'reason', '') not in ('failed', 'restarted')
                       and not exists (
@@ -92,7 +92,7 @@ begin
 end
 $$;
 
--- Why a call may be a repetition, and what tells it from the run p_run.
+-- Describes why a call may be a repetition, and how it differs from the run p_run.
 create or replace function devart_private.repetition_in_words(
     p_detail jsonb, p_run devart.tool_calls
 )
@@ -118,8 +118,8 @@ set search_path = pg_catalog, pg_temp as $$
             when p_detail ? 'has_other_message' then 'The user message differs.' end), 500)
 $$;
 
--- The request for a call, with what the same tool has already done in this task, and in turns of
--- its conversation that did not finish or were replaced.
+-- Builds the approval request for a call. It lists the earlier calls of the same tool in this task,
+-- and in turns of its conversation that did not finish or were replaced.
 create or replace function devart_private.described_tool_request(
     p_call devart.tool_calls, p_decision jsonb
 )
@@ -186,7 +186,8 @@ begin
 end
 $$;
 
--- Until when a call waits in place, or null. The attempt keeps a fifth of its timeout for its work.
+-- Returns the deadline for waiting in place, or null. A fifth of the attempt's timeout is left for
+-- its work.
 create or replace function devart_private.in_place_until(p_task devart.tasks, p_seconds int)
 returns timestamptz language sql
 set search_path = pg_catalog, pg_temp as $$

@@ -1,8 +1,9 @@
--- Whose account a call uses, and the wait of a task for that account. The wait is a question that
--- only connecting or declining answers.
+-- Chooses the account that a tool call uses, and suspends the task until it is connected. The wait
+-- is a question that can be answered only by connecting or declining.
 
--- The user and the customer for whom a task works. A child that an agent created works for those of
--- its parent, so an agent cannot choose an account. refusal: why the user's may not be used.
+-- Returns the user and the customer that a task works for. A child created by an agent inherits
+-- them from its parent, so an agent cannot choose an account. refusal is the reason why the user's
+-- account may not be used, if any.
 create or replace function devart_private.task_owners(
     p_task_id uuid, out user_id uuid, out customer text, out refusal text
 )
@@ -14,7 +15,7 @@ declare
 begin
     loop
         select t.* into v_task from devart.tasks t where t.id = p_task_id;
-        -- A copy also lists those who worked on its original.
+        -- A copy also lists the editors of its original, which do not count here.
         v_editors := v_editors || array(
             select e.editor from devart_private.task_editors e
             where e.task_id = v_task.id and e.edited_at >= v_task.created_at);
@@ -126,7 +127,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_wanted record := devart_private.wanted_connection(p_call, p_state ->> 'account');
     v_found devart_private.tool_connections := devart_private.find_connection(v_wanted.connection);
-    -- A refusal stands until the task ends, so that every attempt takes the same path.
+    -- A refusal applies until the task ends, so that every attempt takes the same path.
     v_error text := coalesce(v_wanted.refusal, (
         select format('the request to connect an account at %s %s.', p_call.server,
             case s.result ->> 'reason' when 'expired' then 'expired' else 'was declined' end)
@@ -158,8 +159,8 @@ begin
 end
 $$;
 
--- The same for a listing of tools, with the arguments of begin_server_call. The verdict can also be
--- unauthenticated.
+-- Like require_connection, for a listing of tools. Takes the arguments of begin_server_call. The
+-- verdict can also be unauthenticated.
 create or replace function devart_private.gateway_tool_connection(
     p_task_id uuid, p_key_id text, p_secret bytea, p_server text, p_state jsonb
 )
@@ -207,7 +208,7 @@ begin
 end
 $$;
 
--- What a question says about the connection that it asks for.
+-- Describes the connection that a question asks for.
 create or replace function devart_private.asked_connection(p_connection_id uuid)
 returns json language plpgsql stable strict
 set search_path = pg_catalog, pg_temp as $$
@@ -220,7 +221,7 @@ begin
 end
 $$;
 
--- Adds to a request for approval whose account the call would use.
+-- Adds the account that the call would use to an approval request.
 create or replace function devart_private.name_account(p_approval_id uuid, p_connection_id uuid)
 returns void language plpgsql strict
 set search_path = pg_catalog, pg_temp as $$

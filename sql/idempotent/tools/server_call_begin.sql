@@ -1,4 +1,4 @@
--- Admitting a call of a tool server, for the gateway.
+-- Admits a call to a tool server. Called by the gateway.
 
 -- The previous identical call of the attempt, from which this one gets its number. With p_resumed
 -- the agent continues a session instead of starting over, so all attempts count. A call that was
@@ -62,7 +62,7 @@ begin
 end
 $$;
 
--- Holds the price of the call and starts it. Over budget, its task waits as for a model call.
+-- Reserves the price of the call and starts it. Over budget, its task waits as for a model call.
 drop function if exists devart_private.pay_for_tool_call(devart.tool_calls, jsonb, uuid, float8);
 create or replace function devart_private.pay_for_tool_call(
     p_call devart.tool_calls, p_decision jsonb, p_service_id uuid, p_hold_seconds float8,
@@ -90,7 +90,8 @@ begin
         p_call.approval_id := devart_private.wait_for_budget(
             p_call.task_id, p_call.agent_id, p_service_id, null,
             devart_private.with_headroom(p_call.task_id, v_hold - 'least_usd')) ->> 'approval_id';
-        -- A tool call cannot use a fallback service, so its money must not resume the task.
+        -- A tool call cannot use a fallback service, so that service's budget must not resume the
+        -- task.
         update devart_private.budget_waits w set only_people = true
         from devart.service_registry s
         where w.task_id = p_call.task_id and s.id = p_service_id
@@ -100,7 +101,8 @@ begin
 end
 $$;
 
--- The verdict that gets the gateway a session: connect, or another one of require_connection.
+-- Returns the verdict connect, which makes the gateway open a session, or another verdict of
+-- require_connection.
 create or replace function devart_private.connect_for_call(p_call devart.tool_calls, p_state jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$

@@ -1,4 +1,4 @@
--- The end of a call of a tool server: its charge, its record and its step.
+-- Finishes a call to a tool server: settles its charge, and updates its record and its step.
 
 -- Ends the call's step, unless a user is deciding about it or it has started again.
 create or replace function devart_private.end_tool_step(p_call devart.tool_calls)
@@ -54,8 +54,8 @@ begin
 end
 $$;
 
--- Takes back a call that the server turned away for its token, so that it can be made again with
--- the same approval and at no cost. Calling it again changes nothing.
+-- Withdraws a call whose token the server rejected, so that it can be retried with the same
+-- approval and at no cost. Calling it again changes nothing.
 create or replace function devart_private.withdraw_server_call(p_id uuid, p_reason text)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

@@ -80,8 +80,8 @@ end
 $$;
 
 -- Decides about a call that has not run yet. The verdict is run (with the approval_id to use, if
--- any), ask, rejected, or one of guard_tool_call. A rejection stands even if the call no longer
--- needs approval. p_options: as for decide_tool_call.
+-- any), ask, rejected, or one of guard_tool_call. A rejection applies even if the call has since
+-- stopped needing approval. p_options is as for decide_tool_call.
 drop function if exists devart_private.authorize_tool_call(devart.tool_calls, boolean);
 create or replace function devart_private.authorize_tool_call(
     p_call devart.tool_calls, p_needs_approval boolean, p_options jsonb
@@ -107,7 +107,8 @@ begin
     v_request := devart_private.tool_approval_request(p_call);
     v_approval := devart_private.answer_to(v_request);
     if v_approval.id is null and not v_is_first then
-        -- After a manual retry and in a fork, a rejection that the conversation builds on stands.
+        -- A rejection that the conversation builds on still applies after a manual retry and in a
+        -- fork.
         select a.* into v_approval
         from devart.tool_calls c join devart.approvals a on a.id = c.approval_id
         where c.task_id = p_call.task_id and c.digest = p_call.digest

@@ -85,8 +85,8 @@ begin
 end
 $$;
 
--- Accepts the authorization server's response from the person who began, and ends the authorization
--- for anyone else. Returns its id. Repeating it changes nothing.
+-- Accepts the authorization server's response if the caller started the authorization, and
+-- otherwise ends it. Returns its id. Repeating the call changes nothing.
 -- Errors: P0002 an unknown or expired link, 22023, 42501.
 create or replace function devart.confirm_tool_consent(
     state text, code text default null, issuer text default null, error text default null,
@@ -151,7 +151,7 @@ set search_path = pg_catalog, pg_temp as $$
     where a.id = p_id
 $$;
 
--- Gives a gateway the authorizations of its server to prepare, or to exchange if they have a code.
+-- Claims a server's authorizations for a gateway to prepare, or to exchange if they have a code.
 create or replace function devart_private.take_tool_authorizations(p_server text)
 returns table (id uuid, sealed bytea, code text, issuer text) language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

@@ -39,7 +39,8 @@ set search_path = pg_catalog, pg_temp as $$
               and a.detail ->> 'reason' = 'failed' and a.detail -> 'repeats' ? p_run.id::text))
 $$;
 
--- A server is read again whenever the model is asked again, since the data may have been fixed.
+-- Whether a recorded read from a tool server is stale. The read is repeated whenever the model is
+-- asked again, since the data may have been fixed.
 create or replace function devart_private.is_stale_read(
     p_call devart.tool_calls, p_run devart.tool_calls
 )
@@ -67,7 +68,7 @@ set search_path = pg_catalog, pg_temp as $$
         end::text
 $$;
 
--- Records a user's word that a run succeeded.
+-- Records a user's confirmation that a run succeeded.
 create or replace function devart_private.confirm_tool_run(p_id uuid, p_result jsonb)
 returns devart.tool_calls language sql
 set search_path = pg_catalog, pg_temp as $$

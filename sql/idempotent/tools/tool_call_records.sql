@@ -69,7 +69,7 @@ begin
 end
 $$;
 
--- Writes the step of a call whose task is locked. Only a call with a hold has an id by now.
+-- Writes the step of a call whose task is locked. At this point only a call with a hold has an id.
 create or replace function devart_private.write_tool_step(
     p_call devart.tool_calls, p_status devart.step_status
 )
@@ -100,8 +100,9 @@ begin
 end
 $$;
 
--- Deletes up to p_limit calls without a task that are older than retention_days_model_bodies.
--- Returns how many. A task's calls stay as long as the task, which may replay them.
+-- Deletes up to p_limit calls without a task that are older than retention_days_model_bodies or
+-- retention_days_tasks, and returns their number. A task's calls stay as long as the task, which
+-- may replay them.
 create or replace function devart_private.forget_old_tool_calls(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$

@@ -31,7 +31,7 @@ begin
 end
 $$;
 
--- The same, created if it is missing, and locked.
+-- Like find_connection, but creates the connection if it is missing, and locks it.
 create or replace function devart_private.lock_connection(p_of devart_private.tool_connections)
 returns devart_private.tool_connections language plpgsql
 set search_path = pg_catalog, pg_temp as $$

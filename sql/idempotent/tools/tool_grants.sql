@@ -1,5 +1,5 @@
--- The encrypted tokens of connections, for the gateway. A write names the value that the gateway
--- has read, and does nothing if that has changed.
+-- The gateway's access to the encrypted tokens of connections. Writes are compare-and-swap: they
+-- pass the value that the gateway read, and do nothing if it has changed.
 
 create or replace function devart_private.read_tool_grant(p_grant_id uuid)
 returns bytea language sql stable security definer
@@ -7,7 +7,8 @@ set search_path = pg_catalog, pg_temp as $$
     select c.sealed from devart_private.tool_connections c where c.grant_id = p_grant_id
 $$;
 
--- Whether the caller may refresh the tokens now. A lease, so that no transaction stays open.
+-- Acquires the right to refresh the tokens, and returns whether it did. It is a lease, so that no
+-- transaction stays open.
 create or replace function devart_private.lock_tool_grant(p_grant_id uuid, p_read bytea)
 returns boolean language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

@@ -1,7 +1,7 @@
 -- The tools of tool servers, and the rules that allow them, deny them or require approval.
 
 -- The rule with the most specific tool part applies, then that with the most specific server part,
--- then the strictest. So "deny */delete_*" holds beside "allow github/*".
+-- then the strictest. So "deny */delete_*" overrides "allow github/*".
 create or replace view devart.tools with (security_invoker = true) as
 select s.name as server, t.name, t.description, t.effect,
     coalesce(r.action, case t.effect when 'pure' then 'allow' else 'ask' end) as action,

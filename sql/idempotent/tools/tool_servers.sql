@@ -1,4 +1,4 @@
--- What the gateway reports about its tool servers, and which of their tools a caller is offered.
+-- Records the gateway's tool servers and their tools, and lists the tools that a caller may use.
 
 -- The service of a tool server, which is created with a price of zero for each call.
 create or replace function devart_private.tool_server_service(p_name text)
