@@ -1,4 +1,4 @@
-//! The names of `sql/incremental`: which schema this program was built for.
+//! Embeds the file names of `sql/incremental`, which identify the schema this program expects.
 
 use std::{env, fs, path::Path};
 

@@ -1,5 +1,5 @@
-//! What one installation of the App may do, or whoever has the token: its login, its limits, and
-//! every request that goes out.
+//! Sends requests to GitHub as one App installation, as the App, or with a token. Handles
+//! authentication and rate limits.
 
 use std::sync::Arc;
 
@@ -16,35 +16,35 @@ use crate::health::Health;
 use crate::limit::Limit;
 use crate::refusal::{Kind, Refusal};
 
-/// GitHub's tokens hold for an hour.
+/// Installation tokens are valid for an hour.
 const RENEWED_BEFORE_END: TimeDelta = TimeDelta::minutes(5);
 
-/// The most that GitHub lists at once.
+/// GitHub's maximum page size.
 pub const PAGE: usize = 100;
 
-/// A way into GitHub.
+/// An authenticated GitHub client with its own rate limit.
 pub struct Access {
     client: Octocrab,
     is_installation: bool,
     limit: Limit,
-    /// One token for all who wait for it.
+    /// Lets concurrent callers share one token renewal.
     renewing: Mutex<()>,
     health: Arc<Health>,
 }
 
-/// What GitHub answered.
+/// A successful response from GitHub.
 pub struct Answer {
     pub headers: HeaderMap,
     body: Vec<u8>,
 }
 
 impl Access {
-    /// As the App itself, or as whoever has the token.
+    /// Authenticates as the App itself, or with the configured token.
     pub fn own(client: Octocrab, health: Arc<Health>) -> Self {
         Self::new(client, false, health)
     }
 
-    /// As an installation of the App.
+    /// Authenticates as an installation of the App.
     pub fn installation(client: Octocrab, health: Arc<Health>) -> Self {
         Self::new(client, true, health)
     }
@@ -59,12 +59,12 @@ impl Access {
         }
     }
 
-    /// The App's own client, from which those of installations are made.
+    /// The underlying client. Installation clients are derived from the App's.
     pub fn client(&self) -> &Octocrab {
         &self.client
     }
 
-    /// Sees to it that there is a token for some minutes.
+    /// Ensures that an installation has a token that is valid for a few more minutes.
     pub async fn log_in(&self) -> Result<(), Refusal> {
         if !self.is_installation {
             return Ok(());
@@ -78,12 +78,12 @@ impl Access {
         outcome.map_err(|refusal| self.refused(refusal.of("logging in as an installation")))
     }
 
-    /// Reads something.
+    /// Sends a GET request and parses the response.
     pub async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, Refusal> {
         self.ask(Method::GET, path, None).await?.json()
     }
 
-    /// Reads a list, page by page, for as long as `take` wants more.
+    /// Reads a list page by page, until `take` returns false.
     pub async fn list<T: DeserializeOwned>(
         &self,
         path: &str,
@@ -102,12 +102,12 @@ impl Access {
         Ok(())
     }
 
-    /// Changes something.
+    /// Sends a write request and discards the response.
     pub async fn change(&self, method: Method, path: &str, body: &Value) -> Result<(), Refusal> {
         self.in_turn(method, path, Some(body)).await.map(drop)
     }
 
-    /// Changes something when no other change is under way.
+    /// Sends a write request once no other write is in progress.
     pub async fn in_turn(
         &self,
         method: Method,
@@ -119,7 +119,7 @@ impl Access {
         self.ask(method, path, body).await
     }
 
-    /// Whatever it is.
+    /// Sends a request, and records its outcome in the metrics, rate limit and health.
     pub async fn ask(
         &self,
         method: Method,
@@ -171,7 +171,7 @@ fn count(outcome: &'static str) {
 }
 
 impl Answer {
-    /// What it says.
+    /// Parses the body.
     pub fn json<T: DeserializeOwned>(&self) -> Result<T, Refusal> {
         serde_json::from_slice(&self.body).map_err(Refusal::unreadable)
     }

@@ -1,21 +1,22 @@
-//! Blocks of code between marks, as CommonMark finds them: also in lists and quotes.
+//! Finds fenced code blocks by CommonMark's rules, including those in lists and block quotes.
 
 use std::ops::Range;
 
 use pulldown_cmark::{CodeBlockKind, Event, Parser, Tag};
 
-/// Where one is in its text.
+/// The position of a fenced code block in a text.
 #[derive(Debug)]
 pub struct Fence {
-    /// From its first mark to behind its last one; beyond the text, if nothing ends it.
+    /// From the opening fence through the closing fence. Extends past the text if the block is
+    /// unclosed.
     pub bytes: Range<usize>,
-    /// The line that would end it.
+    /// The line that would close the block.
     pub closing: String,
 }
 
-/// All of a text, in order.
+/// Returns the fenced code blocks of a text, in order.
 pub fn fences(text: &str) -> Vec<Fence> {
-    // What is not ended takes this in.
+    // An unclosed block absorbs this suffix, so its range extends past the text.
     let text = format!("{text}\n\nmore");
     let blocks = Parser::new(&text).into_offset_iter();
     let fenced = blocks.filter_map(|(event, bytes)| match event {
@@ -29,7 +30,7 @@ pub fn fences(text: &str) -> Vec<Fence> {
     fenced.map(fence).collect()
 }
 
-/// The marks that begin there, as far into lists and quotes as they are.
+/// Returns a closing fence for the block at `begin`, with the same list and quote nesting.
 fn closing(text: &str, begin: usize) -> String {
     let (before, block) = text.split_at(begin);
     let line = before.rsplit(['\n', '\r']).next().unwrap_or_default();

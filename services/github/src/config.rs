@@ -18,10 +18,10 @@ use secrecy::{ExposeSecret, SecretString};
 use crate::github::{Github, Identity};
 use crate::transport;
 
-/// GitHub itself.
+/// The API of github.com.
 const OFFICIAL: &str = "https://api.github.com";
 
-/// A hundred changed files come at once, with what changes in them.
+/// A page has up to 100 changed files with their patches.
 const LARGEST_ANSWER: usize = 16 << 20;
 
 /// Fetches pull request diffs from GitHub and posts agents' reviews.
@@ -75,11 +75,11 @@ pub struct Config {
 }
 
 impl Config {
-    /// What the settings say about GitHub; none without an App and a token. To be called within the
-    /// runtime.
+    /// Builds the GitHub client, or returns `None` if neither an App nor a token is set. Must be
+    /// called within the Tokio runtime.
     ///
     /// # Errors
-    /// When the App, its key or an address cannot be right. No secret is repeated.
+    /// When the App ID, its key or a URL is invalid. The error contains no secret.
     pub fn github(&self) -> anyhow::Result<Option<Github>> {
         let url = match self.github_api_url.trim().trim_end_matches('/') {
             "" => OFFICIAL,
@@ -125,13 +125,13 @@ impl Config {
     }
 }
 
-/// An empty variable, as `.env` files have them, means none.
+/// Treats an empty variable, common in `.env` files, as unset.
 fn given(secret: &Option<SecretString>) -> Option<SecretString> {
     let text = secret.as_ref()?.expose_secret().trim();
     (!text.is_empty()).then(|| text.into())
 }
 
-/// An App that can say who it is.
+/// Builds the App's credentials and checks that the key can sign.
 fn app(id: u64, key: &str) -> anyhow::Result<AppAuth> {
     let app = AppAuth {
         app_id: AppId(id),
@@ -142,12 +142,12 @@ fn app(id: u64, key: &str) -> anyhow::Result<AppAuth> {
     Ok(app)
 }
 
-/// In PEM, whose lines may end with `\n` written out; or the same, or its bytes, in base64.
+/// Parses a key in PEM (line breaks may be escaped), or PEM or DER in base64.
 fn private_key(text: &str) -> anyhow::Result<EncodingKey> {
     let is_pem = |bytes: &[u8]| bytes.starts_with(b"-----");
     let bytes = match is_pem(text.as_bytes()) {
         true => text.replace("\\n", "\n").into_bytes(),
-        // What is wrong with it would repeat a part of it.
+        // The decoder's error would reveal part of the key.
         false => BASE64_STANDARD
             .decode(text)
             .map_err(|_| anyhow!("it is neither PEM nor base64"))?,

@@ -1,16 +1,16 @@
-//! Which lines of a file can be commented on: those that its patch shows.
+//! Finds the lines of a file that appear in its patch. Only those can be commented on.
 
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-/// Which version of a file a line is of.
+/// The version of a file that a line belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Side {
-    /// The old one: what was deleted.
+    /// The old version: deleted lines.
     Left,
-    /// The new one: what was added, and what is around it.
+    /// The new version: added and context lines.
     #[default]
     Right,
 }
@@ -26,7 +26,7 @@ struct Hunk {
 }
 
 impl Shown {
-    /// By the patch, as GitHub gives it.
+    /// Parses a patch in GitHub's format.
     pub fn by(patch: &str) -> Self {
         let mut hunks: Vec<Hunk> = Vec::new();
         let (mut old, mut new) = (0, 0);
@@ -64,7 +64,7 @@ impl Shown {
         self.0.iter().any(|hunk| hunk.of(side).contains(&line))
     }
 
-    /// Whether lines are shown together, from the first to the last.
+    /// Whether both lines are in the same hunk, with `first` before `last`.
     pub fn has_range(&self, side: Side, first: u32, last: u32) -> bool {
         let is_in = |hunk: &Hunk| {
             let lines = hunk.of(side);
@@ -83,7 +83,7 @@ impl Hunk {
     }
 }
 
-/// The first lines of a hunk, of `@@ -1,2 +3,4 @@ fn main`.
+/// Returns the old and new start lines of a hunk header such as `@@ -1,2 +3,4 @@ fn main`.
 fn beginning(line: &str) -> Option<(u32, u32)> {
     let (old, rest) = line.strip_prefix("@@ -")?.split_once(" +")?;
     let (new, _) = rest.split_once(" @@")?;

@@ -1,4 +1,4 @@
-//! What a pull request changes: as much of it as an agent can read.
+//! Fetches the changed files of a pull request, limited to a size that an agent can read.
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -7,7 +7,7 @@ use crate::access::{Access, PAGE};
 use crate::pull::Place;
 use crate::refusal::Refusal;
 
-/// The most files that are kept, and the bytes of all their patches, as JSON has them.
+/// Limits on the number of stored files and on the total size of their JSON-encoded patches.
 const MOST_FILES: usize = 300;
 const MOST_BYTES: usize = 512 << 10;
 
@@ -15,11 +15,11 @@ const MOST_BYTES: usize = 512 << 10;
 #[derive(Debug, PartialEq)]
 pub struct Changes {
     pub files: Vec<File>,
-    /// Whether there are more files, or patches that are left out.
+    /// Whether any files or patches were omitted.
     pub is_truncated: bool,
 }
 
-/// A changed file, as the database keeps it.
+/// A changed file, as stored in the database.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct File {
     #[serde(rename(deserialize = "filename"))]
@@ -32,11 +32,11 @@ pub struct File {
     pub status: String,
     pub additions: u64,
     pub deletions: u64,
-    /// None for what is no text, and for what is too large.
+    /// `None` for a binary file or a patch that is too large.
     pub patch: Option<String>,
 }
 
-/// What the pull request changes at this moment.
+/// Fetches the files that the pull request currently changes.
 pub async fn changed(access: &Access, place: &Place) -> Result<Vec<File>, Refusal> {
     let mut files: Vec<File> = Vec::new();
     let path = format!("{}/files", place.path());
@@ -49,22 +49,22 @@ pub async fn changed(access: &Access, place: &Place) -> Result<Vec<File>, Refusa
     Ok(files)
 }
 
-/// As much of these files as fits; there are `count` in all.
+/// Truncates the files to the limits. `count` is the total number of changed files.
 pub fn bounded(mut files: Vec<File>, count: usize) -> Changes {
     files.truncate(MOST_FILES);
     let mut is_truncated = count > files.len();
-    // Small ones first, so that one large file takes none of the others' place.
+    // Smallest first, so that one large patch does not displace the others.
     let mut by_size: Vec<&mut File> = files.iter_mut().collect();
     by_size.sort_by_key(|file| file.patch.as_ref().map_or(0, String::len));
     let mut bytes = 0;
     for file in by_size {
-        // Postgres' text has no place for it.
+        // Postgres text cannot contain NUL.
         file.patch = file.patch.take().map(|it| it.replace('\0', "\u{fffd}"));
         bytes += json!(file.patch).to_string().len();
         if bytes > MOST_BYTES {
             file.patch = None;
         }
-        // GitHub leaves out large ones, too.
+        // GitHub also omits large patches.
         let is_text = file.additions + file.deletions > 0;
         is_truncated |= is_text && file.patch.is_none();
     }

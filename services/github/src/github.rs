@@ -1,4 +1,4 @@
-//! GitHub, as one who comes with an App or with a token sees it.
+//! Provides authenticated access to GitHub repositories, with an App or a token.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -12,24 +12,24 @@ use crate::health::Health;
 use crate::refusal::Refusal;
 use crate::repository::Repository;
 
-/// Beyond so many, those that nobody uses are forgotten. They only know their token and limits.
+/// At this size, unused installations are evicted. They only cache a token and rate limits.
 const MOST_INSTALLATIONS: usize = 1000;
 
-/// Who we are there.
+/// How the bridge authenticates to GitHub.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Identity {
-    /// The App with this number.
+    /// The App with this ID.
     App(u64),
-    /// Whoever a token belongs to.
+    /// The owner of a token.
     Token,
 }
 
-/// The ways into GitHub.
+/// The bridge's GitHub clients: its own and one per installation.
 pub struct Github {
     pub identity: Identity,
     own: Arc<Access>,
     installations: Mutex<HashMap<u64, Arc<Access>>>,
-    /// Of repositories whose messages name none, or one that is gone.
+    /// Installation IDs looked up for repositories whose messages had none, or a deleted one.
     found: Mutex<HashMap<Repository, u64>>,
     login: OnceCell<String>,
     health: Arc<Health>,
@@ -63,18 +63,18 @@ impl Github {
         }
     }
 
-    /// Why nothing gets through; none while it does.
+    /// The reason why GitHub requests are failing, if they are.
     pub fn trouble(&self) -> Option<String> {
         self.health.trouble()
     }
 
-    /// What the App may do itself: hear of its deliveries. None with a token.
+    /// The App's own client, used for webhook deliveries. `None` with a token.
     pub fn app(&self) -> Option<&Access> {
         matches!(self.identity, Identity::App(_)).then_some(&*self.own)
     }
 
-    /// The way to a repository. The App may have been reinstalled since the message was written,
-    /// and a message may not know where.
+    /// Returns the client for a repository. Looks up the installation if the message has no ID, or
+    /// if the App was reinstalled after the message was written.
     pub async fn access(
         &self,
         repository: &Repository,
@@ -104,7 +104,7 @@ impl Github {
         found.insert(repository.clone(), installation_id);
     }
 
-    /// The name under which we write.
+    /// The GitHub login that authors the bridge's comments and reviews.
     pub async fn login(&self) -> Result<&str, Refusal> {
         let login = self.login.get_or_try_init(async || {
             Ok::<_, Refusal>(match self.identity {
@@ -136,7 +136,7 @@ impl Github {
     }
 }
 
-/// Each map is whole between any two statements, so a panic elsewhere does not spoil it.
+/// Ignores poisoning, because each map is consistent between any two statements.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -1,15 +1,15 @@
-//! Whether GitHub hears us, for `/readyz`.
+//! Tracks whether GitHub requests succeed, for `/readyz`.
 
 use std::sync::{Mutex, PoisonError};
 
 use crate::refusal::{Kind, Refusal};
 
-/// What the last request came to.
+/// The outcome of the last request.
 #[derive(Debug, Default)]
 pub struct Health(Mutex<Option<String>>);
 
 impl Health {
-    /// Why nothing gets through; none while it does, or nobody has tried.
+    /// The last request's error. `None` if GitHub is working or no request has been sent.
     pub fn trouble(&self) -> Option<String> {
         self.0
             .lock()
@@ -21,7 +21,8 @@ impl Health {
         self.set(None);
     }
 
-    /// A refusal is an answer of somebody who knows us, and a matter of one installation.
+    /// Only authentication failures and outages affect health. Other errors concern one
+    /// installation.
     pub fn refused(&self, refusal: &Refusal) {
         let is_trouble = matches!(refusal.kind, Kind::Unknown | Kind::Failed);
         self.set(is_trouble.then(|| refusal.words.clone()));

@@ -1,13 +1,13 @@
-//! The bridge to GitHub: reads what pull requests change, for the agents that review them, and writes
-//! there what the database has to say: comments, reviews, and how far a check is.
+//! The GitHub bridge. Fetches pull request diffs for reviewing agents, and posts comments, reviews
+//! and check runs from the outbox.
 //!
-//! ```text
-//! outbox ──► topics ──► access (login and limits of an installation) ──► transport ──► GitHub
-//! database ◄── store ◄── changed files, deliveries that failed ◄─────────────────────────┘
-//! ```
+//! `topics` handles outbox messages and calls GitHub through `access` (an installation's token and
+//! rate limits) and `transport`. `store` writes changed files and failed deliveries to the
+//! database.
 //!
-//! Whatever is written can be found again at GitHub: check runs by their name, comments and reviews by
-//! a hidden marker. So a message that comes twice changes nothing, and nothing is remembered here.
+//! Everything posted can be found again on GitHub: check runs by name, comments and reviews by a
+//! hidden marker. A redelivered message therefore changes nothing, and the bridge persists no
+//! state.
 
 mod access;
 mod code_fence;
@@ -36,11 +36,11 @@ use config::Config;
 use store::Store;
 use topics::Bridge;
 
-/// The process, from its settings to its orderly end. Here and not in `main.rs`, where all that
-/// this library has compiled of other crates would be compiled again.
+/// Runs the process from configuration to graceful shutdown. This is not in `main.rs`, where the
+/// generic code of other crates would be compiled a second time.
 ///
 /// # Errors
-/// When a setting is unusable, the address of health and metrics is taken, or the database role may
+/// When a setting is invalid, the health and metrics address is in use, or the database role may
 /// not deliver a topic.
 #[tokio::main]
 pub async fn main() -> anyhow::Result<()> {

@@ -1,5 +1,5 @@
-//! GitHub's limits, which count for each installation: so many requests an hour (the primary one),
-//! and not too many at once (the secondary ones, which it does not tell beforehand).
+//! GitHub's rate limits, which apply per installation. The primary limit counts requests per hour.
+//! The secondary limits restrict bursts and are not announced in advance.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -12,31 +12,31 @@ use tokio::time::Instant;
 
 use crate::refusal::{Kind, Refusal};
 
-/// The hour in which requests are counted is over by then.
+/// The primary limit resets within an hour.
 const LONGEST_SILENCE: Duration = Duration::from_secs(3600);
 
-/// What GitHub wants to be left alone for when it does not say how long; twice as long each time.
+/// The initial backoff when GitHub specifies no delay. It doubles each time.
 const SHORTEST_SILENCE: Duration = Duration::from_secs(60);
 const MOST_DOUBLINGS: u32 = 4;
 
-/// What one installation may ask for at this moment.
+/// The rate limit state of one installation.
 #[derive(Debug, Default)]
 pub struct Limit {
     silence: Mutex<Silence>,
-    /// GitHub wants changes one after the other.
+    /// GitHub requires writes to be sent serially.
     changing: tokio::sync::Mutex<()>,
 }
 
 #[derive(Debug, Default)]
 struct Silence {
     until: Option<Instant>,
-    /// How often in a row it began without a word of its length.
+    /// The number of consecutive rate limit errors that specified no delay.
     unexplained: u32,
 }
 
 impl Limit {
     /// # Errors
-    /// While GitHub wants to be left alone.
+    /// While the installation is rate-limited.
     pub fn check(&self) -> Result<(), Refusal> {
         let left = self
             .lock()
@@ -51,12 +51,12 @@ impl Limit {
         }
     }
 
-    /// Waits until no other change is under way.
+    /// Waits until no other write is in progress.
     pub async fn turn_to_change(&self) -> tokio::sync::MutexGuard<'_, ()> {
         self.changing.lock().await
     }
 
-    /// Notes an answer, after which nothing may be left for this hour.
+    /// Records a successful response. Pauses requests if it used up the hourly limit.
     pub fn accepted(&self, headers: &HeaderMap) {
         let mut silence = self.lock();
         silence.unexplained = 0;
@@ -65,7 +65,7 @@ impl Limit {
         }
     }
 
-    /// Notes a refusal; gives it with the length of the silence that begins.
+    /// Records an error. A rate limit error starts a pause and is returned with its length.
     pub fn refused(&self, mut refusal: Refusal) -> Refusal {
         if let Kind::Limited(asked) = refusal.kind {
             let mut silence = self.lock();
@@ -86,8 +86,7 @@ fn unexplained(before: u32) -> Duration {
     SHORTEST_SILENCE * 2_u32.pow(before.min(MOST_DOUBLINGS))
 }
 
-/// Whether a refusal is one for having asked too much; if so, for how long GitHub wants to be left
-/// alone, if it says so.
+/// Returns `Some` for a rate limit error, with the requested delay if GitHub specified one.
 pub fn asked(status: StatusCode, headers: &HeaderMap, words: &str) -> Option<Option<Duration>> {
     let wait = retry_after(headers).or_else(|| until_reset(headers));
     let is_limit = match status {
@@ -98,12 +97,12 @@ pub fn asked(status: StatusCode, headers: &HeaderMap, words: &str) -> Option<Opt
     is_limit.then_some(wait)
 }
 
-/// In seconds; of anything else nobody knows what it means.
+/// Parses `Retry-After` in seconds. Other formats are ignored.
 fn retry_after(headers: &HeaderMap) -> Option<Duration> {
     Some(silence(number(headers, RETRY_AFTER.as_str())?))
 }
 
-/// How long it takes until requests are counted again, when none is left.
+/// The time until the primary limit resets, if it is exhausted.
 fn until_reset(headers: &HeaderMap) -> Option<Duration> {
     if number(headers, "x-ratelimit-remaining")? != 0 {
         return None;
@@ -112,7 +111,7 @@ fn until_reset(headers: &HeaderMap) -> Option<Duration> {
     Some(silence(reset.saturating_sub(now(headers))))
 }
 
-/// By GitHub's clock, or by ours: they may differ.
+/// The current Unix time. Prefers GitHub's `Date` header, because the local clock may differ.
 fn now(headers: &HeaderMap) -> u64 {
     let date = headers.get(DATE).and_then(|it| it.to_str().ok());
     let date = date.and_then(|it| OffsetDateTime::parse(it, &Rfc2822).ok());

@@ -1,4 +1,4 @@
-//! Texts for GitHub, which takes so many characters and no more.
+//! Truncates Markdown to GitHub's length limits without breaking its structure.
 
 use crate::code_fence::{Fence, fences};
 
@@ -7,22 +7,22 @@ pub const LONGEST: usize = 65_535;
 
 const NOTE: &str = "*(Truncated: the text exceeds the GitHub length limit.)*";
 
-/// A word, a link or code that has more bytes may be cut.
+/// A word, link or code span with more bytes than this may be split.
 const LONGEST_WORD: usize = 2000;
 
-/// Nobody puts more elements into each other.
+/// The maximum nesting depth searched for a matching start tag.
 const DEEPEST: usize = 200;
 
-/// Elements of HTML that take in what follows until they are ended.
+/// HTML elements that absorb the following text until they are closed.
 const ELEMENTS: &str = "a b blockquote cite code del details div dl em figure h1 h2 h3 h4 h5 h6 i \
     ins kbd mark ol picture pre q ruby s samp script small span strike strong style sub summary sup \
     table textarea tt u ul var";
 
-/// Those in which nothing is Markdown, where a line begins with them.
+/// Elements whose content is not parsed as Markdown when they start a line.
 const LITERAL: &[&str] = &["pre", "script", "style", "textarea"];
 
-/// As much of a text as fits, by whole lines where they are not very long. What is open there is
-/// closed, so that the note behind it is read as one.
+/// Truncates a text to `most` characters, at a line break unless the line is very long. Closes open
+/// blocks and elements so that the appended note renders correctly.
 pub fn cut(text: &str, most: usize) -> String {
     if characters(text) <= most {
         return text.to_owned();
@@ -48,12 +48,12 @@ pub fn cut_to_bytes(text: &str, most: usize) -> String {
     cut(text, characters(&text[..text.floor_char_boundary(most)]))
 }
 
-/// A text behind which others may stand: with an end for what it leaves open, which would hide them.
+/// Closes the blocks and elements that a text leaves open, which would hide any text after it.
 pub fn closed(text: &str) -> String {
     format!("{text}{}", Open::after(text, &fences(text)).closing())
 }
 
-/// The beginning of a line.
+/// Truncates a line to `most` characters, with an ellipsis.
 pub fn short(text: &str, most: usize) -> String {
     let mut short: String = text.chars().take(most).collect();
     if short.len() < text.len() {
@@ -67,7 +67,7 @@ fn characters(text: &str) -> usize {
     text.chars().count()
 }
 
-/// Its first lines, as far as there is room for them and for the ends of what they leave open.
+/// Returns the leading lines that fit in `room`, including the markup needed to close them.
 fn whole_lines<'a>(text: &'a str, fences: &[Fence], room: usize) -> &'a str {
     let (mut open, mut length, mut end) = (Open::after("", fences), 0, 0);
     for line in text.split_inclusive('\n') {
@@ -81,7 +81,7 @@ fn whole_lines<'a>(text: &'a str, fences: &[Fence], room: usize) -> &'a str {
     &text[..end]
 }
 
-/// Of a line, so much that what it leaves open can be closed within the room.
+/// Returns a prefix of a line that fits in `room`, including the markup needed to close it.
 fn beginning<'a>(line: &'a str, open: &Open, room: usize) -> &'a str {
     let mut most = room;
     for _ in 0..10 {
@@ -101,7 +101,7 @@ fn beginning<'a>(line: &'a str, open: &Open, room: usize) -> &'a str {
     ""
 }
 
-/// The last place up to `end` that is between words, and not within a link, a tag or code.
+/// Returns the last position up to `end` that is between words and outside links, tags and code.
 fn place_to_cut(line: &str, end: usize) -> usize {
     let (mut space, mut at) = (0, 0);
     while at < end {
@@ -121,12 +121,12 @@ fn place_to_cut(line: &str, end: usize) -> usize {
     if is_word && !is_between { space } else { end }
 }
 
-/// How long the first part of a text is that must not be cut: code, a link, a tag, or a character.
+/// The length of the text's first indivisible unit: a code span, link, tag or character.
 fn whole(text: &str) -> usize {
     let of = |count| -> usize { text.chars().take(count).map(char::len_utf8).sum() };
     let length = match text.as_bytes() {
         [b'\\', ..] => Some(of(2)),
-        // No more is looked at for each of many marks.
+        // Bounds the search, which is repeated for each run of backticks.
         [b'`', ..] => Some(code(&text[..text.floor_char_boundary(LONGEST_WORD)])),
         [b'!', b'[', ..] => link(&text[1..]).map(|it| it + 1),
         [b'[', ..] => link(text),
@@ -137,7 +137,7 @@ fn whole(text: &str) -> usize {
     length.unwrap_or_else(|| of(1))
 }
 
-/// The length of code within a line; of marks that nothing ends, theirs.
+/// The length of a code span, or of its opening backticks if it is unclosed.
 fn code(text: &str) -> usize {
     let marks = |text: &str| text.len() - text.trim_start_matches('`').len();
     let begin = marks(text);
@@ -165,7 +165,7 @@ fn link(text: &str) -> Option<usize> {
     Some(words + length)
 }
 
-/// The length of what the first bracket and the one that closes it have between them, with both.
+/// The length from the opening bracket through the matching closing bracket.
 fn in_brackets(text: &str, open: u8, close: u8) -> Option<usize> {
     let mut depth = 0;
     let is_last = |byte: u8| {
@@ -176,23 +176,23 @@ fn in_brackets(text: &str, open: u8, close: u8) -> Option<usize> {
     last.map(|it| it + 1)
 }
 
-/// What would take in whatever follows.
+/// The code block, comment and HTML elements that are open at a position in a text.
 #[derive(Debug, Clone, Default)]
 struct Open<'f> {
-    /// How many bytes were read.
+    /// The number of bytes read.
     at: usize,
-    /// The blocks of code that end behind that.
+    /// The code blocks that end after `at`.
     fences: &'f [Fence],
     comment: bool,
-    /// Whether the last line was in a block in which nothing is Markdown.
+    /// Whether the last line ended inside one of the `LITERAL` elements.
     in_html: bool,
     elements: Vec<&'static str>,
-    /// How long the ends of all elements are.
+    /// The total length of the end tags of `elements`.
     length_of_ends: usize,
 }
 
 impl<'f> Open<'f> {
-    /// What the beginning of a text leaves open. `fences`: of the whole of it.
+    /// Returns the state after a prefix of a text. `fences` are those of the whole text.
     fn after(text: &str, fences: &'f [Fence]) -> Self {
         let mut open = Self {
             fences,
@@ -202,7 +202,7 @@ impl<'f> Open<'f> {
         open
     }
 
-    /// The line that ends the block of code which is open.
+    /// The closing fence of the open code block, if any.
     fn fence(&self) -> Option<&'f str> {
         let open = self.fences.first().filter(|it| it.bytes.start < self.at)?;
         Some(&open.closing)
@@ -254,7 +254,7 @@ impl<'f> Open<'f> {
         }
     }
 
-    /// With those that are in it.
+    /// Closes an element and the elements nested in it.
     fn end(&mut self, element: &str) {
         let mut innermost = self.elements.iter().rev().take(DEEPEST);
         let Some(within) = innermost.position(|it| *it == element) else {
@@ -272,7 +272,7 @@ impl<'f> Open<'f> {
         fence.chain(comment).chain(elements).collect()
     }
 
-    /// Without making it, for each line of a long text.
+    /// The length of `closing()`, without allocating: this runs for each line of a long text.
     fn closing_length(&self) -> usize {
         let fence = self.fence().map_or(0, |it| it.len() + 1);
         fence + usize::from(self.comment) * "\n-->".len() + self.length_of_ends
@@ -283,7 +283,7 @@ fn end_of(element: &str) -> String {
     format!("\n</{element}>")
 }
 
-/// The element that a text begins.
+/// The element whose start tag begins the text.
 fn tag(text: &str) -> Option<&'static str> {
     text.strip_prefix('<').and_then(element)
 }

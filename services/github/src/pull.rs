@@ -1,4 +1,4 @@
-//! A pull request, as messages name it and as GitHub has it at this moment.
+//! Identifies a pull request in outbox messages and reads its current state from GitHub.
 
 use serde::de::{DeserializeOwned, Error};
 use serde::{Deserialize, Deserializer};
@@ -11,7 +11,7 @@ use crate::repository::Repository;
 /// Which pull request a message is about.
 #[derive(Debug, Clone, Deserialize)]
 pub struct Place {
-    /// None where a rule covers a repository without an installation that we know.
+    /// `None` if a rule covers a repository that has no known installation.
     pub installation_id: Option<u64>,
     pub repository: Repository,
     pub pull_number: i32,
@@ -24,7 +24,7 @@ pub struct About<T> {
     pub message: T,
 }
 
-/// Not by serde's `flatten`, which does not know the numbers of our JSON.
+/// Avoids serde's `flatten`, which cannot handle arbitrary-precision JSON numbers.
 impl<'de, T: DeserializeOwned> Deserialize<'de> for About<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let payload = Value::deserialize(deserializer)?;
@@ -35,7 +35,7 @@ impl<'de, T: DeserializeOwned> Deserialize<'de> for About<T> {
     }
 }
 
-/// What GitHub says of it.
+/// A pull request as returned by GitHub.
 #[derive(Debug, Deserialize)]
 pub struct Pull {
     pub head: Head,
@@ -49,17 +49,17 @@ pub struct Head {
 }
 
 impl Place {
-    /// Where GitHub has it.
+    /// The API path of the pull request.
     pub fn path(&self) -> String {
         format!("/repos/{}/pulls/{}", self.repository, self.pull_number)
     }
 
-    /// Where GitHub has its conversation: for that, a pull request is an issue.
+    /// The API path of its conversation, for which GitHub treats a pull request as an issue.
     pub fn conversation(&self) -> String {
         format!("/repos/{}/issues/{}", self.repository, self.pull_number)
     }
 
-    /// What it is at this moment.
+    /// Fetches the current state of the pull request.
     pub async fn read(&self, access: &Access) -> Result<Pull, Refusal> {
         access.get(&self.path()).await
     }

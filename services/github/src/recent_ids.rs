@@ -1,14 +1,14 @@
-//! The ids of what was made a moment ago: GitHub's lists may not have it yet, and it must not be made
-//! again.
+//! Caches the IDs of recently created objects. GitHub's lists may not include them yet, and they
+//! must not be created twice.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-/// By then lists have it.
+/// GitHub's lists have caught up after this time.
 const KEPT_FOR: Duration = Duration::from_secs(600);
 
-/// Ids by name, each with when it was made.
+/// IDs and their creation times, by name.
 #[derive(Default)]
 pub struct RecentIds(Mutex<HashMap<String, (u64, Instant)>>);
 

@@ -1,4 +1,4 @@
-//! What it means when GitHub does not do what it is asked.
+//! Classifies failed GitHub requests.
 
 use std::time::Duration;
 
@@ -10,27 +10,27 @@ use serde_json::Value;
 
 use crate::limit;
 
-/// Longer words than these are a page for people.
+/// Error messages are truncated to this many characters.
 const LONGEST_WORDS: usize = 500;
 
-/// Why GitHub did not do what it was asked.
+/// A failed GitHub request.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{words}")]
 pub struct Refusal {
-    /// Its words, or what happened on the way.
+    /// GitHub's error message, or the transport error.
     pub words: String,
     pub kind: Kind,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
-    /// It wants to be left alone: for as long as it says, or nobody knows.
+    /// Rate-limited, with the delay if it is known.
     Limited(Option<Duration>),
-    /// It does not know us, which people can mend.
+    /// Authentication failed, which an operator can fix.
     Unknown,
-    /// It, or the way to it, is in trouble. Perhaps it has done it.
+    /// A server or network error. The request may have taken effect.
     Failed,
-    /// It never will.
+    /// A permanent error.
     Never(StatusCode),
 }
 
@@ -42,7 +42,7 @@ impl Refusal {
         }
     }
 
-    /// For an answer that is none of GitHub's: a login page of some network, for example.
+    /// The error for an unparsable response, such as a captive portal's login page.
     pub fn unreadable(error: impl std::fmt::Display) -> Self {
         Self {
             words: format!("could not parse GitHub's response: {error}"),
@@ -50,12 +50,12 @@ impl Refusal {
         }
     }
 
-    /// Whether there is no such thing, or none that we may see.
+    /// Whether the resource does not exist or is not visible to the bridge.
     pub fn is_missing(&self) -> bool {
         self.kind == Kind::Never(StatusCode::NOT_FOUND)
     }
 
-    /// Whether something else might be taken.
+    /// Whether GitHub rejected the content (422), so that different content might succeed.
     pub fn is_about_content(&self) -> bool {
         self.kind == Kind::Never(StatusCode::UNPROCESSABLE_ENTITY)
     }
@@ -64,7 +64,7 @@ impl Refusal {
         matches!(self.kind, Kind::Never(_))
     }
 
-    /// The same, with what was asked for.
+    /// Appends a description of the request to the message.
     pub fn of(mut self, request: &str) -> Self {
         self.words = format!("{} ({request})", self.words);
         self
@@ -94,7 +94,7 @@ impl From<Refusal> for HandlerError {
 
 fn lost(error: &(dyn std::error::Error + Send + Sync + 'static)) -> Refusal {
     let kind = match error.downcast_ref() {
-        // It would be as large the next time.
+        // A retry would return a response of the same size.
         Some(HttpError::TooLarge(_)) => Kind::Never(StatusCode::PAYLOAD_TOO_LARGE),
         _ => Kind::Failed,
     };
@@ -120,7 +120,7 @@ fn understand(error: &GitHubError) -> Refusal {
 
 fn words(error: &GitHubError) -> String {
     let message = error.message.trim();
-    // What is between us and it answers with pages.
+    // Proxies respond with HTML pages.
     if message.starts_with('<') {
         return format!("GitHub returned {}", error.status_code);
     }
@@ -130,7 +130,7 @@ fn words(error: &GitHubError) -> String {
     format!("GitHub: {words}")
 }
 
-/// One of the things that are wrong with a request.
+/// Formats one entry of GitHub's `errors` array.
 fn detail(error: &Value) -> Option<String> {
     let text = |it: &Value| it.as_str().map(str::to_owned);
     let of_field = || {

@@ -1,4 +1,4 @@
-//! A repository's name, as it may stand in a path.
+//! A repository name that is safe to use in a URL path.
 
 use std::fmt;
 
@@ -9,7 +9,7 @@ use serde::{Deserialize, Deserializer, de};
 pub struct Repository(String);
 
 impl Repository {
-    /// None for what would be another path than a repository's.
+    /// Returns `None` unless the text is `owner/name` with two plain path segments.
     pub fn parse(text: &str) -> Option<Self> {
         let (owner, name) = text.split_once('/')?;
         let is_plain = |part: &str| {

@@ -1,4 +1,4 @@
-//! The database's side of what the bridge learns, one function per call.
+//! The bridge's database calls, one method per SQL function.
 
 use std::collections::HashMap;
 
@@ -9,7 +9,7 @@ use serde_json::Value;
 use crate::files::Changes;
 use crate::pull::Place;
 
-/// The door to what the database knows of GitHub.
+/// Calls the GitHub functions of the database.
 #[derive(Debug, Clone)]
 pub struct Store {
     pool: Pool,
@@ -20,7 +20,7 @@ impl Store {
         Self { pool }
     }
 
-    /// Keeps what a commit of a pull request changes, or why nobody can know.
+    /// Stores the changed files of a pull request's commit, or the reason they are unavailable.
     pub async fn keep(
         &self,
         place: &Place,
@@ -41,7 +41,7 @@ impl Store {
             .map_err(failure)
     }
 
-    /// Tells what somebody who asks for a review may do, in GitHub's word, or why nobody can know.
+    /// Reports the GitHub permission of a user who requested a review, or why it is unavailable.
     pub async fn permitted(
         &self,
         delivery_id: &str,
@@ -59,8 +59,8 @@ impl Store {
             .map_err(failure)
     }
 
-    /// Has those events asked for again, by the number of an attempt to tell of each, that never
-    /// arrived, and never were asked for. Gives which.
+    /// Queues a redelivery of each failed event that was neither received nor requested before, and
+    /// returns their GUIDs. `failed` maps event GUIDs to delivery attempt IDs.
     pub async fn missed(&self, failed: &HashMap<String, u64>) -> Result<Vec<String>, sqlx::Error> {
         let missed: Option<Vec<String>> =
             sqlx::query_scalar("select devart_private.github_missed($1)")
@@ -70,7 +70,7 @@ impl Store {
         Ok(missed.unwrap_or_default())
     }
 
-    /// Whether nobody has begun to ask for this event, which is asked for once.
+    /// Records the start of an event's redelivery request. Returns true only the first time.
     pub async fn begins_to_ask(&self, guid: &str) -> Result<bool, HandlerError> {
         sqlx::query_scalar("select devart_private.begin_redelivery($1)")
             .bind(guid)
@@ -80,7 +80,7 @@ impl Store {
     }
 }
 
-/// What the database finds wrong with a value, it finds wrong with it the next time, too.
+/// Data exceptions (SQLSTATE class 22) are permanent. Other errors are retried.
 fn failure(error: sqlx::Error) -> HandlerError {
     let code = error.as_database_error().and_then(|error| error.code());
     match code.is_some_and(|code| code.starts_with("22")) {

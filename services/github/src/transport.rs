@@ -1,5 +1,5 @@
-//! The way of octocrab's requests: the services' own HTTP client, with its TLS, its bounds and its
-//! errors that name no address.
+//! Sends octocrab's requests through the shared HTTP client, for its TLS setup, its limits and its
+//! errors that omit URLs.
 
 use std::sync::Arc;
 
@@ -11,19 +11,19 @@ use hyper::{Request, Response, Uri};
 use octocrab::{AuthState, OctoBody, Octocrab, OctocrabBuilder};
 use tower::{BoxError, service_fn};
 
-/// A repository that was renamed answers elsewhere.
+/// GitHub redirects requests for a renamed repository.
 const MOST_REDIRECTS: u32 = 3;
 
 struct Transport {
     api: HttpClient,
-    /// Without a slash at its end.
+    /// Has no trailing slash.
     base: String,
 }
 
-/// A client of the API at this address, who is known by `login`.
+/// Builds a client for the API at `base` that authenticates with `login`.
 ///
 /// # Errors
-/// When the address cannot be used, or this machine trusts no authority for HTTPS.
+/// When the URL is invalid, or this machine has no CA certificates for HTTPS.
 pub fn client(base: &str, options: HttpOptions, login: AuthState) -> anyhow::Result<Octocrab> {
     let transport = Arc::new(Transport {
         api: HttpClient::new(base, options)?,
@@ -57,7 +57,7 @@ impl Transport {
     }
 }
 
-/// Where the same API wants to be asked instead. Nobody else is given our login.
+/// Returns the target of a redirect within the same API. Credentials never go to another host.
 fn elsewhere(base: &str, answer: &HttpAnswer) -> Option<Uri> {
     if !answer.status.is_redirection() {
         return None;

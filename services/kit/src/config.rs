@@ -77,7 +77,7 @@ pub fn milliseconds(text: &str) -> Result<Duration, std::num::ParseIntError> {
     text.trim().parse().map(Duration::from_millis)
 }
 
-/// Splits a comma-separated setting. An empty variable, as `.env` files have them, means no values.
+/// Splits a comma-separated setting. An empty variable, common in `.env` files, has no values.
 pub fn comma_separated(text: &str) -> Vec<String> {
     text.split(',')
         .map(str::trim)

@@ -1,8 +1,8 @@
-//! Connections from clients: how many there may be, and how long one may keep this process waiting.
+//! Accepts client connections and enforces connection limits and timeouts.
 //!
-//! A connection has its place among all and among those from its address. Who finds none is let in
-//! by the side door, where health is answered and nothing else: there is room for a few, and the
-//! eldest gives way. So a probe is answered while others hold every place.
+//! Each connection takes a slot (`Place`), limited in total and per address. A client that gets no
+//! slot joins a small overflow queue (`SideDoor`), which serves only health probes and drops its
+//! oldest connection when full. Probes therefore work while every slot is taken.
 
 mod header_errors;
 mod lingering;
@@ -42,22 +42,22 @@ pub use tls::Tls;
 use tracked_body::TrackedBody;
 use write_timeout::WriteTimeout;
 
-/// Files that are no connections from clients: those to the database, log, libraries.
+/// File descriptors reserved for database connections, logs and libraries.
 const OTHER_DESCRIPTORS: usize = 200;
 
-/// How many may wait at the side door.
+/// The maximum number of overflow connections.
 const SIDE_DOOR: usize = 32;
 
-/// How long somebody at the side door may take to say what they want.
+/// The handshake and header timeout of an overflow connection.
 const SIDE_DOOR_PATIENCE: Duration = Duration::from_secs(2);
 
-/// What is kept of a request until it is complete: its head must fit in.
+/// The read buffer size. A request's headers must fit in it.
 const BUFFER_BYTES: usize = 64 * 1024;
 
-/// After an error that is not the client's: most likely there is no descriptor left.
+/// The pause after a failed accept, which usually means that no file descriptor is left.
 const PAUSE_AFTER_ERROR: Duration = Duration::from_millis(100);
 
-/// Takes connections until shutdown, then waits for those that are under way.
+/// Accepts connections until shutdown, then waits for the open ones to finish.
 pub async fn serve(
     listener: TcpListener,
     door: Door,
@@ -95,16 +95,16 @@ pub async fn serve(
     connections.wait().await;
 }
 
-/// What is behind the connections.
+/// The handlers and TLS settings of a server.
 #[derive(Clone)]
 pub struct Door {
-    /// For whoever has a place.
+    /// Serves connections that have a slot.
     pub router: Router,
-    /// What the others are told, unless they ask for health.
+    /// The response on overflow connections, except for health probes.
     pub turned_away: fn() -> Response,
-    /// Spoken with all of them; without it plain HTTP is.
+    /// Used for all connections. `None` means plain HTTP.
     pub tls: Option<Tls>,
-    /// What whoever sent a head that cannot be read is told.
+    /// The response to a request whose headers cannot be parsed.
     pub unreadable: Words,
 }
 
@@ -128,16 +128,16 @@ impl Door {
     }
 }
 
-/// How long a client may keep this process waiting.
+/// Timeouts for slow clients.
 #[derive(Debug, Clone, Copy)]
 pub struct Times {
-    /// For getting into TLS, where it is spoken.
+    /// The timeout for the TLS handshake.
     pub handshake: Duration,
-    /// For the head of its first request.
+    /// The timeout for the first request's headers.
     pub head: Duration,
-    /// For the head of a further request.
+    /// The timeout for the headers of each later request.
     pub idle: Duration,
-    /// For taking what is written to it.
+    /// The timeout for the client to accept a write.
     pub write: Duration,
 }
 
@@ -151,7 +151,7 @@ impl Times {
     }
 }
 
-/// The places for connections.
+/// Connection slots, limited in total and per address.
 pub struct Places {
     most: usize,
     most_per_address: usize,
@@ -165,8 +165,7 @@ struct Taken {
 }
 
 impl Places {
-    /// As many as wanted, in all and for one address, and as a process with so many descriptors can
-    /// have.
+    /// Creates the slots. Both limits are capped by the number of available file descriptors.
     pub fn new(most: usize, most_per_address: usize, descriptors: usize) -> Self {
         let room = descriptors
             .saturating_sub(OTHER_DESCRIPTORS + SIDE_DOOR)
@@ -179,12 +178,12 @@ impl Places {
         }
     }
 
-    /// How many are taken.
+    /// The number of slots in use.
     pub fn taken(&self) -> usize {
         self.lock().all
     }
 
-    /// One for a client at this address, if there is any left.
+    /// Takes a slot for a client at this address, if one is free.
     pub fn take(self: &Arc<Self>, address: IpAddr) -> Option<Place> {
         let address = network_of(address);
         let mut taken = self.lock();
@@ -211,13 +210,13 @@ impl Places {
         }
     }
 
-    /// The counts are consistent between any two statements.
+    /// Ignores poisoning, because the counts are consistent between any two statements.
     fn lock(&self) -> MutexGuard<'_, Taken> {
         self.taken.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-/// The address that a client counts as: whoever has one of IPv6 has all of its /64.
+/// The address that limits are keyed by. An IPv6 client controls its whole /64.
 pub fn network_of(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V6(address) => IpAddr::V6(Ipv6Addr::from_bits(
@@ -227,14 +226,14 @@ pub fn network_of(address: IpAddr) -> IpAddr {
     }
 }
 
-/// The address that our own proxy took a request from: the last entry. Those before it are the
-/// caller's claims.
+/// The client address that our proxy appended to `X-Forwarded-For`. Earlier entries come from the
+/// caller and are untrusted.
 pub fn forwarded_for(headers: &HeaderMap) -> Option<IpAddr> {
     let last = headers.get_all("x-forwarded-for").iter().next_back()?;
     last.to_str().ok()?.rsplit(',').next()?.trim().parse().ok()
 }
 
-/// A place for one connection, until it is dropped.
+/// A connection slot, released on drop.
 pub struct Place {
     places: Arc<Places>,
     address: IpAddr,
@@ -246,7 +245,7 @@ impl Drop for Place {
     }
 }
 
-/// Those without a place, eldest first.
+/// The overflow connections, oldest first.
 #[derive(Default)]
 struct SideDoor(Mutex<VecDeque<AbortHandle>>);
 
@@ -266,7 +265,7 @@ impl SideDoor {
 struct Connection {
     peer: SocketAddr,
     door: Door,
-    /// None at the side door.
+    /// `None` for an overflow connection.
     place: Option<Place>,
     times: Times,
     shutdown: CancellationToken,
@@ -280,7 +279,7 @@ impl Connection {
             true => self.times.at_side_door(),
             false => self.times,
         };
-        // An answer consists of a head and a body, which must not wait for each other.
+        // Disable Nagle's algorithm, so that a response's body does not wait for its headers' ACK.
         let _ = stream.set_nodelay(true);
         let stream = Lingering::new(WriteTimeout::new(stream, times.write));
         let stream = WithPermit::new(stream, place);
@@ -293,7 +292,7 @@ impl Connection {
         }
     }
 
-    /// Answers the requests that come over the stream, until one of them upgrades it.
+    /// Serves the requests on the stream until it closes or is upgraded.
     async fn answer<S>(&self, stream: S, times: Times, at_side_door: bool)
     where
         S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
@@ -319,7 +318,7 @@ impl Connection {
     }
 }
 
-/// Serves the connection until it ends. One that was not `heard` in time is cut.
+/// Serves the connection until it ends. Closes it if `heard` is not signalled within `head`.
 async fn until_it_ends<I, S>(
     connection: http1::UpgradeableConnection<TokioIo<I>, S>,
     head: Duration,
@@ -356,8 +355,8 @@ async fn until_it_ends<I, S>(
     }
 }
 
-/// Whether a path is one of those that say how a process is. They are answered while everything
-/// else is refused.
+/// Whether a path is a health or metrics endpoint. These are served even when all other requests
+/// are rejected.
 pub fn is_probe(path: &str) -> bool {
     matches!(path, "/healthz" | "/readyz" | "/metrics")
 }

@@ -1,4 +1,4 @@
-//! The door to Postgres: one pool per process, one role per transaction.
+//! Postgres access: one pool per process, one role per transaction.
 
 mod caller;
 mod liveness;
@@ -23,14 +23,14 @@ pub use one_trip::OneTrip;
 pub use pool::{Pool, lazy_pool};
 pub use transaction::{Transaction, begin, begin_as};
 
-/// Connection options for `url`, which may be written in any way that libpq reads, with the limits
-/// every service works under.
+/// Builds connection options from `url`, in any format that libpq accepts, with the timeouts that
+/// all services use.
 ///
-/// Behind a pooler (`args.pooler`) no session is ours: limits are set in each transaction
-/// (`timeouts`), and no statement stays prepared.
+/// Behind a pooler (`args.pooler`) sessions are shared, so the timeouts are set in each transaction
+/// (`timeouts`) and no statement stays prepared.
 ///
 /// # Errors
-/// When the URL is not a Postgres URL, or has a password that anybody could log in with.
+/// When the URL is not a Postgres URL, or its password is weak.
 pub fn connect_options(
     url: &str,
     application: &str,
@@ -43,11 +43,10 @@ pub fn connect_options(
     direct_options(url, application, args)
 }
 
-/// Connection options for LISTEN, which needs a session of its own: past the pooler, if there is
-/// one.
+/// Builds connection options for LISTEN, which needs its own session and so bypasses any pooler.
 ///
 /// # Errors
-/// When there is a pooler and no other way, or as [`connect_options`].
+/// When there is a pooler but no direct URL, or as for [`connect_options`].
 pub fn listen_options(
     url: &str,
     application: &str,
@@ -91,14 +90,14 @@ fn parse(url: &str) -> Result<PgConnectOptions, sqlx::Error> {
     Ok(options)
 }
 
-/// The database as a sidecar knows it: connections to call functions with, and one to be woken by.
+/// A sidecar's database connections: a pool for function calls, and a listener for wake-ups.
 #[derive(Debug, Clone)]
 pub struct Database {
-    /// For calls.
+    /// Runs function calls.
     pub pool: Pool,
-    /// For wake-ups.
+    /// Receives wake-ups.
     pub listener: Listener,
-    /// Whether it answers.
+    /// Tracks whether the database is responding.
     pub pulse: Pulse,
 }
 
@@ -118,11 +117,11 @@ impl Database {
     }
 }
 
-/// Does what has no effect until it succeeds (a read, a BEGIN), again if the connection was dead.
+/// Runs an operation that has no effect unless it succeeds (a read, a BEGIN), and retries it if the
+/// connection was dead.
 ///
-/// After a restart of Postgres every pooled connection is dead, so each of them may be met once.
-/// Waiting for a server that is still away is the pool's business and ends as
-/// [`sqlx::Error::PoolTimedOut`].
+/// After a Postgres restart every pooled connection is dead, so there is one retry per connection.
+/// The pool waits for a server that is still down, and fails with [`sqlx::Error::PoolTimedOut`].
 ///
 /// # Errors
 /// Those of `attempt`.
@@ -133,7 +132,7 @@ where
     let mut attempts_left = pool.max_connections();
     loop {
         match attempt().await {
-            // Whoever met silence has waited long enough.
+            // A timeout is not retried: the caller has waited long enough.
             Err(error) if is_connection_error(&error) && !timeouts::is_silence(&error) => {
                 pool.close_idle();
                 if attempts_left == 0 {
@@ -146,10 +145,10 @@ where
     }
 }
 
-/// Takes on the caller's role and claims until the transaction ends or [`resign`] is called.
+/// Assumes the caller's role and claims until the transaction ends or [`resign`] is called.
 ///
 /// # Errors
-/// When the database refuses or is gone.
+/// When the database rejects the role or is unavailable.
 pub async fn assume(connection: &mut PgConnection, caller: &Caller) -> Result<(), sqlx::Error> {
     sqlx::query("select set_config('role', $1, true), set_config('request.jwt.claims', $2, true)")
         .bind(caller.role())
@@ -162,7 +161,7 @@ pub async fn assume(connection: &mut PgConnection, caller: &Caller) -> Result<()
 /// Returns to the login role within the same transaction.
 ///
 /// # Errors
-/// When the database is gone.
+/// When the database is unavailable.
 pub async fn resign(connection: &mut PgConnection) -> Result<(), sqlx::Error> {
     sqlx::query(
         "select set_config('role', 'none', true), set_config('request.jwt.claims', '', true)",
@@ -175,7 +174,7 @@ pub async fn resign(connection: &mut PgConnection) -> Result<(), sqlx::Error> {
 /// Whether an error says that the connection is gone, rather than that a statement is wrong.
 pub fn is_connection_error(error: &sqlx::Error) -> bool {
     match error {
-        // (Half an answer, such as of a proxy that hangs up, is one that makes no sense.)
+        // A truncated response, as when a proxy disconnects, appears as a protocol error.
         sqlx::Error::Io(_) | sqlx::Error::Protocol(_) | sqlx::Error::Tls(_) => true,
         _ if is_closed_database(error) => true,
         sqlx::Error::Database(error) => error

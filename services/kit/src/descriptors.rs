@@ -1,8 +1,8 @@
-//! How many files and connections this process may have open.
+//! The process's limit on open file descriptors.
 
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 
-/// Raises the limit as far as the process may, and gives what it is then.
+/// Raises the soft limit to the hard limit, and returns the resulting limit.
 pub fn raise_limit() -> usize {
     let (soft, hard) = getrlimit(Resource::RLIMIT_NOFILE).unwrap_or((1024, 1024));
     let raised = setrlimit(Resource::RLIMIT_NOFILE, hard, hard);

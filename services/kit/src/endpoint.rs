@@ -19,8 +19,8 @@ pub use crate::connections::is_probe;
 use crate::connections::{self, Door, Places, Times};
 use crate::descriptors;
 
-/// Connections, in all and from one address: there are few who ask, and they ask seldom. Who finds
-/// no place is answered at the side door.
+/// The connection limits, in total and per address. Monitors are few and poll rarely, and probes
+/// beyond the limits are still served as overflow connections.
 pub const PLACES: (usize, usize) = (128, 64);
 
 const TIMES: Times = Times {
@@ -30,11 +30,11 @@ const TIMES: Times = Times {
     write: Duration::from_secs(30),
 };
 
-/// Says why the process cannot do its work at this moment; none when it can.
+/// Returns the reason why the process is not ready, or `None` if it is.
 pub type ReadyCheck = Arc<dyn Fn() -> BoxFuture<'static, Option<String>> + Send + Sync>;
 
-/// Serves `/healthz`, `/readyz` and `/metrics` on `bind`, beside what a bridge serves itself, until
-/// the handle is dropped. `places`: connections, in all and from one address.
+/// Serves `/healthz`, `/readyz`, `/metrics` and `routes` on `bind` until the handle is dropped.
+/// `places` has the connection limits, in total and per address.
 ///
 /// # Errors
 /// When the address cannot be bound.
@@ -61,7 +61,7 @@ pub async fn serve(
     Ok(AbortOnDropHandle::new(tokio::spawn(server)))
 }
 
-/// What says how a process is, for one that serves more than a bridge does.
+/// The health and metrics routes, for services that run their own HTTP server.
 pub fn router(metrics: PrometheusHandle, ready: ReadyCheck) -> Router {
     Router::new()
         .route("/healthz", get(async || "ok"))

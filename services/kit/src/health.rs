@@ -8,21 +8,20 @@ use crate::db::{OneTrip, Pool};
 /// A probe that hangs is as useless as one that fails.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The files of `sql/incremental` that this program was built with: its schema has them all.
+/// The files of `sql/incremental` at build time. The database must have applied all of them.
 pub(crate) const MIGRATIONS: &[&str] = include!(concat!(env!("OUT_DIR"), "/migrations.rs"));
 
-/// A function or a schema that is not there: of a database that was never migrated, or long ago.
+/// Undefined function and undefined schema: the database was never migrated, or is far behind.
 const NOT_MIGRATED: [&str; 2] = ["42883", "3F000"];
 const DISK_FULL: &str = "53100";
 
-/// How the database says so; what follows is a file that this program does not know.
+/// The prefix of the database's message. The name of the unknown migration follows it.
 const NEWER: &str = "the schema of the database is newer than this program: it has ";
 
-/// Whether a statement of this process was refused for want of room, and none of the probes after
-/// it has found any.
+/// Set when a statement fails because the disk is full, and cleared when a probe finds space.
 static DISK_IS_FULL: AtomicBool = AtomicBool::new(false);
 
-/// Whether the database has had the schema of this program since that was started.
+/// Whether the schema has matched this program at any time since it started.
 static HAS_HAD_OURS: AtomicBool = AtomicBool::new(false);
 
 /// Whether any probe of this process has found the program's schema.
@@ -30,7 +29,7 @@ pub(crate) fn has_had_our_schema() -> bool {
     HAS_HAD_OURS.load(Relaxed)
 }
 
-/// Tells readiness what a statement was refused with.
+/// Reports a statement's SQLSTATE to the readiness check.
 pub fn note_refusal(sqlstate: &str) {
     if sqlstate == DISK_FULL {
         DISK_IS_FULL.store(true, Relaxed);
@@ -40,25 +39,25 @@ pub fn note_refusal(sqlstate: &str) {
 /// Why the database cannot serve a program.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DatabaseProblem {
-    /// Nothing else can be told.
+    /// The database is unreachable, or the probe failed.
     #[error("the database is not responding")]
     Away,
-    /// It lacks something that the program was built with.
+    /// The database lacks a migration that the program was built with.
     #[error("the schema of the database is older than this program: run devart migrate")]
     OlderSchema,
-    /// It was migrated, as far as this file, for a newer program. One that runs goes on.
+    /// The database has this migration from a newer version. A running program continues.
     #[error(
         "the schema of the database is newer than this program: it has {0}. Start the version that \
          migrated it"
     )]
     NewerSchema(String),
-    /// It has the program's schema, but cannot be written.
+    /// The schema matches, but the database cannot be written.
     #[error("{0}")]
     ReadOnly(String),
 }
 
 impl DatabaseProblem {
-    /// From the answer of `devart_private.readiness`.
+    /// Parses the result of `devart_private.readiness`.
     fn told(sentence: String) -> Self {
         if sentence == Self::OlderSchema.to_string() {
             return Self::OlderSchema;
@@ -70,7 +69,7 @@ impl DatabaseProblem {
     }
 }
 
-/// Why the database cannot serve this program; none when it can.
+/// Returns the reason why the database cannot serve this program, or `None` if it can.
 pub async fn database_problem(pool: &Pool) -> Option<DatabaseProblem> {
     let problem = tokio::time::timeout(PROBE_TIMEOUT, probe(pool))
         .await
@@ -95,7 +94,7 @@ async fn probe(pool: &Pool) -> Option<DatabaseProblem> {
     }
 }
 
-/// Asked only while there is reason to: the answer costs half a megabyte of writing.
+/// Runs only after a disk-full error, because the check writes half a megabyte.
 async fn disk_problem(pool: &Pool) -> Option<DatabaseProblem> {
     let can_grow = sqlx::query_scalar("select devart_private.can_grow()");
     if let Ok(true) = can_grow.fetch_one(OneTrip::Alone(pool)).await {

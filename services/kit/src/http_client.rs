@@ -1,9 +1,8 @@
-//! The one HTTP client of the services: HTTP/1.1, TLS by rustls with ring, answers of limited size.
+//! The services' HTTP client: HTTP/1.1, TLS by rustls with ring, and size-limited responses.
 //!
-//! A URL may hold a secret (Telegram's holds the bot's token), so no error, no log line and no
-//! Debug output of this module shows one. Redirects are not followed, nor is a request repeated:
-//! whoever sends it knows better whether that is safe. Requests go through DEVART_PROXY_URL;
-//! HTTPS_PROXY is ignored.
+//! A URL may contain a secret (Telegram's has the bot token), so this module never shows one in
+//! errors, logs or Debug output. It follows no redirects and retries nothing, because only the
+//! caller knows whether that is safe. Requests go through DEVART_PROXY_URL; HTTPS_PROXY is ignored.
 
 mod error;
 mod guard;
@@ -29,14 +28,14 @@ pub use tls::install_ring;
 
 const USER_AGENT: &str = concat!("devart/", env!("CARGO_PKG_VERSION"));
 
-/// What one exchange may take, and which way it goes.
+/// A client's timeouts, size limit and proxy.
 #[derive(Debug, Clone)]
 pub struct HttpOptions {
-    /// For making a connection, TLS included.
+    /// The timeout for connecting, including TLS.
     pub connect_timeout: Duration,
-    /// For a whole exchange, from connecting to the answer's last byte.
+    /// The timeout for a whole request, from connecting to the last byte of the response.
     pub timeout: Duration,
-    /// Longer answers are refused, in bytes.
+    /// The maximum response size in bytes.
     pub largest_answer: usize,
     /// URL of a proxy to use instead of the default one.
     pub proxy: Option<SecretString>,
@@ -53,7 +52,7 @@ impl Default for HttpOptions {
     }
 }
 
-/// What a server answered, whatever its status.
+/// A complete response with any status.
 pub struct HttpAnswer {
     pub status: StatusCode,
     pub headers: HeaderMap,
@@ -68,11 +67,11 @@ pub struct HttpClient {
 }
 
 impl HttpClient {
-    /// A client whose paths begin at `base`, an address for HTTP or HTTPS.
+    /// Creates a client whose paths are relative to `base`, an HTTP or HTTPS URL.
     ///
     /// # Errors
-    /// When an address cannot be used, or this machine trusts no authority for HTTPS. The
-    /// addresses are not repeated.
+    /// When a URL is invalid, or this machine has no CA certificates for HTTPS. The error contains
+    /// no URL.
     pub fn new(base: &str, options: HttpOptions) -> anyhow::Result<Self> {
         let base: Url = base.parse().context("it is not a URL")?;
         let is_https = base.scheme() == "https";
@@ -89,18 +88,18 @@ impl HttpClient {
         })
     }
 
-    /// Gets what is at the base itself.
+    /// Sends a GET request to the base URL.
     ///
     /// # Errors
-    /// When there is no answer, or not all of one.
+    /// When no complete response arrives.
     pub async fn get(&self) -> Result<HttpAnswer, HttpError> {
         self.exchange(self.client.get(self.base.clone())).await
     }
 
-    /// Sends JSON to a path below the base.
+    /// Posts JSON to a path below the base URL.
     ///
     /// # Errors
-    /// When there is no answer, or not all of one.
+    /// When no complete response arrives.
     pub async fn post_json(
         &self,
         path: &str,
@@ -110,11 +109,11 @@ impl HttpClient {
             .await
     }
 
-    /// The same as whoever the bearer token belongs to. A server that knows idempotency keys does
-    /// what comes under one of them once, however often it is sent.
+    /// Posts JSON with a bearer token. A server that supports idempotency keys executes requests
+    /// with the same key only once.
     ///
     /// # Errors
-    /// When there is no answer, or not all of one.
+    /// When no complete response arrives.
     pub async fn post_json_as(
         &self,
         path: &str,
@@ -130,20 +129,20 @@ impl HttpClient {
             .await
     }
 
-    /// Reads JSON from a path below the base, as whoever the bearer token belongs to.
+    /// Sends a GET request with a bearer token to a path below the base URL.
     ///
     /// # Errors
-    /// When there is no answer, or not all of one.
+    /// When no complete response arrives.
     pub async fn get_as(&self, path: &str, token: &SecretString) -> Result<HttpAnswer, HttpError> {
         let request = self.client.get(self.at(path));
         self.exchange(request.bearer_auth(token.expose_secret()))
             .await
     }
 
-    /// Sends what a library has put together: its path and query are those below the base.
+    /// Sends a request built by another library. Its path and query are appended to the base URL.
     ///
     /// # Errors
-    /// When there is no answer, or not all of one.
+    /// When no complete response arrives.
     pub async fn forward(&self, request: Request<Vec<u8>>) -> Result<HttpAnswer, HttpError> {
         let (head, body) = request.into_parts();
         let mut url = self.base.clone();
@@ -157,7 +156,7 @@ impl HttpClient {
 
     fn at(&self, path: &str) -> Url {
         let mut url = self.base.clone();
-        // An address for HTTP always has segments.
+        // An HTTP URL always has path segments.
         if let Ok(mut segments) = url.path_segments_mut() {
             segments.pop_if_empty().extend(path.split('/'));
         }
@@ -199,32 +198,31 @@ impl HttpClient {
     }
 }
 
-/// Says nothing, as the address may hold a secret.
+/// Omits all fields, because the URL may contain a secret.
 impl fmt::Debug for HttpClient {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.debug_struct("HttpClient").finish_non_exhaustive()
     }
 }
 
-/// For programs that speak to devart's own servers on this machine, by HTTP and without a secret
-/// in an address: no authority is trusted, so none need be installed.
+/// A builder for plain HTTP to devart's own servers on this machine, with no secret in the URL. It
+/// trusts no CA, so none needs to be installed.
 pub fn local() -> ClientBuilder {
     builder(tls::trusting_nobody())
 }
 
-/// For programs that read a response as it comes: toward an HTTP or HTTPS URL, through the default
-/// proxy.
+/// A builder for callers that stream responses from an HTTP or HTTPS URL. Uses the default proxy.
 ///
 /// # Errors
-/// When the proxy's settings are invalid, or this machine trusts no authority for HTTPS.
+/// When the proxy settings are invalid, or this machine has no CA certificates for HTTPS.
 pub fn toward(url: &str) -> anyhow::Result<ClientBuilder> {
     through(None, url)
 }
 
-/// The same with a service's own proxy, which comes before the default one.
+/// Like [`toward`], with a service's own proxy, which takes precedence over the default one.
 ///
 /// # Errors
-/// As [`toward`].
+/// As for [`toward`].
 pub fn through(own: Option<Proxy>, url: &str) -> anyhow::Result<ClientBuilder> {
     let default = DefaultProxy::from_environment()?;
     let mut builder = match &default {
@@ -238,10 +236,10 @@ pub fn through(own: Option<Proxy>, url: &str) -> anyhow::Result<ClientBuilder> {
     Ok(builder)
 }
 
-/// The same without any proxy.
+/// Like [`toward`], without any proxy.
 ///
 /// # Errors
-/// When this machine trusts no authority for HTTPS.
+/// When this machine has no CA certificates for HTTPS.
 pub fn direct(url: &str) -> anyhow::Result<ClientBuilder> {
     match url.starts_with("https:") {
         true => Ok(builder(tls::trusting_this_machine()?)),
@@ -249,10 +247,10 @@ pub fn direct(url: &str) -> anyhow::Result<ClientBuilder> {
     }
 }
 
-/// For a service's startup, so that a mistake is not blamed on the first URL that is used.
+/// Validates the settings at startup, so that a mistake is not blamed on the first URL used.
 ///
 /// # Errors
-/// When the proxy's settings are invalid.
+/// When the proxy settings are invalid.
 pub fn check_settings() -> anyhow::Result<()> {
     DefaultProxy::from_environment()?;
     // Other programs read this variable too, and the service may not need the file.
@@ -276,7 +274,7 @@ fn build(base: &Url, options: &HttpOptions) -> anyhow::Result<Client> {
     let builder = match options.proxy.as_ref().map(ExposeSecret::expose_secret) {
         Some(url) => {
             require_password("the password at the proxy", url)?;
-            // What would be said of it could repeat it.
+            // The parser's error could reveal the URL.
             let proxy = Proxy::all(url).ok();
             let proxy = proxy.context("the proxy's address cannot be used")?;
             let is_https = url.starts_with("https:");

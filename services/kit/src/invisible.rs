@@ -1,8 +1,7 @@
-//! Characters that nobody sees, or that turn the direction of reading: with them a text is another one
-//! than it looks like.
+//! Detects invisible and bidirectional control characters, which can disguise a text.
 
-/// Whether a character has no look of its own. Also those that some scripts and emoji need; which of
-/// them may stand where, `devart_private.is_shown_as_it_is` says.
+/// Whether a character has no glyph of its own. This includes characters that some scripts and
+/// emoji need. `devart_private.is_shown_as_it_is` decides where those are allowed.
 pub fn is_invisible(character: char) -> bool {
     character.is_control()
         || is_joiner(character)
@@ -14,7 +13,7 @@ pub fn is_invisible(character: char) -> bool {
         | '\u{1D173}'..='\u{1D17A}' | '\u{E0000}'..='\u{E0FFF}')
 }
 
-/// Whether a character joins others, or chooses how the one before it looks.
+/// Whether a character is a zero-width joiner, a non-joiner or the emoji variation selector.
 pub fn is_joiner(character: char) -> bool {
     matches!(character, '\u{200C}' | '\u{200D}' | '\u{FE0F}')
 }

@@ -1,6 +1,6 @@
-//! What every devart service shares: configuration, telemetry, the database door, who is asking,
-//! wake-ups, the outbox worker, the HTTP client, mail, health and shutdown. Holds no business rule
-//! and knows no table.
+//! Code that all devart services share: configuration, telemetry, database access, authentication,
+//! wake-ups, the outbox worker, the HTTP client, email, health and shutdown. It has no business
+//! rules and reads no table directly.
 
 pub mod auth;
 pub mod config;

@@ -1,7 +1,7 @@
 //! One LISTEN connection per process, turned into wake-ups.
 //!
-//! A notification is only a hint that rows changed: it carries nothing, several become one, and
-//! after a lost connection everybody is woken because notifications may have been missed.
+//! A notification is only a hint that rows changed. It has no payload, and several are coalesced.
+//! After a reconnect all subscribers are woken, because notifications may have been missed.
 
 use std::time::{Duration, Instant};
 
@@ -15,12 +15,12 @@ use crate::reconnect::Pauses;
 const FIRST_BACKOFF: Duration = Duration::from_millis(100);
 const LONGEST_BACKOFF: Duration = Duration::from_secs(5);
 
-/// A connection that was silent for so long is asked whether it still lives: a cut network says nothing.
+/// An idle connection is pinged after this time, because a network partition raises no error.
 const ASK_AFTER_SILENCE: Duration = Duration::from_secs(10);
-/// Each question, and connecting with all of its channels.
+/// The timeout for each query, and for connecting and listening on all channels.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Tells its holder that something may have changed since it last looked.
+/// Signals that rows may have changed since the holder last checked.
 #[derive(Debug, Clone)]
 pub struct Wakeups {
     generation: watch::Receiver<u64>,
@@ -35,7 +35,7 @@ impl Wakeups {
     }
 }
 
-/// The process's listening connection. Connects with the first subscription, and again whenever it is lost.
+/// The process's LISTEN connection. Connects on the first subscription, and reconnects when lost.
 #[derive(Debug, Clone)]
 pub struct Listener {
     requests: mpsc::UnboundedSender<Subscription>,
@@ -54,11 +54,11 @@ impl Listener {
         Self { requests }
     }
 
-    /// Wake-ups of one channel from now on. The first one comes as soon as the channel is listened to.
+    /// Subscribes to a channel. The first wake-up arrives as soon as LISTEN has succeeded.
     pub fn subscribe(&self, channel: impl Into<String>) -> Wakeups {
         let (wake, generation) = watch::channel(0);
         let channel = channel.into();
-        // Fails after shutdown only, when nobody is woken any more.
+        // Fails only after shutdown, when wake-ups no longer matter.
         let _ = self.requests.send(Subscription { channel, wake });
         Wakeups { generation }
     }
@@ -99,7 +99,7 @@ async fn listen_for_ever(
     }
 }
 
-/// A connection of its own, so that it never takes one from the request pool.
+/// Opens a dedicated connection, so that the listener takes none from the request pool.
 async fn connect(
     options: &PgConnectOptions,
     subscriptions: &[Subscription],
@@ -117,7 +117,7 @@ async fn connect(
     Ok(listener)
 }
 
-/// What was missed before it was listened to counts as a wake-up.
+/// Listens on a channel, then wakes its subscriber to cover any missed notifications.
 async fn listen(listener: &mut PgListener, subscription: &Subscription) -> Result<(), sqlx::Error> {
     in_time(listener.listen(&subscription.channel)).await?;
     tracing::info!(
@@ -142,7 +142,7 @@ async fn serve(
                 None => return Ok(()),
             },
             Some(subscription) = requests.recv() => {
-                // Before it can fail: the next connection must listen to it too.
+                // Store it before LISTEN can fail, so that the next connection also listens on it.
                 subscriptions.push(subscription);
                 if let Some(subscription) = subscriptions.last() {
                     listen(listener, subscription).await?;

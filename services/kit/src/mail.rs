@@ -1,4 +1,4 @@
-//! Letters to people, by SMTP.
+//! Sends email by SMTP.
 
 mod address;
 mod template;
@@ -17,7 +17,7 @@ use crate::strong_secret::require_password;
 pub use address::address;
 pub use template::{Letter, Mail};
 
-/// How long the mail server may keep us waiting.
+/// The timeout for the SMTP server.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 /// Which mail server takes our letters.
@@ -33,26 +33,26 @@ pub struct MailArgs {
     pub mail_from: String,
 }
 
-/// The way to the mail server.
+/// An SMTP client.
 pub struct Mailer {
     transport: AsyncSmtpTransport<Tokio1Executor>,
     from: Mailbox,
 }
 
-/// Why a mail was not taken.
+/// Why an email was not sent.
 #[derive(Debug, thiserror::Error)]
 #[error("the SMTP server rejected the email: {reason}")]
 pub struct MailError {
     reason: String,
-    /// Whether it will not take it later, either: the letter is at fault, or its address.
+    /// Whether the failure is permanent, because the message or its address is at fault.
     pub is_final: bool,
 }
 
 impl Mailer {
-    /// Connects for each mail; none without a mail server.
+    /// Creates a mailer that connects for each email. Returns `None` if SMTP_URL is empty.
     ///
     /// # Errors
-    /// When SMTP_URL or MAIL_FROM cannot be used. Neither is repeated.
+    /// When SMTP_URL or MAIL_FROM is invalid. The error contains neither value.
     pub fn new(args: &MailArgs) -> anyhow::Result<Option<Self>> {
         let url = args.smtp_url.expose_secret().trim();
         if url.is_empty() {
@@ -60,7 +60,7 @@ impl Mailer {
         }
         require_password("the password in SMTP_URL", url)?;
         install_ring();
-        // What would be said of it could repeat it.
+        // The parser's error could reveal the URL.
         let transport = AsyncSmtpTransport::<Tokio1Executor>::from_url(url).ok();
         let transport = transport.context("SMTP_URL is not a valid SMTP URL")?;
         let from = args.mail_from.parse();
@@ -70,10 +70,10 @@ impl Mailer {
         }))
     }
 
-    /// Hands a mail to the server.
+    /// Submits an email to the server.
     ///
     /// # Errors
-    /// When it is not taken.
+    /// When the server does not accept it.
     pub async fn send(&self, mail: &Mail) -> Result<(), MailError> {
         let message = self.message(mail).map_err(|error| MailError {
             reason: error.to_string(),
@@ -99,8 +99,8 @@ impl Mailer {
     }
 }
 
-/// Whether this answer refuses a letter for good (55z). Others that are called permanent are about
-/// the server's settings or ours, such as a wrong password (535), and people mend those.
+/// Whether the reply rejects the message permanently (55z). Other 5xx replies, such as a wrong
+/// password (535), concern the configuration, which an operator can fix.
 fn is_about_the_letter(answer: Code) -> bool {
     answer.severity == Severity::PermanentNegativeCompletion
         && answer.category == Category::MailSystem

@@ -1,11 +1,11 @@
 //! Keeping an idle process small.
 
-/// Blocks of this size and more are mapped on their own, and given back as soon as they are freed.
+/// Blocks of at least this size get their own mapping, which is released when they are freed.
 #[cfg(target_env = "gnu")]
 const OWN_MAPPING_BYTES: libc::c_int = 1024 * 1024;
 
-/// Tells the allocator to give big blocks back. By default glibc keeps them in its arenas once it
-/// has seen a few: three password checks (19 MiB each) would stay in memory for good.
+/// Makes the allocator return large blocks to the OS. By default glibc keeps them in its arenas
+/// after the first few, so three password checks (19 MiB each) would stay resident permanently.
 pub fn give_big_blocks_back() {
     #[cfg(target_env = "gnu")]
     // SAFETY: mallopt takes two integers and no pointers; setting a parameter explicitly switches
@@ -24,7 +24,7 @@ pub fn keep_spare_memory() {
     }
 }
 
-/// Gives back what is free in the arenas of threads, where glibc keeps what a burst has left.
+/// Returns free memory to the OS from the thread arenas, where glibc keeps it after a burst.
 pub fn give_free_memory_back() {
     #[cfg(target_env = "gnu")]
     // SAFETY: malloc_trim takes a number and no pointers, and may be called at any time.

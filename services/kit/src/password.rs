@@ -1,5 +1,5 @@
-//! Passwords and their hashes: Argon2id in PHC string format. Each takes 19 MiB and a core for some
-//! hundredths of a second: the API lets few at it at a time (services/api/base/src/password.rs).
+//! Password hashing with Argon2id, in PHC string format. Each hash takes 19 MiB and tens of
+//! milliseconds of CPU, so the API limits their concurrency (services/api/base/src/password.rs).
 
 use std::ops::RangeInclusive;
 use std::sync::LazyLock;
@@ -8,28 +8,28 @@ use argon2::Argon2;
 use argon2::password_hash::phc::PasswordHash;
 use argon2::password_hash::{PasswordHasher, PasswordVerifier};
 
-/// How many characters a password has. Fewer are guessed; more are no password.
+/// The allowed password lengths, in characters.
 pub const LENGTHS: RangeInclusive<usize> = 8..=1_000;
 
-/// Looked at where there is no account, so that the time taken does not tell whether there is one.
+/// Checked when there is no account, so that timing does not reveal whether one exists.
 static NOBODYS_HASH: LazyLock<Option<String>> = LazyLock::new(|| hash("nobody's password").ok());
 
-/// Whether a password has a length that passwords may have.
+/// Whether a password's length is within [`LENGTHS`].
 pub fn has_right_length(password: &str) -> bool {
     LENGTHS.contains(&password.chars().count())
 }
 
-/// What is stored of a password.
+/// Hashes a password for storage.
 ///
 /// # Errors
-/// When there is no memory for it.
+/// When there is not enough memory.
 pub fn hash(password: &str) -> anyhow::Result<String> {
     let hash = Argon2::default().hash_password(password.as_bytes());
     let hash = hash.map_err(|error| anyhow::anyhow!("hashing the password: {error}"))?;
     Ok(hash.to_string())
 }
 
-/// Whether the password belongs to the stored hash. No hash belongs to no password.
+/// Whether the password matches the stored hash. Always false if there is no hash.
 pub fn matches(password: &str, stored: Option<&str>) -> bool {
     let account_exists = stored.is_some();
     let Some(hash) = stored.or(NOBODYS_HASH.as_deref()) else {

@@ -1,12 +1,12 @@
-//! How long to wait before a lost connection is made again.
+//! The backoff for reconnecting a lost connection.
 
 use std::time::Duration;
 
-/// A connection that lasted for so long was a good one. A mere connect proves nothing, since
-/// whatever ended the last connection may end this one, too.
+/// A connection that lasts this long resets the backoff. Connecting alone proves nothing, because
+/// the cause of the last disconnect may persist.
 const GOOD_AFTER: Duration = Duration::from_secs(30);
 
-/// Growing pauses, which are short again after a good connection.
+/// An exponential backoff that resets after a stable connection.
 #[derive(Debug)]
 pub struct Pauses {
     first: Duration,
@@ -23,7 +23,7 @@ impl Pauses {
         }
     }
 
-    /// How long to wait after a connection that lasted for so long; zero when none was made.
+    /// Returns the next delay. `lasted` is the last connection's lifetime, or zero if it failed.
     pub fn after(&mut self, lasted: Duration) -> Duration {
         if lasted >= GOOD_AFTER {
             self.next = self.first;

@@ -1,5 +1,5 @@
-//! Secrets of one use: refresh tokens, mailed links, codes, trips to GitHub. The database keeps their
-//! hashes.
+//! Single-use secrets: refresh tokens, emailed links, codes and GitHub OAuth state. The database
+//! stores their hashes.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -7,40 +7,41 @@ use sha2::{Digest, Sha256};
 
 const BYTES: usize = 32;
 
-/// A secret that nobody guesses. Shows itself by [`text`](Self::text) only.
+/// A random 256-bit secret. Only [`text`](Self::text) exposes its value.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Secret([u8; BYTES]);
 
 impl Secret {
-    /// A new one.
+    /// Generates a secret.
     pub fn random() -> Self {
         Self(rand::random())
     }
 
-    /// The one that somebody brings; none for what was never one.
+    /// Parses a presented secret. Returns `None` if the format is wrong.
     pub fn parse(text: &str) -> Option<Self> {
         let mut bytes = [0; BYTES];
         hex::decode_to_slice(text, &mut bytes).ok()?;
         Some(Self(bytes))
     }
 
-    /// As it travels: letters and digits.
+    /// The hex encoding that is sent to clients.
     pub fn text(&self) -> String {
         hex::encode(self.0)
     }
 
-    /// What is stored of it.
+    /// The hash that is stored.
     pub fn sha256(&self) -> [u8; BYTES] {
         Sha256::digest(self.0).into()
     }
 
-    /// Its challenge, with itself as the verifier (PKCE, S256).
+    /// The PKCE challenge (S256) with this secret as the verifier.
     pub fn challenge(&self) -> String {
         URL_SAFE_NO_PAD.encode(Sha256::digest(self.text()))
     }
 
-    /// Another secret, readable only with this one in hand; to be done with one other only. So a
-    /// refresh token's successor can be given again, and is stored nowhere.
+    /// Encrypts another secret with this one, as a one-time pad: never seal two different secrets
+    /// with the same one. This lets a refresh token's successor be returned again without being
+    /// stored in plaintext.
     pub fn seal(&self, other: &Self) -> [u8; BYTES] {
         let mut sealed: [u8; BYTES] = Sha256::new()
             .chain_update("sealed with")
@@ -53,9 +54,9 @@ impl Secret {
         sealed
     }
 
-    /// The secret that was sealed with this one.
+    /// Decrypts a secret that was sealed with this one.
     pub fn unseal(&self, sealed: &str) -> Option<Self> {
-        // Sealing twice gives what was there before.
+        // Sealing is an XOR, so it is its own inverse.
         Self::parse(sealed).map(|sealed| Self(self.seal(&sealed)))
     }
 }

@@ -1,4 +1,4 @@
-//! Stopping when asked to.
+//! Graceful shutdown on a signal.
 
 use anyhow::Context;
 use tokio::signal::unix::{SignalKind, signal};
@@ -18,8 +18,7 @@ pub fn on_signal() -> anyhow::Result<CancellationToken> {
             _ = terminate.recv() => {}
             _ = interrupt.recv() => {}
         }
-        // First of all: a log pipe that nobody reads any more must not keep the process from
-        // stopping.
+        // Cancel before logging, so that a blocked log pipe cannot prevent the shutdown.
         stop.cancel();
         tracing::info!("stopping: finishing work in flight, accepting no new work");
     });

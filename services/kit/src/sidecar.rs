@@ -1,5 +1,4 @@
-//! A bridge as a process: from its settings to an outbox worker with a health endpoint, and to its
-//! orderly end.
+//! Runs a bridge process: its settings, outbox workers, health endpoint and graceful shutdown.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -22,7 +21,7 @@ use crate::outbox::{self, OutboxHandler, OutboxOptions};
 use crate::startup_check::StartupCheck;
 use crate::{memory, shutdown, telemetry};
 
-/// A claim that was not answered for longer is no usual one.
+/// A claim that has waited longer than this makes the bridge not ready.
 const LONG_SILENCE: Duration = Duration::from_secs(5);
 
 /// The settings that every bridge has.
@@ -46,26 +45,26 @@ pub struct SidecarArgs {
     pub telemetry: TelemetryArgs,
 }
 
-/// A started bridge: logs, metrics, signals and the way to the database.
+/// A started bridge, with logs, metrics, signal handling and database connections.
 pub struct Sidecar {
-    /// The way to the database.
+    /// The database connections.
     pub database: Database,
     /// Cancelled when the process is asked to stop.
     pub shutdown: CancellationToken,
-    /// What the bridge serves beside its health, for systems that call it. At first nothing.
+    /// Extra routes to serve beside the health endpoint. Initially empty.
     pub routes: Router,
-    /// For how many connections it serves that, in all and from one address.
+    /// The endpoint's connection limits, in total and per address.
     pub places: (usize, usize),
     args: SidecarArgs,
     metrics: PrometheusHandle,
 }
 
 impl Sidecar {
-    /// Starts everything but the work. Does not need the database to be up. `application` is the
-    /// name that Postgres shows.
+    /// Initializes the process without starting its work. Does not need the database to be up.
+    /// `application` is its `application_name` in Postgres.
     ///
     /// # Errors
-    /// When a setting is unusable.
+    /// When a setting is invalid.
     pub fn start(args: SidecarArgs, application: &str) -> anyhow::Result<Self> {
         memory::give_big_blocks_back();
         install_ring();
@@ -90,11 +89,10 @@ impl Sidecar {
         })
     }
 
-    /// Does the work of the bridge, unless the database's first answer is that its schema is not
-    /// this program's.
+    /// Runs `work`, and shuts it down if the startup check finds a different schema version.
     ///
     /// # Errors
-    /// Then, and those of the work.
+    /// When the schema does not match, or `work` fails.
     pub async fn lead<F>(self, work: impl FnOnce(Self) -> F) -> anyhow::Result<()>
     where
         F: Future<Output = anyhow::Result<()>>,
@@ -105,10 +103,10 @@ impl Sidecar {
         outcome
     }
 
-    /// Delivers the handler's topic until the process is asked to stop.
+    /// Delivers the handler's topic until shutdown.
     ///
     /// # Errors
-    /// When the address is taken, or the role may not deliver the topic.
+    /// When the address is in use, or the role may not deliver the topic.
     pub async fn run<H: OutboxHandler>(mut self, handler: H) -> anyhow::Result<()> {
         let handler = Arc::new(handler);
         let asked = Arc::clone(&handler);
@@ -120,11 +118,11 @@ impl Sidecar {
         self.deliver(handler).await
     }
 
-    /// Answers about health and metrics, and serves the routes, until the handle is dropped.
-    /// `trouble`: why messages do not get through. For a bridge that then delivers several topics.
+    /// Serves health, metrics and `routes` until the handle is dropped. `trouble` reports why
+    /// deliveries are failing. A bridge with several topics calls this instead of `run`.
     ///
     /// # Errors
-    /// When the address is taken.
+    /// When the address is in use.
     pub async fn open(&mut self, trouble: ReadyCheck) -> anyhow::Result<AbortOnDropHandle<()>> {
         let (metrics, routes) = (self.metrics.clone(), std::mem::take(&mut self.routes));
         let ready = self.ready_check(trouble);
@@ -164,7 +162,7 @@ impl Sidecar {
     }
 }
 
-/// One connection may have fallen silent while the others answer.
+/// Detects a hung claim. One connection can hang while the others still respond.
 fn silence(database: &Database) -> Option<String> {
     let silent = database
         .pulse

@@ -1,6 +1,6 @@
-//! What the database says first decides whether a program may stay: one whose schema is another
-//! ends, and whoever started it hears why at once. Later it would stay and say so (`health`), since
-//! what it serves may come back, or a newer version is about to take its place.
+//! Exits at startup if the database has a different schema version, so that the operator sees the
+//! reason immediately. After a later mismatch the program keeps running and reports it (`health`),
+//! because the schema may be restored or a newer version is about to replace the program.
 
 use std::time::Duration;
 
@@ -10,15 +10,15 @@ use tokio_util::sync::CancellationToken;
 use crate::db::{OneTrip, Pool};
 use crate::health::{DatabaseProblem, MIGRATIONS, database_problem, has_had_our_schema};
 
-/// A database that is away is waited for.
+/// The retry interval while the database is unavailable.
 const BETWEEN_QUESTIONS: Duration = Duration::from_secs(1);
 
-/// Those of these files that the database has.
+/// Returns those of the given migrations that the database has applied.
 const APPLIED: &str = "
     select known.name from unnest($1::text[]) as known (name)
     where devart_private.readiness(array[known.name]) is distinct from $2";
 
-/// Why the start is refused.
+/// A schema mismatch that prevents startup.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum OtherSchema {
     #[error(
@@ -39,7 +39,7 @@ pub enum OtherSchema {
 }
 
 impl OtherSchema {
-    /// From the newest file that the database has, and this program does not know.
+    /// `found` is the database's newest migration, which this program does not know.
     fn newer(found: String) -> Self {
         Self::Newer {
             found,
@@ -48,7 +48,7 @@ impl OtherSchema {
         }
     }
 
-    /// From the files that the database has, in any order.
+    /// `applied` has the database's migrations, in any order.
     fn older(applied: &[String]) -> Self {
         let is_applied = |name: &&&str| applied.iter().any(|it| it == **name);
         let newest = MIGRATIONS.iter().rev().find(is_applied);
@@ -63,14 +63,14 @@ impl OtherSchema {
     }
 }
 
-/// Waits for the first answer while the program already starts.
+/// Checks the schema in the background while the program starts.
 pub struct StartupCheck {
     asking: JoinHandle<Option<OtherSchema>>,
     shutdown: CancellationToken,
 }
 
 impl StartupCheck {
-    /// Begins to ask. `shutdown` is cancelled if the program may not stay.
+    /// Starts the check. Cancels `shutdown` if the schema does not match.
     pub fn ask(pool: Pool, shutdown: &CancellationToken) -> Self {
         let stop = shutdown.clone();
         let asking = tokio::spawn(async move {
@@ -87,10 +87,10 @@ impl StartupCheck {
         }
     }
 
-    /// To be asked when the program has ended.
+    /// Returns the result of the check. Call this after the program's work has ended.
     ///
     /// # Errors
-    /// When it had to, since the schema is another.
+    /// When a schema mismatch caused the shutdown.
     pub async fn outcome(self) -> Result<(), OtherSchema> {
         self.shutdown.cancel();
         match self.asking.await {
@@ -103,7 +103,7 @@ impl StartupCheck {
 async fn other_schema(pool: &Pool) -> Option<OtherSchema> {
     loop {
         let problem = database_problem(pool).await;
-        // Others of this process ask, too.
+        // Another probe in this process may already have seen the right schema.
         if has_had_our_schema() {
             return None;
         }
@@ -121,7 +121,7 @@ async fn older_schema(pool: &Pool) -> OtherSchema {
         .bind(DatabaseProblem::OlderSchema.to_string())
         .fetch_all(OneTrip::Alone(pool))
         .await;
-    // One that was never migrated, or long ago, has no such function.
+    // The function is missing if the database was never migrated or is far behind.
     OtherSchema::older(&applied.unwrap_or_default())
 }
 

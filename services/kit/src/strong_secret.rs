@@ -1,13 +1,13 @@
-//! Whether a secret is one: whoever can guess it, or read it in a manual, gets in. No program of ours
-//! starts with one that is none (docs/design/api.md).
+//! Rejects secrets that can be guessed or found in a manual. No devart program starts with such a
+//! secret (docs/design/api.md).
 
 use std::net::IpAddr;
 
 use anyhow::{bail, ensure};
 use devart_core::libpq_url::{self, Login};
 
-/// What stands in manuals and examples, in letters and digits: of Supabase's command line and its
-/// `.env.example`, of PostgREST's tutorial, of jwt.io, and what people write to have something.
+/// Example secrets, reduced to letters and digits. They come from the Supabase CLI and its
+/// `.env.example`, the PostgREST tutorial, jwt.io, and common placeholders.
 const PUBLISHED: [&str; 9] = [
     "supersecretjwttoken",
     "supersecretandlongpostgrespassword",
@@ -20,7 +20,7 @@ const PUBLISHED: [&str; 9] = [
     "qwertyuiopasdfghjkl",
 ];
 
-/// What servers come with, and what is tried first.
+/// Default passwords and the most common guesses.
 const DEFAULT_PASSWORDS: [&str; 8] = [
     "12345678",
     "123456789",
@@ -32,13 +32,13 @@ const DEFAULT_PASSWORDS: [&str; 8] = [
     "rabbitmq",
 ];
 
-/// What a secret is for, which says how long it must be, and what to do about a weak one.
+/// The minimum length for a kind of secret, and the advice to show for a weak one.
 struct Purpose {
     fewest_bytes: usize,
     remedy: &'static str,
 }
 
-/// HS256 wants as many bytes as it makes. Whoever has a token can try secrets at home.
+/// An HS256 key must be as long as the hash. Any token lets an attacker guess the key offline.
 const SIGNS: Purpose = Purpose {
     fewest_bytes: 32,
     remedy: "tokens could be forged; generate a new secret: openssl rand -hex 32",
@@ -55,33 +55,34 @@ const OPENS_ELSEWHERE: Purpose = Purpose {
         needed",
 };
 
-/// As long as those of people ([`crate::password`]): its server sees who tries many.
+/// The same minimum as for user passwords ([`crate::password`]), because guessing requires attempts
+/// that the server can see.
 const LOGS_IN: Purpose = Purpose {
     fewest_bytes: 8,
     remedy: "it could be guessed; set a stronger password for that login",
 };
 
-/// Refuses a value of SUPABASE_JWT_SECRET that anybody could sign tokens with.
+/// Rejects a weak SUPABASE_JWT_SECRET, which would allow forged tokens.
 ///
 /// # Errors
-/// When it is missing, short, published or made by holding a key down; it is not repeated.
+/// When it is missing, short, a known example or repetitive. The error does not contain it.
 pub fn require_signing_secret(secret: &str) -> anyhow::Result<()> {
     judge("SUPABASE_JWT_SECRET", secret, &SIGNS)
 }
 
-/// Refuses a secret by which others get in here.
+/// Rejects a weak secret that authenticates callers to this process.
 ///
 /// # Errors
-/// As [`require_signing_secret`].
+/// As for [`require_signing_secret`].
 pub fn require_secret(setting: &str, secret: &str) -> anyhow::Result<()> {
     judge(setting, secret, &OPENS)
 }
 
-/// Refuses a key or token that nobody can have been given for the server at `url`. On this machine
-/// there may be one that takes any.
+/// Rejects a key or token that cannot be a real credential for the server at `url`. Servers on this
+/// machine are exempt, since they may accept any value.
 ///
 /// # Errors
-/// As [`require_signing_secret`].
+/// As for [`require_signing_secret`].
 pub fn require_token(setting: &str, token: &str, url: &str) -> anyhow::Result<()> {
     match login_in(url) {
         Some(login) if is_here(&login.host) => Ok(()),
@@ -89,21 +90,20 @@ pub fn require_token(setting: &str, token: &str, url: &str) -> anyhow::Result<()
     }
 }
 
-/// Refuses an address with a password that anybody could log in with. `what`: whose password that
-/// is.
+/// Rejects a URL with a weak password. `what` names the password in the error.
 ///
 /// # Errors
-/// As [`require_login`].
+/// As for [`require_login`].
 pub fn require_password(what: &str, url: &str) -> anyhow::Result<()> {
-    // One that cannot be read is refused by whoever uses it.
+    // A URL that cannot be parsed is rejected later, by the code that uses it.
     login_in(url).map_or(Ok(()), |login| require_login(what, &login))
 }
 
-/// Refuses a password that anybody could log in with: nobody but who is on this machine reaches a
-/// server there, and whoever runs it may have chosen any.
+/// Rejects a weak password. Servers on this machine are exempt: only local users reach them, and
+/// their operator may have chosen any password.
 ///
 /// # Errors
-/// When it is short, a default, the user's name, published or made by holding a key down.
+/// When it is short, a default, the user name, a known example or repetitive.
 pub fn require_login(what: &str, login: &Login) -> anyhow::Result<()> {
     if login.password.is_empty() || is_here(&login.host) {
         return Ok(());
@@ -140,14 +140,14 @@ fn judge(what: &str, secret: &str, purpose: &Purpose) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// User, password and host, which are written alike in all addresses.
+/// Extracts the user, password and host, which have the same syntax in all URL schemes.
 fn login_in(url: &str) -> Option<Login> {
     let (_, address) = url.split_once("://")?;
     let address = address.split(['/', '?', '#']).next()?;
     libpq_url::login(&format!("postgres://{address}")).ok()
 }
 
-/// Whether a host is this machine; also the directory of a socket, and where none is named.
+/// Whether a host is this machine: loopback, a socket directory, or empty.
 fn is_here(host: &str) -> bool {
     host.is_empty()
         || host.starts_with('/')
@@ -162,7 +162,7 @@ fn letters_and_digits(text: &str) -> String {
     kept.map(|it| it.to_ascii_lowercase()).collect()
 }
 
-/// Whether a short piece makes up the whole.
+/// Whether the bytes are a repetition of a shorter sequence.
 fn repeats_itself(bytes: &[u8]) -> bool {
     (1..=bytes.len() / 2).any(|piece| bytes[piece..] == bytes[..bytes.len() - piece])
 }

@@ -8,12 +8,12 @@ use tracing_subscriber::EnvFilter;
 
 use crate::config::{LogFormat, TelemetryArgs};
 
-/// Seconds; from one round trip to the database to the longest long poll.
+/// Histogram buckets in seconds, from a database round trip to the longest long poll.
 const DURATION_BUCKETS: &[f64] = &[
     0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0, 30.0,
 ];
 
-/// How often the recorder folds its samples; without it they pile up between scrapes.
+/// How often the recorder aggregates its samples, which would otherwise grow between scrapes.
 const UPKEEP_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Name, type and help text of every metric, separated by tabs.
@@ -28,7 +28,7 @@ pub fn init_logs(args: &TelemetryArgs) -> anyhow::Result<()> {
         .with_context(|| format!("RUST_LOG is not a valid filter: {:?}", args.log_filter))?;
     let builder = tracing_subscriber::fmt()
         .with_env_filter(filter)
-        // A log pipe that nobody reads any more must not end the process, as a failing eprintln! would.
+        // A closed log pipe must not crash the process, as a failing eprintln! would.
         .log_internal_errors(false);
     let installed = match args.log_format {
         LogFormat::Json => builder
@@ -41,7 +41,7 @@ pub fn init_logs(args: &TelemetryArgs) -> anyhow::Result<()> {
     installed.map_err(|error| anyhow::anyhow!("cannot install the log subscriber: {error}"))
 }
 
-/// Installs the metrics recorder of this process and keeps it small. Call from within tokio.
+/// Installs the metrics recorder and starts its upkeep task. Call within the Tokio runtime.
 ///
 /// # Errors
 /// When a recorder is already installed.

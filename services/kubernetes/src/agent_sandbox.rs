@@ -1,11 +1,11 @@
-//! Sandboxes of `agents.x-k8s.io` (kubernetes-sigs/agent-sandbox), in clusters that have them. Here
-//! they are called keepers: for each, a controller keeps a pod of the same name there. It makes the
-//! pod from a template, and another one when it is gone.
+//! Support for the `Sandbox` resource of `agents.x-k8s.io` (kubernetes-sigs/agent-sandbox), in
+//! clusters that have it. This crate calls such a resource a keeper. Its controller creates a pod
+//! of the same name from a template, and replaces the pod when it disappears.
 //!
-//! For devart a sandbox whose pod is gone is lost, with what ran in it. So pods from a template
-//! wait at a gate, which the bridge opens once for each life: what is made later never begins. A
-//! keeper goes with its pod, also when a sandbox is suspended, since its template has the addresses
-//! of then.
+//! devart treats a sandbox whose pod is gone as lost. So the template has a scheduling gate, which
+//! the bridge removes once per start or resume, and replacement pods never start. A keeper is
+//! deleted with its pod, including on suspension, because the IP addresses in its template become
+//! stale.
 
 use std::borrow::Cow;
 
@@ -22,10 +22,10 @@ use crate::cluster::{EGRESS, generation};
 const GROUP: &str = "agents.x-k8s.io";
 const VERSION: &str = "v1beta1";
 
-/// What a pod from a template waits for.
+/// The scheduling gate of pods created from a template.
 const GATE: &str = "devart/begin";
 
-/// A keeper, as far as it matters.
+/// The relevant fields of a keeper.
 #[derive(Debug, Clone, Deserialize)]
 pub struct Keeper {
     metadata: ObjectMeta,
@@ -76,19 +76,19 @@ impl Resource for Keeper {
     }
 }
 
-/// What is remembered of a keeper.
+/// The cached state of a keeper.
 #[derive(Debug, Clone)]
 pub struct SeenKeeper {
-    /// The wish that it was made of.
+    /// The sandbox generation that it was created from.
     generation: Option<i32>,
-    /// It was asked to go.
+    /// Whether it is being deleted.
     pub is_ending: bool,
-    /// Why it has no pod, in words for people.
+    /// A user-facing reason why it has no pod.
     pub why_no_pod: String,
 }
 
 impl SeenKeeper {
-    /// Whether its template is of the life that is wanted now.
+    /// Whether its template belongs to the sandbox's current start or resume.
     pub fn is_for(&self, desired: &Desired) -> bool {
         !self.is_ending && self.generation >= Some(desired.begun_generation)
     }
@@ -111,12 +111,12 @@ impl From<Keeper> for SeenKeeper {
     }
 }
 
-/// A keeper with this metadata, and this pod as its template.
+/// The manifest of a keeper with this metadata, and this pod as its template.
 pub fn manifest(metadata: &Value, pod: &Value) -> Value {
     let mut spec = pod["spec"].clone();
     spec["schedulingGates"] = json!([{"name": GATE}]);
     let of_pod = &pod["metadata"];
-    // Not all annotations: the controller would put back which wish the bridge notes on the pod.
+    // Omit the generation annotation, or the controller would revert the bridge's updates to it.
     let of_template = json!({
         "labels": of_pod["labels"],
         "annotations": {EGRESS: of_pod["annotations"][EGRESS]},
@@ -132,13 +132,13 @@ pub fn manifest(metadata: &Value, pod: &Value) -> Value {
     })
 }
 
-/// Whether a pod waits at the gate.
+/// Whether a pod still has the scheduling gate.
 pub fn has_gate(pod: &PodSpec) -> bool {
     let mut gates = pod.scheduling_gates.iter().flatten();
     gates.any(|it| it.name == GATE)
 }
 
-/// Opens the gate of a pod, as a strategic patch of its `spec`. Gates of others stay.
+/// A strategic merge patch for a pod's `spec` that removes this gate and keeps any others.
 pub fn open_gate() -> Value {
     json!({"schedulingGates": [{"$patch": "delete", "name": GATE}]})
 }

@@ -1,5 +1,4 @@
-//! All that the cluster has of sandboxes: their pods, who keeps these there, the volumes that
-//! outlive them, and what they may reach.
+//! Caches the cluster objects of all sandboxes: pods, keepers, volume claims and network policies.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -19,7 +18,7 @@ use crate::pod::SeenPod;
 use crate::warnings::Warnings;
 use crate::watched::Watched;
 
-/// What is there of sandboxes.
+/// The cached objects, by kind.
 pub struct Cache {
     pub pods: Arc<Watched<SeenPod>>,
     pub keepers: Arc<Watched<SeenKeeper>>,
@@ -29,12 +28,12 @@ pub struct Cache {
     news: Arc<Notify>,
 }
 
-/// What a sandbox has beside its pod, and may have without one.
+/// A sandbox's volume claim or network policy, which can exist without a pod.
 #[derive(Debug, Clone, Copy)]
 pub struct Rest {
-    /// The wish by which it was suspended.
+    /// The generation at which the sandbox was suspended.
     generation: Option<i32>,
-    /// It was asked to go.
+    /// Whether the object is being deleted.
     pub is_ending: bool,
 }
 
@@ -72,7 +71,7 @@ impl Cache {
         }
     }
 
-    /// Looks until the handles are dropped.
+    /// Watches the cluster until the handles are dropped.
     pub fn watch(&self, cluster: &Cluster) -> [AbortOnDropHandle<()>; 5] {
         let (warnings, pods) = (Arc::clone(&self.warnings), Arc::clone(&self.pods));
         let events = cluster.all();
@@ -91,7 +90,7 @@ impl Cache {
         self.news.notified().await;
     }
 
-    /// Waits until all of it was tried to be seen.
+    /// Waits until the first listing of every kind has succeeded or failed.
     pub async fn first_word(&self) {
         self.pods.first_word().await;
         self.keepers.first_word().await;
@@ -99,24 +98,24 @@ impl Cache {
         self.policies.first_word().await;
     }
 
-    /// Why it is not known what there is now; none when it is.
+    /// The reason why the cache is not current, or `None` if it is.
     pub fn silence(&self) -> Option<String> {
         let silence = self.pods.silence().or_else(|| self.keepers.silence());
         let silence = silence.or_else(|| self.claims.silence());
         silence.or_else(|| self.policies.silence())
     }
 
-    /// The pods by which images are looked at.
+    /// The image inspection pods.
     pub fn looks(&self) -> Vec<(Uuid, SeenPod)> {
         let pods = self.pods.seen();
         let looks = pods.iter().filter(|(_, pod)| pod.looks_at_image);
         looks.map(|(id, pod)| (*id, pod.clone())).collect()
     }
 
-    /// All sandboxes of which anything is there.
+    /// Returns every sandbox that has at least one object.
     ///
     /// # Errors
-    /// When that is not known: what is not seen would be taken for lost.
+    /// When the cache is not current, because unseen sandboxes would be reported as lost.
     pub fn all(&self, namespace: &str) -> Result<Vec<Observed>, RunnerError> {
         if let Some(silence) = self.silence() {
             return Err(RunnerError::Later(silence));
@@ -129,7 +128,8 @@ impl Cache {
                 all.insert(*id, pod.observed(*id, namespace, now));
             }
         }
-        // Before the rest: what is left of a wish is not all that there is.
+        // Keepers take precedence: while one exists, a claim's generation must not mark the
+        // suspension as complete.
         for id in self.keepers.seen().keys() {
             let nothing_runs = || Observed::new(*id, Phase::Suspended);
             all.entry(*id).or_insert_with(nothing_runs);
@@ -152,7 +152,8 @@ where
     AbortOnDropHandle::new(tokio::spawn(async move { seen.follow(objects).await }))
 }
 
-/// One that is suspended; or that was broken off while it was made, if no wish is noted.
+/// The state of a sandbox without a pod. It is suspended, or its creation was interrupted if no
+/// generation is recorded.
 pub fn without_pod(id: Uuid, rest: Rest) -> Observed {
     let phase = match rest.is_ending {
         true => Phase::Terminating,

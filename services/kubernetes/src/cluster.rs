@@ -1,4 +1,4 @@
-//! The cluster, as far as the bridge has to do with it: one namespace, and few things beside it.
+//! The Kubernetes API client for the sandbox namespace and a few objects outside it.
 
 use devart_kit::sandbox::RunnerError;
 use k8s_openapi::NamespaceResourceScope;
@@ -13,44 +13,45 @@ use uuid::Uuid;
 use crate::agent_sandbox::open_gate;
 use crate::refusal::in_words;
 
-/// What carries these labels is a sandbox of devart's. Nothing else is looked at, or touched.
+/// The label selector for devart's sandboxes. Objects without these labels are never managed as
+/// sandboxes.
 pub const OURS: &str = "app.kubernetes.io/managed-by=devart,app.kubernetes.io/component=sandbox";
 
-/// The label that says what an object is a part of.
+/// The label for the component that an object belongs to.
 pub const COMPONENT: &str = "app.kubernetes.io/component";
 
-/// Who the cluster says has applied them.
+/// The field manager for server-side apply.
 const MANAGER: &str = "devart";
 
-/// Where an object says of which wish it was made.
+/// The annotation with the sandbox generation that an object reflects.
 pub const GENERATION: &str = "devart/generation";
 
-/// Where a pod says whom its sandbox may reach, for people who look at it in the cluster.
+/// The pod annotation that shows the sandbox's egress list to cluster operators.
 pub const EGRESS: &str = "devart/egress";
 
-/// The label of pods whose sandboxes come back from a suspension: they have files to lose.
+/// The label for pods that resume a suspended sandbox, whose files a failure would lose.
 pub const RESUMED: &str = "devart/resumed";
 
-/// Of which wish an object was made, as it says itself.
+/// Reads an object's generation annotation.
 pub fn generation(meta: &ObjectMeta) -> Option<i32> {
     meta.annotations.as_ref()?.get(GENERATION)?.parse().ok()
 }
 
-/// Metadata that says so.
+/// Metadata that sets the generation annotation.
 fn made_of(generation: i32) -> Value {
     json!({"annotations": {GENERATION: generation.to_string()}})
 }
 
-/// The way to the namespace of the sandboxes.
+/// A client for the sandbox namespace.
 #[derive(Clone)]
 pub struct Cluster {
     client: Client,
     namespace: String,
-    /// The name or address by which its API is reached.
+    /// The host name or address of the API server.
     server: Option<String>,
 }
 
-/// A kind of object that a namespace has.
+/// A namespaced resource kind.
 pub trait Kind:
     Resource<DynamicType = (), Scope = NamespaceResourceScope>
     + Clone
@@ -72,10 +73,10 @@ impl<K> Kind for K where
 }
 
 impl Cluster {
-    /// Does not need the cluster to be up.
+    /// Creates the client. Does not need the cluster to be up.
     ///
     /// # Errors
-    /// When the login cannot be used.
+    /// When the credentials are unusable.
     pub fn new(login: kube::Config, namespace: &str) -> kube::Result<Self> {
         let server = login.cluster_url.host();
         Ok(Self {
@@ -85,7 +86,7 @@ impl Cluster {
         })
     }
 
-    /// The name or address by which its API is reached.
+    /// The host name or address of the API server.
     pub fn server(&self) -> Option<&str> {
         self.server.as_deref()
     }
@@ -95,7 +96,7 @@ impl Cluster {
         &self.namespace
     }
 
-    /// What belongs to no namespace, and what is in others.
+    /// A client for cluster-scoped objects and other namespaces.
     pub fn client(&self) -> Client {
         self.client.clone()
     }
@@ -105,10 +106,10 @@ impl Cluster {
         Api::namespaced(self.client(), &self.namespace)
     }
 
-    /// An object of a sandbox as it is at this moment.
+    /// Reads a sandbox's object from the API server, bypassing the cache.
     ///
     /// # Errors
-    /// When the cluster does not answer.
+    /// When the request fails.
     pub async fn find<K: Kind>(&self, id: Uuid) -> Result<Option<K>, RunnerError> {
         let this_one = ListParams::default().labels(OURS);
         let this_one = this_one.fields(&format!("metadata.name={id}"));
@@ -116,11 +117,11 @@ impl Cluster {
         Ok(found.items.into_iter().next())
     }
 
-    /// Makes an object of a sandbox as it is to be. The cluster compares (server-side apply), so doing
-    /// it twice changes nothing. What cannot be changed any more, as most of a pod, stays as it is.
+    /// Creates or updates a sandbox's object by server-side apply, which is idempotent. An existing
+    /// object is left unchanged if the update is invalid, as it is for most fields of a pod.
     ///
     /// # Errors
-    /// When the cluster refuses it, or does not answer.
+    /// When the cluster rejects it or does not respond.
     pub async fn apply<K: Kind>(&self, id: Uuid, manifest: &Value) -> Result<(), RunnerError> {
         let refusal = match self.patch::<K>(id, manifest).await {
             Err(kube::Error::Api(status)) if status.is_invalid() => status,
@@ -132,8 +133,8 @@ impl Cluster {
         }
     }
 
-    /// Whatever else says something of the object gives way: its name is nobody else's. Nobody needs
-    /// the answer, which is as long as the object.
+    /// Forces the apply over other field managers, since the name is devart's alone. The response
+    /// repeats the whole object and is discarded.
     async fn patch<K: Kind>(&self, id: Uuid, manifest: &Value) -> kube::Result<IgnoredAny> {
         let requests = Request::new(K::url_path(&(), Some(&self.namespace)));
         let as_ours = PatchParams::apply(MANAGER).force();
@@ -143,18 +144,18 @@ impl Cluster {
             .await
     }
 
-    /// Makes an object. One of this name that is there already stays as it is: then it is false.
+    /// Creates an object. Returns false, and changes nothing, if one with this name exists.
     ///
     /// # Errors
-    /// When the cluster refuses it, or does not answer.
+    /// When the cluster rejects it or does not respond.
     pub async fn make<K: Kind>(&self, manifest: &Value) -> Result<bool, RunnerError> {
         self.offer::<K>(manifest, &PostParams::default()).await
     }
 
-    /// Whether the cluster would take an object that somebody else is to make.
+    /// Checks by a dry run that the cluster would accept an object that a controller will create.
     ///
     /// # Errors
-    /// When the cluster would refuse it, or does not answer.
+    /// When the cluster would reject it or does not respond.
     pub async fn try_out<K: Kind>(&self, manifest: &Value) -> Result<(), RunnerError> {
         let without_effect = PostParams {
             dry_run: true,
@@ -164,7 +165,7 @@ impl Cluster {
         taken.map(drop)
     }
 
-    /// False when there is one of this name.
+    /// Returns false if an object with this name exists.
     async fn offer<K: Kind>(
         &self,
         manifest: &Value,
@@ -177,7 +178,7 @@ impl Cluster {
         }
     }
 
-    /// Nobody needs the answer, which is as long as the object.
+    /// Discards the response, which repeats the whole object.
     async fn post<K: Kind>(&self, manifest: &Value, how: &PostParams) -> kube::Result<IgnoredAny> {
         let body = serde_json::to_vec(manifest).map_err(kube::Error::SerdeError)?;
         let requests = Request::new(K::url_path(&(), Some(&self.namespace)));
@@ -187,23 +188,23 @@ impl Cluster {
             .await
     }
 
-    /// Has an object go. One that is not there has gone.
+    /// Deletes an object. Succeeds if it does not exist.
     ///
     /// # Errors
-    /// When the cluster refuses it, or does not answer.
+    /// When the cluster rejects the request or does not respond.
     pub async fn remove<K: Kind>(&self, name: &str, how: &DeleteParams) -> Result<(), RunnerError> {
         match self.all::<K>().delete(name, how).await {
-            // Another one of this name (409) is not meant.
+            // 409 means that the UID precondition failed: another object has this name.
             Err(kube::Error::Api(status)) if matches!(status.code, 404 | 409) => Ok(()),
             removed => removed.map(drop).map_err(in_words),
         }
     }
 
-    /// Notes on an object that it is as this wish wants it. (Not applied: whoever applies a part of an
-    /// object gives up the rest.)
+    /// Sets an object's generation annotation. Uses a merge patch, because a partial server-side
+    /// apply would remove the other fields.
     ///
     /// # Errors
-    /// When it is not there, the cluster refuses it, or does not answer.
+    /// When the object does not exist, or the cluster rejects the patch or does not respond.
     pub async fn note<K: Kind>(&self, name: &str, generation: i32) -> Result<(), RunnerError> {
         let note = json!({"metadata": made_of(generation)});
         let (as_usual, note) = (PatchParams::default(), Patch::Merge(note));
@@ -211,7 +212,7 @@ impl Cluster {
         noted.map(drop).map_err(in_words)
     }
 
-    /// Lets a pod begin that waits at its gate, and notes the same on it.
+    /// Removes a pod's scheduling gate and sets its generation annotation.
     ///
     /// # Errors
     /// As for [`Self::note`].

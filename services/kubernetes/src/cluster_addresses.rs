@@ -1,5 +1,5 @@
-//! The addresses of the cluster itself: of its nodes, pods and services, and of its API. Most are
-//! private. Some clouds give them such as everybody can have, and no name may lead to those either.
+//! Finds the addresses of the cluster's nodes, pods, services and API server. Most are private, but
+//! some clouds assign public ones, and an egress host name must not grant access to those either.
 
 use std::net::IpAddr;
 
@@ -14,13 +14,13 @@ use tokio::net::lookup_host;
 use crate::cluster::Cluster;
 use crate::refusal::if_allowed;
 
-/// What Kubernetes calls its own API, in the namespace `default`.
+/// The name of the API server's service, in the namespace `default`.
 const API: &str = "kubernetes";
 
-/// All that are known; none where the bridge may not ask for them.
+/// Returns the cluster's networks, or `None` if the bridge may not list them.
 ///
 /// # Errors
-/// When the cluster does not answer.
+/// When the cluster does not respond.
 pub async fn look(cluster: &Cluster, nodes: &[Node]) -> Result<Option<Vec<Network>>, RunnerError> {
     let (services, api) = (services(cluster).await?, api(cluster).await?);
     let (Some(services), Some(api)) = (services, api) else {
@@ -30,7 +30,7 @@ pub async fn look(cluster: &Cluster, nodes: &[Node]) -> Result<Option<Vec<Networ
     Ok(Some(nodes.chain(services).chain(api).collect()))
 }
 
-/// A node and its pods.
+/// A node's addresses and pod CIDRs.
 fn of_node(node: &Node) -> Vec<Network> {
     let addresses = node.status.iter().flat_map(|it| &it.addresses).flatten();
     let addresses = addresses.filter_map(|it| it.address.parse::<IpAddr>().ok());
@@ -42,7 +42,7 @@ fn of_node(node: &Node) -> Vec<Network> {
 async fn services(cluster: &Cluster) -> Result<Option<Vec<Network>>, RunnerError> {
     let ranges: Api<ServiceCIDR> = Api::all(cluster.client());
     let ranges = match ranges.list(&ListParams::default()).await {
-        // Before Kubernetes 1.33 a cluster does not say it.
+        // ServiceCIDR is not available before Kubernetes 1.33.
         Err(kube::Error::Api(status)) if status.code == 404 => return Ok(Some(Vec::new())),
         ranges => if_allowed(ranges)?,
     };
@@ -53,7 +53,7 @@ async fn services(cluster: &Cluster) -> Result<Option<Vec<Network>>, RunnerError
     }))
 }
 
-/// Where the bridge reaches it, and where it answers pods.
+/// The API server's addresses, as seen by pods and by the bridge.
 async fn api(cluster: &Cluster) -> Result<Option<Vec<Network>>, RunnerError> {
     let slices: Api<EndpointSlice> = Api::namespaced(cluster.client(), "default");
     let Some(slice) = if_allowed(slices.get_opt(API).await)? else {
@@ -62,7 +62,7 @@ async fn api(cluster: &Cluster) -> Result<Option<Vec<Network>>, RunnerError> {
     let endpoints = slice.into_iter().flat_map(|it| it.endpoints);
     let addresses = endpoints.flat_map(|it| it.addresses);
     let mut found: Vec<IpAddr> = addresses.filter_map(|it| it.parse().ok()).collect();
-    // Behind a proxy the name may mean nothing here.
+    // Behind a proxy, the name may not resolve locally.
     if let Some(server) = cluster.server()
         && let Ok(addresses) = lookup_host((server, 443)).await
     {

@@ -14,7 +14,7 @@ use crate::user_namespaces::UserNamespaces;
 
 const NAMESPACE: &str = "devart-sandboxes";
 
-/// By the makers of Kubernetes, for tests of clusters: it can tell whether an address is reached.
+/// Kubernetes' own end-to-end test image, which can test whether an address is reachable.
 const PROBE_IMAGE: &str = "registry.k8s.io/e2e-test-images/agnhost:2.53";
 
 /// Runs sandboxes as Kubernetes pods.
@@ -66,10 +66,10 @@ pub struct Config {
 }
 
 impl Config {
-    /// Where the cluster is, and who the bridge is there.
+    /// Loads the cluster's address and the bridge's credentials.
     ///
     /// # Errors
-    /// When nobody says so. Nothing of a kubeconfig is repeated, since there are secrets in it.
+    /// When there is no usable configuration. Errors never quote the kubeconfig, which has secrets.
     pub async fn login(&self) -> anyhow::Result<kube::Config> {
         let path = self.kubernetes_config.trim();
         if path.is_empty() {
@@ -107,34 +107,34 @@ impl Config {
         Ok(login)
     }
 
-    /// Where sandboxes are.
+    /// The namespace of the sandboxes.
     pub fn namespace(&self) -> &str {
         given(&self.kubernetes_namespace).unwrap_or(NAMESPACE)
     }
 
-    /// The class of volumes that people chose, if they did.
+    /// The configured storage class, if any.
     pub fn storage_class(&self) -> Option<&str> {
         given(&self.kubernetes_storage_class)
     }
 
-    /// What to find out with whether network policies are enforced; none: it is not found out.
+    /// The image for the network policy probe, or `None` if the probe is disabled.
     pub fn probe_image(&self) -> Option<&str> {
         let image = given(&self.kubernetes_probe_image).unwrap_or(PROBE_IMAGE);
         Some(image).filter(|it| *it != "none")
     }
 
-    /// How old a pod can become.
+    /// The maximum pod lifetime.
     pub fn longest_life(&self) -> Duration {
-        // Clusters refuse longer ones.
+        // Kubernetes rejects a larger `activeDeadlineSeconds`.
         let longest = i32::MAX.unsigned_abs();
         let seconds = self.kubernetes_longest_life_seconds.clamp(1, longest);
         Duration::from_secs(seconds.into())
     }
 
-    /// What the API shows.
+    /// The secret that authenticates the API.
     ///
     /// # Errors
-    /// When it is one that anybody could show.
+    /// When it is weak.
     pub fn secret(&self) -> anyhow::Result<SecretString> {
         let secret = self.sandbox_secret.expose_secret().trim();
         require_secret("SANDBOX_SECRET", secret)?;
@@ -142,7 +142,7 @@ impl Config {
     }
 }
 
-/// An empty variable, as `.env` files have them, means none.
+/// Treats an empty variable, common in `.env` files, as unset.
 fn given(text: &str) -> Option<&str> {
     Some(text.trim()).filter(|it| !it.is_empty())
 }

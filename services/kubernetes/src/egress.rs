@@ -1,7 +1,7 @@
-//! What a sandbox may reach, as the cluster can enforce it.
+//! Translates a sandbox's egress list into network policy rules.
 //!
-//! Clusters know addresses, not names. So names are looked up when the sandbox is made, and written
-//! into its hosts file: it reaches what was allowed, and needs no DNS, by which much can be told.
+//! Network policies match addresses, not names. So names are resolved when the sandbox is created
+//! and written to its hosts file. The sandbox then needs no DNS, which it could use to leak data.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -17,21 +17,21 @@ use crate::cluster_addresses::is_api;
 use crate::network::{exceptions, is_of_machine};
 use crate::refusal::in_words;
 
-/// What a sandbox may reach.
+/// A sandbox's resolved egress list.
 #[derive(Debug, Default)]
 pub struct Reach {
     /// Rules of a network policy.
     pub rules: Vec<Value>,
-    /// Addresses, with the names that they have.
+    /// The host names of each address.
     names: BTreeMap<IpAddr, BTreeSet<String>>,
 }
 
 impl Reach {
-    /// Looks up what is listed. `own`: what belongs to the cluster itself, where nobody is led by a
-    /// name; none when the bridge may not know it.
+    /// Resolves an egress list. `own` has the cluster's networks, to which a host name grants no
+    /// access. It is `None` if the bridge may not list them.
     ///
     /// # Errors
-    /// When something cannot be looked up now, or be reached by anybody.
+    /// When an entry cannot be resolved, or is never allowed.
     pub async fn of(
         cluster: &Cluster,
         egress: &[String],
@@ -68,7 +68,7 @@ impl Reach {
         Ok(reach)
     }
 
-    /// Its hosts file, as a pod has it.
+    /// The pod's `hostAliases`.
     pub fn hosts(&self) -> Value {
         let entries = self.names.iter();
         entries
@@ -81,7 +81,8 @@ impl Reach {
         self.rules.push(rule(to, json!(port)));
     }
 
-    /// Most clusters judge a packet once it is on its way to a pod behind the service, some before.
+    /// Allows both a service's pods and its cluster IP. Most clusters apply policies after
+    /// translating the service address, and some before.
     fn add_service(
         &mut self,
         host: &str,
@@ -91,19 +92,19 @@ impl Reach {
     ) -> Result<(), RunnerError> {
         let spec = service.spec.clone().unwrap_or_default();
         let ports = spec.ports.unwrap_or_default();
-        // The same number may be there for UDP, too.
+        // The service may have a UDP port with the same number.
         let is_meant = |it: &&ServicePort| {
             it.port == i32::from(port) && it.protocol.as_deref().is_none_or(|it| it == "TCP")
         };
         let Some(target) = ports.iter().find(is_meant) else {
             return Err(RunnerError::Refused(format!("{host} has no port {port}")));
         };
-        // A headless one says "None".
+        // A headless service has the cluster IP "None".
         let Some(address) = spec.cluster_ip.and_then(|it| it.parse().ok()) else {
             let words = format!("{host} has no cluster IP address");
             return Err(RunnerError::Refused(words));
         };
-        // No labels would be all pods.
+        // An empty selector would match all pods.
         if let Some(labels) = spec.selector.filter(|it| !it.is_empty()) {
             let pods = json!({
                 "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": namespace}},
@@ -124,7 +125,7 @@ impl Reach {
     }
 }
 
-/// All of a network but what nobody means. `own`: as for [`Reach::of`].
+/// The rule that allows a network, minus its protected ranges. `own` is as for [`Reach::of`].
 fn open(network: Network, own: Option<&[Network]>) -> Result<Value, RunnerError> {
     if is_of_machine(network) {
         return Err(own_address(&network.to_string()));
@@ -173,14 +174,14 @@ fn rule(to: Vec<Value>, port: Value) -> Value {
     json!({"to": to, "ports": [{"protocol": "TCP", "port": port}]})
 }
 
-/// The name and namespace of a service of the cluster: `api.devart.svc`.
+/// Parses a cluster service host such as `api.devart.svc` into its name and namespace.
 fn service_name(host: &str) -> Option<(&str, &str)> {
     let host = host.strip_suffix(".cluster.local").unwrap_or(host);
     let (name, namespace) = host.strip_suffix(".svc")?.split_once('.')?;
     (!namespace.contains('.')).then_some((name, namespace))
 }
 
-/// Where the pods behind a service listen: a number, or a name that they have for it.
+/// The port that a service's pods listen on, as a number or a name.
 fn target_port(port: &ServicePort) -> Value {
     match &port.target_port {
         Some(IntOrString::String(name)) => json!(name),

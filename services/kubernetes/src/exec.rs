@@ -1,7 +1,8 @@
-//! Commands in a sandbox.
+//! Runs commands in a sandbox's pod.
 //!
-//! A cluster does not end a command whose caller hangs up. So each has a mark in its environment,
-//! and so have all processes that it begins: by that and by their session they are found and ended.
+//! Kubernetes does not stop a command when its caller disconnects. So each command gets a marker in
+//! its environment, which its child processes inherit. The bridge finds and kills them by that
+//! marker and by their session.
 
 use std::io;
 use std::pin::Pin;
@@ -24,22 +25,22 @@ use uuid::Uuid;
 use crate::manifest::CONTAINER;
 use crate::refusal::in_words;
 
-/// Runs a command that can be found again, and logs it.
+/// Runs a command with a marker, and logs it.
 const RUN: &str = include_str!("inside/run.sh");
 
-/// The same without a log: for archives.
+/// Runs a command with a marker and without logging, for archives.
 const RUN_SILENTLY: &str = include_str!("inside/run_silently.sh");
 
-/// Ends a command by its mark.
+/// Kills a command by its marker.
 const END: &str = include_str!("inside/end.sh");
 
-/// So much waits for who reads or writes.
+/// The buffer size of each standard stream.
 const BUFFER: usize = 64 * 1024;
 
-/// Begins a command.
+/// Starts a command.
 ///
 /// # Errors
-/// When the cluster refuses it, or does not answer.
+/// When the cluster rejects it or does not respond.
 pub async fn run(pods: &Api<Pod>, id: Uuid, command: &Command) -> Result<Running, RunnerError> {
     let mark = Uuid::new_v4();
     let script = match command.writes_archive {
@@ -75,10 +76,10 @@ fn close_input_when_read(running: &mut Running) {
     running.stdin = Box::new(stdin);
 }
 
-/// Gives the program in a sandbox the means to say who it is.
+/// Writes the sandbox's token to its token file.
 ///
 /// # Errors
-/// When the cluster refuses it, or does not answer.
+/// When the cluster rejects the command or does not respond, or the write fails.
 pub async fn deliver(pods: &Api<Pod>, id: Uuid, token: &SecretString) -> Result<(), RunnerError> {
     let Running {
         mut stdin, exit, ..
@@ -120,7 +121,7 @@ fn attach(mut process: AttachedProcess) -> Option<Running> {
     let over = CancellationToken::new();
     let guard = over.clone().drop_guard();
     let carrying = AbortOnDropHandle::new(tokio::spawn(async move {
-        // With these ends the way to the command, and what is read of it.
+        // Dropping these closes the connection to the command and ends its output streams.
         let _way = (process, guard);
         status.await
     }));
@@ -137,7 +138,7 @@ fn attach(mut process: AttachedProcess) -> Option<Running> {
     })
 }
 
-/// As the cluster says it: nothing but success, or the code among the causes of a failure.
+/// Extracts the exit code from the exec status: 0 on success, or else the `ExitCode` cause.
 fn exit_code(status: Status) -> Result<i32, RunnerError> {
     if status.status.as_deref() == Some("Success") {
         return Ok(0);
@@ -149,7 +150,7 @@ fn exit_code(status: Status) -> Result<i32, RunnerError> {
     code.ok_or_else(|| RunnerError::Later(status.message.unwrap_or_default()))
 }
 
-/// Ends a command that is still running when nobody waits for it any more.
+/// Kills a command that is still running when its caller stops waiting.
 struct Leash {
     pods: Api<Pod>,
     sandbox: Uuid,
@@ -180,14 +181,14 @@ impl Drop for Leash {
         runtime.spawn(async move {
             let ended = async { begin(&pods, sandbox, END, [&*mark]).await?.exit.await };
             if let Err(error) = ended.await {
-                // With the sandbox it ends anyhow.
+                // The command ends with the sandbox in any case.
                 tracing::debug!(%error, "a command in sandbox {sandbox} may go on: {error}");
             }
         });
     }
 }
 
-/// What a command reads: its end, once nobody writes any more.
+/// A command's input, which is closed on drop.
 struct Ending<W: AsyncWrite + Unpin>(Arc<Mutex<W>>);
 
 impl<W: AsyncWrite + Unpin> Ending<W> {
@@ -203,7 +204,7 @@ impl<W: AsyncWrite + Unpin> Ending<W> {
 impl<W: AsyncWrite + Unpin> Drop for Ending<W> {
     fn drop(&mut self) {
         let mut nobody = Context::from_waker(Waker::noop());
-        // It is a buffer of this process: there is nothing to wait for.
+        // The writer is an in-process buffer, so the shutdown completes immediately.
         let _ = Pin::new(&mut *self.stdin()).poll_shutdown(&mut nobody);
     }
 }
@@ -243,7 +244,7 @@ impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> AsyncRead for Closing<R, W> {
     }
 }
 
-/// What a command writes: its end, also when the way to it broke.
+/// A command's output, which also ends when the connection breaks.
 struct Ended<R> {
     written: R,
     over: Pin<Box<WaitForCancellationFutureOwned>>,
@@ -268,7 +269,7 @@ impl<R: AsyncRead + Unpin> AsyncRead for Ended<R> {
             return Poll::Ready(read);
         }
         ready!(self.over.as_mut().poll(context));
-        // The last piece may have come between the two questions.
+        // The last chunk may have arrived between the two polls.
         let last = Pin::new(&mut self.written).poll_read(context, buffer);
         Poll::Ready(match last {
             Poll::Ready(read) => read,

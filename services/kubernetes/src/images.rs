@@ -1,12 +1,11 @@
-//! Sandboxes are made of images by digest, so that nobody changes what runs by giving its name to
-//! another image.
+//! Resolves image tags to digests, so that moving a tag cannot change what a sandbox runs.
 //!
-//! The bridge knows neither the registries nor who may pull from them; nodes do. So it has a node
-//! pull what a name means, for a pod that ends at once, and say the digest. That pod is there while
-//! somebody waits for it, and for a while longer, for all sandboxes that name the same image.
+//! Only nodes know the registries and their credentials. So the bridge creates an inspection pod (a
+//! "look") that exits immediately, and reads the digest from its status. All sandboxes with the
+//! same image share that pod, which is kept while any of them waits and briefly afterwards.
 //!
-//! The node asks the registry each time, since the tag may have been pushed again. Only if that fails
-//! does a second pod use the node's cache, which may hold an image that no registry has.
+//! The node asks the registry each time, since the tag may have been pushed again. Only if that
+//! fails does a second pod use the node's cache, which may hold an image that no registry has.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -24,24 +23,24 @@ use crate::manifest::{CONTAINER, isolate};
 use crate::pod::SeenPod;
 use crate::probe_pod::small_pod;
 
-/// The label of the pods by which images are looked at. They are no sandboxes.
+/// The label of image inspection pods, which are not sandboxes.
 pub const LOOK: &str = "devart/look-at-image";
 
-/// So long after a look its name may mean another image.
+/// How long a resolved digest is reused.
 const FRESH: Duration = Duration::from_secs(30);
 
-/// A sandbox that has not asked for so long does not wait any more.
+/// A sandbox that has not polled for this long is considered to have stopped waiting.
 const SILENCE: Duration = Duration::from_secs(60);
 
-/// What a sandbox is made of.
+/// The result of resolving an image.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Image {
     Known(String),
-    /// A node has yet to say it, for this reason if that is known.
+    /// The digest is not known yet. Includes the reason, if there is one.
     Awaited(Option<Words>),
 }
 
-/// Under which id an image is looked at: the same for all who name it and isolate it alike.
+/// The ID of an inspection pod, which is the same for the same image and runtime class.
 pub fn look_id(image: &str, runtime_class: Option<&str>) -> Uuid {
     let class = runtime_class.unwrap_or_default();
     let hash: [u8; 32] = Sha256::digest(format!("{image} {class}")).into();
@@ -50,8 +49,8 @@ pub fn look_id(image: &str, runtime_class: Option<&str>) -> Uuid {
     Uuid::from_bytes(id)
 }
 
-/// The pod that looks at an image. It runs the shell of that, which nobody trusts, so it has the walls
-/// of a sandbox.
+/// The manifest of an inspection pod. It runs the image's untrusted shell, so it is isolated like a
+/// sandbox.
 pub fn look(image: &str, runtime_class: Option<&str>, has_own_users: bool) -> Value {
     let metadata = json!({
         "name": look_id(image, runtime_class),
@@ -80,15 +79,15 @@ pub fn registry_look(
     (id, pod)
 }
 
-/// What a look at an image has told.
+/// Reads the resolved image from an inspection pod.
 ///
 /// # Errors
-/// When there is no such image.
+/// When the image does not exist.
 pub fn told(image: &str, look: &SeenPod, now: OffsetDateTime) -> Result<Image, RunnerError> {
     let seen = look.observed(Uuid::nil(), "", now);
     match seen.image_digest {
         Some(digest) => Ok(Image::Known(format!("{image}@{digest}"))),
-        // It was brought to the node by hand: no registry has a digest for it.
+        // The image was loaded directly onto the node, so it has no registry digest.
         None if look.has_image => Ok(Image::Known(image.to_owned())),
         None if look.waits_in_vain(now) => {
             let reason = seen.reason.as_ref().map_or("", |it| it.as_str());
@@ -98,30 +97,31 @@ pub fn told(image: &str, look: &SeenPod, now: OffsetDateTime) -> Result<Image, R
     }
 }
 
-/// What this process knows of the looks that are there.
+/// Tracks which inspection pods are still needed.
 #[derive(Debug, Default)]
 pub struct Looks(Mutex<Known>);
 
 #[derive(Debug, Default)]
 struct Known {
-    /// When a sandbox last asked for a look, by sandbox and look.
+    /// When each sandbox last polled each inspection pod.
     awaited: HashMap<(Uuid, Uuid), Instant>,
-    /// Since when looks have told what they can.
+    /// When each inspection pod was first seen with its image.
     told: HashMap<(Uuid, Option<String>), Instant>,
 }
 
 impl Looks {
-    /// A sandbox waits for a look.
+    /// Records that a sandbox is waiting for an inspection pod.
     pub fn wait(&self, sandbox: Uuid, look: Uuid, now: Instant) {
         self.known().awaited.insert((sandbox, look), now);
     }
 
-    /// It does so no more. Whoever asks for images and goes away must not fill the namespace.
+    /// Records that a sandbox has stopped waiting, so that abandoned requests cannot fill the
+    /// namespace with inspection pods.
     pub fn leave(&self, sandbox: Uuid) {
         self.known().awaited.retain(|(it, _), _| *it != sandbox);
     }
 
-    /// Those of these that are of no use any more.
+    /// Returns the inspection pods that can be deleted.
     pub fn outdated(&self, looks: &[(Uuid, SeenPod)], now: Instant) -> Vec<Uuid> {
         let is_within =
             |time: Duration, since: Instant| now.saturating_duration_since(since) <= time;
@@ -133,7 +133,7 @@ impl Looks {
         let before = std::mem::take(&mut known.told);
         let mut is_of_use = |id: Uuid, look: &SeenPod| {
             if !look.has_image {
-                // One that ended without, as its node did, never will have one.
+                // A pod that ended without its image, as on a node failure, will never get it.
                 return awaited.contains(&id) && !look.has_ended();
             }
             let this_one = (id, look.uid.clone());
@@ -146,7 +146,7 @@ impl Looks {
     }
 
     fn known(&self) -> MutexGuard<'_, Known> {
-        // A panic elsewhere leaves nothing half done here.
+        // Poisoning is harmless, because no update can be left incomplete.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

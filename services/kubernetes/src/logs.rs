@@ -1,4 +1,4 @@
-//! What a sandbox has written.
+//! Reads a sandbox's log.
 
 use std::io;
 
@@ -13,10 +13,10 @@ use uuid::Uuid;
 use crate::manifest::CONTAINER;
 use crate::refusal::in_words;
 
-/// So much comes at once.
+/// The chunk size.
 const PIECE: usize = 16 * 1024;
 
-/// The log of a sandbox's pod, as it comes.
+/// Streams the log of a sandbox's pod.
 ///
 /// # Errors
 /// When there is no such pod, or it has not started.
@@ -30,7 +30,7 @@ pub async fn read(pods: &Api<Pod>, id: Uuid, wanted: LogsWanted) -> Result<Logs,
     let log = pods.log_stream(&id.to_string(), &wanted).await;
     let log = Box::pin(log.map_err(|error| match error {
         kube::Error::Api(status) if status.code == 404 => RunnerError::NotFound,
-        // It waits to start.
+        // The container has not started yet.
         kube::Error::Api(status) if status.code == 400 => RunnerError::WrongState(status.message),
         error => in_words(error),
     })?);

@@ -1,20 +1,18 @@
-//! The `devart-kubernetes` process, the bridge to Kubernetes: makes sandboxes as pods of a cluster,
-//! and says what it sees of them.
+//! The `devart-kubernetes` process, which runs sandboxes as pods and reports their state.
 //!
-//! ```text
-//! devart_kit::sandbox (rounds) ──► runner ──► manifest, egress ──► cluster
-//!                                    ▲                               │
-//!                                    └── sight ◄── watched ◄─────────┘
-//! ground: what must stand before any pod, and whether the cluster enforces it
-//! images: what their names mean, by digest
-//! keeper: who makes the pods where the cluster has agent-sandbox
-//! ```
+//! The reconcile loop in `devart_kit::sandbox` calls `runner`, which uses these modules:
 //!
-//! All objects of a sandbox have its id as their name, so that making one twice does nothing.
-//! Nothing is remembered here: who takes over sees what there is.
+//! - `manifest` and `egress` build the objects, and `cluster` applies them.
+//! - `watched` and `cache` track the existing objects.
+//! - `prerequisites` checks the namespace and whether the cluster enforces network policies.
+//! - `images` resolves tags to digests.
+//! - `agent_sandbox` delegates pod creation in clusters that have that controller.
 //!
-//! A program without a library: with the extension cargo compiles all libraries, and only who has a
-//! cluster needs this, and the clients that it stands on.
+//! All objects of a sandbox are named by its ID, so creating one twice has no effect. The bridge
+//! persists no state: a new leader reads it from the cluster.
+//!
+//! This crate has no library, because cargo compiles all libraries with the extension, and only
+//! users with a cluster need this program and its Kubernetes clients.
 
 mod agent_sandbox;
 mod cache;
@@ -54,10 +52,10 @@ use config::Config;
 use prerequisites::Prerequisites;
 use runner::Kubernetes;
 
-/// The process, from its settings to its orderly end.
+/// Runs the process from configuration to graceful shutdown.
 ///
 /// # Errors
-/// When a setting is unusable, or the address of the endpoint is taken.
+/// When a setting is invalid, or the endpoint's address is in use.
 #[tokio::main]
 async fn main() -> anyhow::Result<()> {
     let config = Config::parse();
@@ -65,8 +63,7 @@ async fn main() -> anyhow::Result<()> {
     sidecar.lead(|sidecar| run(&config, sidecar)).await
 }
 
-/// Makes sandboxes until the process is asked to stop. Needs neither the cluster nor the database
-/// to be up.
+/// Runs sandboxes until shutdown. Needs neither the cluster nor the database to be up.
 async fn run(config: &Config, sidecar: Sidecar) -> anyhow::Result<()> {
     let secret = config.secret()?;
     let login = config.login().await?;

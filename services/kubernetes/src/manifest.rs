@@ -13,28 +13,28 @@ use crate::egress::Reach;
 /// The name of the one container.
 pub const CONTAINER: &str = "sandbox";
 
-/// Keeps a sandbox there, whatever its image.
+/// The container's main process, which keeps it running with any image.
 const FIRST_PROCESS: &str = include_str!("inside/first_process.sh");
 
-/// The user and group of all programs, whatever the image says.
+/// The user and group ID of all programs, overriding the image's.
 const USER: u32 = 1000;
 
-/// For logs, beside what was asked for.
+/// Ephemeral storage for logs, added to the requested disk size.
 const LOGS_MIB: u32 = 64;
 
-/// What a sandbox is made of.
+/// The inputs for a sandbox's manifests.
 pub struct Manifest<'a> {
     pub desired: &'a Desired,
     pub reach: &'a Reach,
     /// Its files are on a volume that outlives the pod.
     pub has_volume: bool,
-    /// The nodes can give each pod users of its own.
+    /// Whether the pod gets its own user namespace.
     pub has_own_users: bool,
     pub longest_life: Duration,
 }
 
 impl Manifest<'_> {
-    /// Where its programs run. Not what it reaches: that is [`Self::policy`].
+    /// The pod manifest. Its egress rules are in [`Self::policy`].
     pub fn pod(&self) -> Value {
         let desired = self.desired;
         let mut pod = json!({
@@ -43,15 +43,16 @@ impl Manifest<'_> {
             "metadata": self.metadata(true),
             "spec": {
                 "restartPolicy": "Never",
-                // Whoever is away by then. It cannot be put off, so it is no sandbox's own time.
+                // A backstop for when the bridge is down. It cannot be extended, so it is the
+                // maximum lifetime and not the sandbox's expiry.
                 "activeDeadlineSeconds": self.longest_life.as_secs(),
                 "terminationGracePeriodSeconds": 10,
                 "automountServiceAccountToken": false,
                 "enableServiceLinks": false,
                 "hostname": "sandbox",
                 "hostAliases": self.reach.hosts(),
-                // Nobody answers there, at once. Who waits for a server that cannot be reached
-                // waits long.
+                // DNS queries fail immediately on loopback. Queries to a blocked server would time
+                // out slowly.
                 "dnsPolicy": "None",
                 "dnsConfig": {"nameservers": ["127.0.0.1"]},
                 "securityContext": {
@@ -82,7 +83,7 @@ impl Manifest<'_> {
         pod
     }
 
-    /// Who makes that pod and keeps it there, in clusters that have such.
+    /// The agent-sandbox resource that creates the pod, in clusters that have the controller.
     pub fn keeper(&self) -> Value {
         agent_sandbox::manifest(&self.metadata(true), &self.pod())
     }
@@ -133,7 +134,8 @@ impl Manifest<'_> {
         }
     }
 
-    /// The volume that keeps its files while it is suspended. No class: the cluster's default.
+    /// The volume claim that keeps the files during a suspension. Without a class, the cluster's
+    /// default is used.
     pub fn claim(&self, class: Option<&str>) -> Value {
         let mut claim = json!({
             "apiVersion": "v1",
@@ -150,7 +152,7 @@ impl Manifest<'_> {
         claim
     }
 
-    /// What it reaches. Everything else is denied to all pods of the namespace.
+    /// The network policy that allows the sandbox's egress. The namespace denies all other traffic.
     pub fn policy(&self) -> Value {
         json!({
             "apiVersion": "networking.k8s.io/v1",
@@ -164,8 +166,8 @@ impl Manifest<'_> {
         })
     }
 
-    /// Only a pod and its keeper are made of a wish; of the others it is noted when they are left
-    /// without one.
+    /// Only pods and keepers are created with a generation annotation (`is_of_wish`). A volume
+    /// claim gets one when the sandbox is suspended.
     fn metadata(&self, is_of_wish: bool) -> Value {
         let desired = self.desired;
         let mut metadata = json!({
@@ -190,10 +192,10 @@ impl Manifest<'_> {
     }
 }
 
-/// Puts what runs in a pod between walls: those that were asked for, or those that the nodes have.
+/// Isolates a pod with the requested runtime class, or else with a user namespace if available.
 pub fn isolate(pod: &mut Value, runtime_class: Option<&str>, has_own_users: bool) {
     if let Some(class) = runtime_class {
-        // One that is not there is refused by the cluster.
+        // The cluster rejects a runtime class that does not exist.
         pod["spec"]["runtimeClassName"] = json!(class);
     } else if has_own_users {
         pod["spec"]["hostUsers"] = json!(false);

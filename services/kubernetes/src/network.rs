@@ -1,10 +1,10 @@
-//! What nobody means who lists a wide network.
+//! Computes the protected ranges to exclude when an egress list allows a wide network.
 
 use std::iter::once;
 
 use devart_kit::sandbox::{Network, OWN, PRIVATE};
 
-/// What is in a network and was not meant. `cluster`: what belongs to the cluster itself.
+/// Returns the ranges to exclude from a listed network. `cluster` has the cluster's own networks.
 pub fn exceptions(network: Network, cluster: &[Network]) -> Vec<String> {
     let around = PRIVATE.iter().chain(cluster);
     let around = around.filter(|_| network.is_internet());
@@ -14,7 +14,7 @@ pub fn exceptions(network: Network, cluster: &[Network]) -> Vec<String> {
         .flat_map(|it| in_both_forms(*it))
         .filter(|it| network.is_around(*it))
         .collect();
-    // Once is enough.
+    // Omit ranges that another exception already contains.
     let is_whole = |part: &&Network| !all.iter().any(|it| it.is_around(**part));
     all.iter()
         .filter(is_whole)
@@ -22,13 +22,13 @@ pub fn exceptions(network: Network, cluster: &[Network]) -> Vec<String> {
         .collect()
 }
 
-/// Whether nothing is in a network but what is a machine's own.
+/// Whether a network contains only host-local addresses.
 pub fn is_of_machine(network: Network) -> bool {
     let mut own = OWN.into_iter().flat_map(in_both_forms);
     own.any(|it| it == network || it.is_around(network))
 }
 
-/// A network, and the same behind a gateway from IPv6.
+/// A network and its NAT64 form.
 fn in_both_forms(network: Network) -> impl Iterator<Item = Network> {
     once(network).chain(network.behind_gateway())
 }

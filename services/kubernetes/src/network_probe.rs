@@ -1,9 +1,8 @@
-//! Finds out whether the cluster enforces network policies: many take them, and not all do anything
-//! about them.
+//! Tests whether the cluster enforces network policies. Some clusters accept but ignore them.
 //!
-//! Two pods try to reach the cluster's own API. A policy lets one of them out; nothing does so for the
-//! other, as for a sandbox that may reach nobody. Only if the first reaches it, and the second does
-//! not, that was the policies' doing: a connection fails for many reasons.
+//! Two pods try to reach the cluster's API server. A policy allows one of them, and the other is
+//! blocked like a sandbox without egress. Connections can fail for many reasons, so policies count
+//! as enforced only if the first pod succeeds and the second fails.
 
 use std::time::Duration;
 
@@ -18,48 +17,48 @@ use crate::cluster::{COMPONENT, Cluster};
 use crate::probe_pod::small_pod;
 use crate::refusal::in_words;
 
-/// The pod that may reach nobody, and the one that may reach everybody, with its policy.
+/// The names of the blocked pod, and of the allowed pod and its policy.
 const CONFINED: &str = "devart-network-probe";
 const FREE: &str = "devart-network-probe-free";
 
-/// What they are a part of. Policies for sandboxes are not for them.
+/// The component label of the probe pods, which keeps sandbox policies from selecting them.
 const PROBING: &str = "network-probe";
 
-/// What a policy tells the two pods apart by.
+/// The label that distinguishes the two pods.
 const PROBE: &str = "devart/probe";
 
-/// What the pods run.
+/// The script that the pods run.
 const TRY: &str = include_str!("inside/reach_cluster.sh");
 
-/// How agnhost ends when it reaches somebody, and when it reaches nobody.
+/// The exit codes of agnhost for a successful and a failed connection.
 const REACHED: i32 = 0;
 const NOT_REACHED: i32 = 1;
 
-/// For all of it, with the pulling of the image.
+/// The timeout for the whole probe, including the image pull.
 const PATIENCE: Duration = Duration::from_secs(300);
 const BETWEEN_LOOKS: Duration = Duration::from_secs(2);
 
-/// What is known of it.
+/// Whether the cluster enforces network policies.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub enum Enforcement {
-    /// Nobody has tried.
+    /// The probe has not run.
     #[default]
     Untried,
-    /// Only the pod that may reach the API reached it.
+    /// Only the allowed pod reached the API server.
     Enforced,
-    /// The pod that may reach nobody reached it.
+    /// The blocked pod reached the API server.
     Ignored,
-    /// It was tried and says nothing, for this reason.
+    /// The probe was inconclusive, for this reason.
     Unclear(String),
 }
 
 impl Enforcement {
-    /// Whether trying it again would say nothing new.
+    /// Whether the result is conclusive.
     pub fn is_known(&self) -> bool {
         matches!(self, Self::Enforced | Self::Ignored)
     }
 
-    /// From how the two pods ended.
+    /// Derives the result from the exit codes of the two pods.
     fn of(free: i32, confined: i32) -> Self {
         match (free, confined) {
             (_, REACHED) => Self::Ignored,
@@ -74,10 +73,10 @@ impl Enforcement {
     }
 }
 
-/// Tries it. None when another bridge has done so meanwhile.
+/// Runs the probe. Returns `None` if another bridge finished it and deleted the pods.
 ///
 /// # Errors
-/// When that cannot be done.
+/// When the probe cannot be run.
 pub async fn probe(cluster: &Cluster, image: &str) -> Result<Option<Enforcement>, RunnerError> {
     let outcome = try_out(cluster, image).await;
     let at_once = DeleteParams::default().grace_period(0);
@@ -134,7 +133,7 @@ fn metadata(name: &str) -> Value {
     })
 }
 
-/// The policy that lets one of them reach everybody.
+/// The policy that allows all egress for one of the pods.
 fn way_out() -> Value {
     json!({
         "apiVersion": "networking.k8s.io/v1",

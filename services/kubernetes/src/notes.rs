@@ -1,6 +1,6 @@
-//! What is noted in the cluster itself: whose sandboxes these are, and what was found out once.
+//! A ConfigMap that records which database owns the namespace, and the network probe's result.
 //!
-//! Two databases with one namespace would each take the other's sandboxes for orphans.
+//! Two databases that share a namespace would each treat the other's sandboxes as orphans.
 
 use devart_kit::db::{OneTrip, Pool};
 use devart_kit::sandbox::RunnerError;
@@ -12,26 +12,26 @@ use crate::cluster::Cluster;
 use crate::network_probe::Enforcement;
 use crate::refusal::in_words;
 
-/// The ConfigMap with the notes.
+/// The name of the ConfigMap.
 pub const NAME: &str = "devart";
 
-/// Where it stands whether the cluster enforces network policies, and in which words.
+/// The key for the network probe's result, and its values.
 const POLICIES: &str = "network-policies";
 const ENFORCED: &str = "enforced";
 const IGNORED: &str = "ignored";
 
-/// What is noted.
+/// The contents of the ConfigMap.
 pub struct Notes {
-    /// Why the namespace is another's, if it is.
+    /// An error message if another database owns the namespace.
     pub foreign: Option<String>,
     pub policies: Enforcement,
 }
 
 impl Notes {
-    /// Reads them. A namespace that is nobody's is ours from now on.
+    /// Reads the ConfigMap. Claims the namespace for this database if it has no owner.
     ///
     /// # Errors
-    /// When the cluster or the database does not answer.
+    /// When the cluster or the database does not respond.
     pub async fn read(cluster: &Cluster, pool: &Pool) -> Result<Self, RunnerError> {
         let database = database(pool).await?;
         let notes = cluster.all::<ConfigMap>();
@@ -44,7 +44,7 @@ impl Notes {
                 "data": {"database": database},
             });
             cluster.make::<ConfigMap>(&manifest).await?;
-            // Another one may have been faster.
+            // Another bridge may have created it first.
             there = notes.get_opt(NAME).await.map_err(in_words)?;
         }
         let data = there.and_then(|it| it.data).unwrap_or_default();
@@ -65,10 +65,10 @@ impl Notes {
         Ok(Self { foreign, policies })
     }
 
-    /// Notes whether the cluster enforces network policies, if that is known.
+    /// Records the network probe's result, if it is conclusive.
     ///
     /// # Errors
-    /// When the cluster refuses it, or does not answer.
+    /// When the cluster rejects the patch or does not respond.
     pub async fn write(cluster: &Cluster, policies: &Enforcement) -> Result<(), RunnerError> {
         let word = match policies {
             Enforcement::Enforced => ENFORCED,
@@ -83,7 +83,7 @@ impl Notes {
     }
 }
 
-/// What tells this database from all others, copies made by a dump included.
+/// An ID that distinguishes this database from all others, including copies restored from a dump.
 async fn database(pool: &Pool) -> Result<String, RunnerError> {
     let identity: sqlx::Result<String> = sqlx::query_scalar(
         "select format('%s/%s', c.system_identifier, d.oid)

@@ -1,9 +1,9 @@
-//! Who looks after the sandboxes of the namespace, as the cluster itself knows it.
+//! A lease in the cluster that allows only one bridge to manage the namespace.
 //!
-//! The database says which bridge acts, of those that ask it. It knows nothing of a copy of itself: a
-//! disk that was restored beside the first, or a replica that was promoted while that still ran. The
-//! bridge of each would take the sandboxes of the other for orphans. So whoever acts signs in the
-//! namespace again and again, and nobody acts where somebody else does.
+//! The database elects a leader among its own bridges, but cannot see a physical copy of itself: a
+//! restored disk, or a replica promoted while the primary still runs. The bridge of each copy would
+//! treat the other's sandboxes as orphans. So the leader regularly writes a signature to the
+//! namespace, and no bridge acts while another one's signature keeps changing.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -19,16 +19,16 @@ use crate::cluster::Cluster;
 use crate::notes;
 use crate::refusal::in_words;
 
-/// Where it stands among the notes: who, and a number that changes each time.
+/// The ConfigMap key of the signature: a process ID and a counter.
 const SIGNED_BY: &str = "signed-by";
 
-/// How often whoever acts signs.
+/// How often the leader renews its signature.
 const INTERVAL: Duration = Duration::from_secs(4);
 
-/// Who has not signed for so long is gone. It is the database's measure, too.
+/// A signature expires after this time without a change. The database uses the same timeout.
 const SILENCE: Duration = Duration::from_secs(15);
 
-/// For the cluster to show and to take one. All else waits meanwhile.
+/// The timeout for reading and writing the signature, which blocks the reconcile loop.
 const PATIENCE: Duration = Duration::from_secs(5);
 
 /// The signature of this process.
@@ -40,11 +40,11 @@ pub struct Ownership {
 
 #[derive(Default)]
 struct Seen {
-    /// Somebody else's, and since when it stands there.
+    /// Another process's signature, and when it was first seen.
     other: Option<(String, Instant)>,
-    /// When this process has signed.
+    /// When this process last signed.
     signed_at: Option<Instant>,
-    /// How often.
+    /// How many times this process has signed.
     count: u64,
 }
 
@@ -57,21 +57,22 @@ impl Ownership {
         }
     }
 
-    /// Why this process may not act, in words for people; none when it may. To be asked again and
-    /// again: that is how the silence of others is noticed.
+    /// A user-facing reason why this process may not act, or `None` if it may. Call this regularly,
+    /// because it is how an expired signature is detected.
     pub async fn trouble(&self) -> Option<String> {
         let looked = in_time(async { self.look().await.map(drop) }).await;
         looked.err().map(|error| error.to_string())
     }
 
-    /// Signs, unless that was done a moment ago, and looks in any case: this process may have been
-    /// away since, with its machine, and would not notice.
+    /// Renews the signature if that is due. Always checks the current one first, because this
+    /// process or its machine may have been paused without noticing.
     ///
     /// # Errors
-    /// When somebody else signs, or the cluster does not answer: then nothing may be done.
+    /// When another bridge holds the lease or the cluster does not respond. The caller must not
+    /// act.
     pub async fn renew(&self) -> Result<(), RunnerError> {
         in_time(async {
-            // Without notes: whoever looks after them recreates them.
+            // If the ConfigMap is missing, the prerequisites check recreates it.
             let version = self.look().await?;
             let signed_at = self.seen().signed_at;
             match version.filter(|_| signed_at.is_none_or(|it| it.elapsed() >= INTERVAL)) {
@@ -82,7 +83,8 @@ impl Ownership {
         .await
     }
 
-    /// The version of the notes, if there are any, when nobody else signs them.
+    /// Returns the ConfigMap's resource version, if it exists. Fails if another bridge holds the
+    /// lease.
     async fn look(&self) -> Result<Option<String>, RunnerError> {
         let notes = self.cluster.all::<ConfigMap>();
         let Some(notes) = notes.get_opt(notes::NAME).await.map_err(in_words)? else {
@@ -100,7 +102,7 @@ impl Ownership {
         )))
     }
 
-    /// Whether somebody else's signature has not changed for long.
+    /// Whether another process's signature has expired.
     fn is_silent(&self, signed: String) -> bool {
         let mut seen = self.seen();
         match &seen.other {
@@ -112,7 +114,7 @@ impl Ownership {
         }
     }
 
-    /// Nobody else may have written there since that version.
+    /// Writes the signature. Fails if the ConfigMap has changed since `version`.
     async fn sign(&self, version: &str) -> Result<(), RunnerError> {
         let (began_at, count) = (Instant::now(), self.seen().count + 1);
         let signature = json!({
@@ -130,7 +132,7 @@ impl Ownership {
     }
 
     fn seen(&self) -> MutexGuard<'_, Seen> {
-        // Nothing is left half written.
+        // Poisoning is harmless, because no update can be left incomplete.
         self.seen.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -1,4 +1,4 @@
-//! What a pod tells of its sandbox, in words for people.
+//! Derives a sandbox's phase and a user-facing reason from its pod.
 
 use std::time::Duration;
 
@@ -16,35 +16,35 @@ use crate::cluster::{RESUMED, generation};
 use crate::images::LOOK;
 use crate::manifest::CONTAINER;
 
-/// An image of which its registry says for so long that it has none is not about to come. Whatever
-/// else keeps a node from pulling one may pass, and pulling may take as long as the sandbox lives.
+/// A sandbox fails if the registry reports its image as missing for this long. Other pull errors
+/// may be temporary, so pulling may continue for the sandbox's whole lifetime.
 const NO_IMAGE: time::Duration = time::Duration::minutes(3);
 
-/// How registries say that.
+/// The phrases with which registries report a missing image.
 const REFUSALS: [&str; 3] = ["not found", "manifest unknown", "does not exist"];
 
-/// A pod that is still there so long after its grace is on a node that does not answer.
+/// A pod that still exists this long after its grace period is on an unresponsive node.
 const FORGOTTEN: time::Duration = time::Duration::minutes(5);
 
-/// A pod, as far as it matters.
+/// The relevant state of a pod.
 #[derive(Debug, Clone)]
 pub struct SeenPod {
     pub uid: Option<String>,
-    /// It was asked to end.
+    /// Set if the pod is being deleted.
     pub ending: Option<Ending>,
     /// Its files are on a volume that outlives it.
     pub has_volume: bool,
-    /// It is no sandbox's, but there to learn what an image's name means.
+    /// Whether it is an image inspection pod rather than a sandbox.
     pub looks_at_image: bool,
-    /// Its image was there when it began.
+    /// Whether the node has its image.
     pub has_image: bool,
     /// Its node tried to pull its image and failed.
     pub has_pull_error: bool,
     generation: Option<i32>,
     phase: Phase,
     reason: Option<Words>,
-    /// Since when it waits for an image that there is not. None for one that may wait, since files
-    /// of before would be lost.
+    /// When it started waiting for an image that does not exist. `None` for a resumed sandbox,
+    /// which keeps waiting because failing would lose its files.
     has_no_image_since: Option<OffsetDateTime>,
     started_at: Option<OffsetDateTime>,
     exit_code: Option<i32>,
@@ -52,23 +52,23 @@ pub struct SeenPod {
     image_digest: Option<String>,
 }
 
-/// How a pod ends.
+/// The deletion of a pod.
 #[derive(Debug, Clone, Copy)]
 pub struct Ending {
     pub grace: Duration,
-    /// When the grace is over.
+    /// When the grace period ends.
     pub until: OffsetDateTime,
 }
 
 impl Ending {
-    /// Whether its node will never say that it has ended.
+    /// Whether the deletion is so overdue that the node will never confirm it.
     pub fn is_forgotten(self, now: OffsetDateTime) -> bool {
         now - self.until > FORGOTTEN
     }
 }
 
 impl SeenPod {
-    /// Whether nothing has run in it, and nothing will until the bridge lets it begin.
+    /// Whether the pod is still held by its scheduling gate.
     pub fn waits_to_begin(&self) -> bool {
         self.phase == Phase::Suspended
     }
@@ -78,24 +78,24 @@ impl SeenPod {
         self.phase == Phase::Provisioning && self.reason.is_none() && self.ending.is_none()
     }
 
-    /// The same with a reason.
+    /// Sets the reason.
     pub fn because(mut self, reason: &str) -> Self {
         self.reason = Some(reason.into());
         self
     }
 
-    /// Whether it waits for an image that is not about to come.
+    /// Whether its image has been missing for too long.
     pub fn waits_in_vain(&self, now: OffsetDateTime) -> bool {
         self.has_no_image_since
             .is_some_and(|it| now - it > NO_IMAGE)
     }
 
-    /// Whether nothing runs in it any more, or will.
+    /// Whether the pod has terminated or failed.
     pub fn has_ended(&self) -> bool {
         matches!(self.phase, Phase::Terminated | Phase::Failed)
     }
 
-    /// What it tells of the sandbox.
+    /// The sandbox state that the pod implies.
     pub fn observed(&self, id: Uuid, namespace: &str, now: OffsetDateTime) -> Observed {
         let phase = match self.phase {
             _ if self.ending.is_some() => Phase::Terminating,
@@ -105,7 +105,7 @@ impl SeenPod {
         let is_forgotten = self.ending.is_some_and(|it| it.is_forgotten(now));
         Observed {
             reason: self.reason.clone(),
-            // Left as it is, it would stay for ever.
+            // Omitting the generation makes the reconciler force-delete a stuck pod.
             generation: self.generation.filter(|_| !is_forgotten),
             started_at: self.started_at,
             exit_code: self.exit_code,
@@ -172,7 +172,7 @@ impl From<Pod> for SeenPod {
     }
 }
 
-/// A time as the cluster writes it.
+/// Converts a Kubernetes timestamp.
 fn moment(time: &Time) -> Option<OffsetDateTime> {
     OffsetDateTime::from_unix_timestamp_nanos(time.0.as_nanosecond()).ok()
 }
@@ -182,17 +182,18 @@ fn container(status: &PodStatus) -> Option<&ContainerStatus> {
     containers.find(|it| it.name == CONTAINER)
 }
 
-/// By which its registry knows the image that was asked for, as in `docker.io/library/python@...`.
-/// What was brought to a node by hand may have another name there, by which nobody can pull it.
+/// Extracts the digest from an image ID such as `docker.io/library/python@...`, if the ID names the
+/// requested image. An image loaded directly onto a node may have another name, which cannot be
+/// pulled.
 fn digest(image: &str, image_id: &str) -> Option<String> {
     let (known_as, digest) = image_id.rsplit_once('@')?;
     let name = image.split_once('@').map_or(image, |(name, _)| name);
     let name = match name.rsplit_once(':') {
         Some((name, tag)) if !tag.contains('/') => name,
-        // That was a port.
+        // There is no tag. A colon here precedes the registry's port.
         _ => name,
     };
-    // Nodes write it in full: `docker.io/python` is `docker.io/library/python`.
+    // Nodes use the full name: `docker.io/python` is `docker.io/library/python`.
     let name = name.strip_prefix("docker.io/").unwrap_or(name);
     let before = known_as.strip_suffix(name)?;
     (before.is_empty() || before.ends_with('/')).then(|| digest.to_owned())
@@ -255,7 +256,7 @@ fn why_waiting(status: &PodStatus, container: Option<&ContainerStateWaiting>) ->
     match container.reason.as_deref()? {
         "ContainerCreating" | "PodInitializing" => {
             let mut conditions = status.conditions.iter().flatten();
-            // All else is ready by then, and nothing else takes long.
+            // Once this condition holds, the image pull is the only slow step left.
             let is_pulling =
                 |it: &PodCondition| it.type_ == "PodReadyToStartContainers" && it.status == "True";
             let is_pulling = conditions.any(is_pulling);

@@ -1,15 +1,15 @@
-//! What people's network policies do for all sandboxes of the namespace. Those of single sandboxes
-//! are made by the bridge (`manifest`).
+//! Inspects the network policies that operators have created in the namespace. The bridge creates
+//! the policies of individual sandboxes (`manifest`).
 
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 
 use crate::cluster::COMPONENT;
 
-/// So many are named at most.
+/// The maximum number of policy names to report.
 const MOST: usize = 5;
 
-/// A policy that chooses all pods and allows nothing.
+/// Whether a policy selects all pods and denies all ingress and egress.
 pub fn denies_all(policy: &NetworkPolicy) -> bool {
     let Some(spec) = &policy.spec else {
         return false;
@@ -23,8 +23,8 @@ pub fn denies_all(policy: &NetworkPolicy) -> bool {
     is_for_all && types.contains(&"Ingress") && types.contains(&"Egress") && !allows(policy)
 }
 
-/// The names of those that may let sandboxes reach, or be reached by, more than they list: policies
-/// add up.
+/// The names of policies that may allow sandboxes more traffic than their egress lists. Network
+/// policies are additive.
 pub fn openings(policies: &[NetworkPolicy]) -> Vec<String> {
     let opening = policies.iter().filter(|it| allows(it));
     let opening = opening.filter(|it| {
@@ -35,14 +35,14 @@ pub fn openings(policies: &[NetworkPolicy]) -> Vec<String> {
     names.take(MOST).collect()
 }
 
-/// Whether anything is let through.
+/// Whether a policy allows any traffic.
 fn allows(policy: &NetworkPolicy) -> bool {
     policy.spec.as_ref().is_some_and(|it| {
         it.ingress.iter().flatten().next().is_some() || it.egress.iter().flatten().next().is_some()
     })
 }
 
-/// All but those that are plainly for something else.
+/// True unless the selector requires another component label.
 fn may_choose_sandboxes(selector: &LabelSelector) -> bool {
     let component = selector.match_labels.as_ref();
     let component = component.and_then(|it| it.get(COMPONENT));

@@ -1,8 +1,8 @@
-//! What must stand in the namespace before any pod, and what the cluster can do. Looked at again
-//! and again, since people change clusters.
+//! Checks the objects that the namespace needs before any pod, and the cluster's features. The
+//! check repeats, because operators change clusters.
 //!
-//! The bridge makes none of it: whoever guards sandboxes must not be changed by who makes them.
-//! `services/deploy/kubernetes` has it all.
+//! The bridge creates none of these objects: the component that creates sandboxes must not control
+//! their safeguards. They are defined in `services/deploy/kubernetes`.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,21 +29,21 @@ use crate::user_namespaces::UserNamespaces;
 const WHILE_GOOD: Duration = Duration::from_secs(60);
 const WHILE_BAD: Duration = Duration::from_secs(3);
 
-/// For one look, and for the probe, which has limits of its own while it hears of the cluster. A
-/// network that was cut says nothing.
+/// The timeouts for one check and for the probe, in case a network partition hangs a request. The
+/// probe has its own shorter timeout while the cluster responds.
 const LOOK: Duration = Duration::from_secs(60);
 const PROBE: Duration = Duration::from_secs(400);
 
-/// A probe that said nothing is made again after so long: its image could not be pulled, say.
+/// An inconclusive probe is repeated after this time. Its image pull may have failed, for example.
 const BETWEEN_PROBES: Duration = Duration::from_secs(600);
 
-/// What people are told to do about all that is missing.
+/// The advice shown for any missing prerequisite.
 const REMEDY: &str =
     "to create the required resources, run kubectl apply -k services/deploy/kubernetes";
 
 const POD_SECURITY: &str = "pod-security.kubernetes.io/enforce";
 
-/// What says that a class of volumes is the default.
+/// The annotation that marks the default storage class.
 const DEFAULT_CLASS: &str = "storageclass.kubernetes.io/is-default-class";
 
 /// Provisioners that ignore the size of a claim: static volumes, and those of kind, k3s, minikube,
@@ -56,41 +56,41 @@ const WITHOUT_SIZE: [&str; 5] = [
     "microk8s.io/hostpath",
 ];
 
-/// Looks after it.
+/// Monitors the prerequisites.
 pub struct Prerequisites {
     cluster: Cluster,
     pool: Pool,
     storage_class: Option<String>,
     probe_image: Option<String>,
     user_namespaces: UserNamespaces,
-    /// None before the first look.
+    /// `None` before the first check.
     found: watch::Sender<Option<Found>>,
 }
 
-/// What was found last.
+/// The result of a check.
 #[derive(Debug, Clone)]
 pub struct Found {
-    /// Why no sandbox can be made; none when they can.
+    /// The reason why no sandbox can be created, if any.
     pub trouble: Option<String>,
-    /// The sandboxes of this namespace are this database's.
+    /// Whether this database owns the namespace.
     pub is_ours: bool,
     pub volumes: Volumes,
     /// The provisioner of those volumes, if it is known.
     pub provisioner: Option<String>,
-    /// The nodes can give each pod users of its own.
+    /// Whether pods get their own user namespaces.
     pub has_own_users: bool,
     /// Whether the cluster enforces network policies.
     pub policies: Enforcement,
-    /// Policies of people that open more than sandboxes list.
+    /// Operators' policies that allow more traffic than the sandboxes' egress lists.
     pub openings: Vec<String>,
-    /// What belongs to the cluster itself; none when the bridge may not know it.
+    /// The cluster's own networks. `None` if the bridge may not list them.
     pub own: Option<Arc<[Network]>>,
 }
 
-/// On what the files of a sandbox are.
+/// Where a sandbox's files are stored.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Volumes {
-    /// In its pod, with which they end.
+    /// In the pod, so they are lost with it.
     None,
     /// On volumes of this class, or of the cluster's default one.
     Of(Option<String>),
@@ -108,18 +108,18 @@ impl Prerequisites {
         }
     }
 
-    /// What was found last.
+    /// The result of the last check.
     pub fn found(&self) -> Found {
         self.found.borrow().clone().unwrap_or_default()
     }
 
-    /// Waits for the first look.
+    /// Waits for the first check.
     pub async fn first_look(&self) {
-        // Its sender is here.
+        // Cannot fail, because `self` owns the sender.
         let _ = self.found.subscribe().wait_for(Option::is_some).await;
     }
 
-    /// Looks for ever.
+    /// Runs the checks and the network probe forever.
     pub async fn tend(self: Arc<Self>) {
         tokio::join!(self.look_again_and_again(), self.find_out());
     }
@@ -145,7 +145,7 @@ impl Prerequisites {
         }
     }
 
-    /// What a look does not tell about policies stays as it was found out meanwhile.
+    /// Stores a check's result. Keeps the last probe result if the check found none.
     fn keep(&self, found: Found) {
         self.found.send_modify(|last| {
             let policies = match found.policies {
@@ -182,7 +182,7 @@ impl Prerequisites {
         })
     }
 
-    /// What does not stand, in words.
+    /// Describes the first missing prerequisite, if any.
     async fn missing(&self, policies: &[NetworkPolicy]) -> Result<Option<String>, RunnerError> {
         let name = self.cluster.namespace();
         let lacks = |what: &str| Ok(Some(format!("the namespace {name} {what} ({REMEDY})")));
@@ -207,7 +207,7 @@ impl Prerequisites {
     }
 
     async fn list<K: Kind>(&self) -> Result<Vec<K>, RunnerError> {
-        // Those of sandboxes are many, and none of these.
+        // Skip the sandboxes' own objects, which are numerous and irrelevant here.
         let wanted = ListParams::default().labels(&format!("{COMPONENT}!=sandbox"));
         let found = self.cluster.all::<K>().list(&wanted).await;
         found.map(|it| it.items).map_err(in_words)
@@ -238,14 +238,14 @@ impl Prerequisites {
         Ok((volumes, class.map(|it| it.provisioner)))
     }
 
-    /// All of the cluster; none when the bridge may not list them.
+    /// Lists the cluster's nodes. `None` if the bridge may not list them.
     async fn nodes(&self) -> Result<Option<Vec<Node>>, RunnerError> {
         let nodes: Api<Node> = Api::all(self.cluster.client());
         let nodes = if_allowed(nodes.list(&ListParams::default()).await)?;
         Ok(nodes.map(|it| it.items))
     }
 
-    /// Tries whether network policies are enforced, until that is known.
+    /// Probes network policy enforcement until the result is conclusive.
     async fn find_out(&self) {
         let Some(image) = &self.probe_image else {
             return;
@@ -253,7 +253,7 @@ impl Prerequisites {
         let mut found = self.found.subscribe();
         loop {
             let is_good = |it: &Option<Found>| it.as_ref().is_some_and(|it| it.trouble.is_none());
-            // Its sender is here.
+            // Cannot fail, because `self` owns the sender.
             let _ = found.wait_for(is_good).await;
             if self.found().policies.is_known() {
                 return;
@@ -261,7 +261,7 @@ impl Prerequisites {
             let tried = timeout(PROBE, probe(&self.cluster, image)).await;
             match tried.unwrap_or_else(|_| Err(too_slow())) {
                 Ok(Some(policies)) => self.note(policies).await,
-                // It is noted by who has found out.
+                // The bridge that finished the probe records the result.
                 Ok(None) => {}
                 Err(error) => self.note(Enforcement::Unclear(error.to_string())).await,
             }
@@ -269,7 +269,7 @@ impl Prerequisites {
         }
     }
 
-    /// Notes it in the cluster, if it is known.
+    /// Stores the probe's result, and records it in the cluster if it is conclusive.
     async fn note(&self, policies: Enforcement) {
         if let Err(error) = Notes::write(&self.cluster, &policies).await {
             tracing::warn!(%error, "cannot record which restrictions the cluster enforces: {error}");
@@ -306,7 +306,7 @@ impl Default for Found {
 }
 
 impl Found {
-    /// How sandboxes are isolated, in words for people: what was tried, and what was not.
+    /// A user-facing description of the sandbox isolation, and of which parts were verified.
     pub fn enforced(&self) -> String {
         let users = match self.has_own_users {
             true => ", in its own user namespace unless it requests a runtime class",

@@ -1,9 +1,8 @@
-//! Pods by which the bridge finds something out: each runs one short script, under the strictest
-//! standard.
+//! Short-lived helper pods. Each runs one script under the restricted Pod Security Standard.
 
 use serde_json::{Value, json};
 
-/// A pod of this image. `container`: how its one container is called.
+/// The manifest of a helper pod. `container` is the name of its only container.
 pub fn small_pod(metadata: &Value, container: &str, image: &str, script: &str) -> Value {
     let resources = json!({"cpu": "50m", "memory": "32Mi", "ephemeral-storage": "16Mi"});
     json!({

@@ -1,18 +1,18 @@
-//! What a cluster says when it does not do something, in words for people.
+//! Converts Kubernetes errors into user-facing runner errors.
 
 use std::error::Error;
 
 use devart_kit::sandbox::RunnerError;
 use kube::core::Status;
 
-/// Refusals (403) that may be none later. All others are for what was asked.
+/// Phrases that mark a 403 as temporary. Any other 403 is permanent.
 const PASSING: [&str; 5] = [
-    // The namespace has no room.
+    // The namespace is full.
     "exceeded quota",
     // The namespace is new.
     "status unknown for quota",
     "looking up service account",
-    // The bridge lacks a right, which people may give it.
+    // The bridge lacks a permission, which an operator can grant.
     " cannot ",
     "being terminated",
 ];
@@ -21,7 +21,7 @@ const PASSING: [&str; 5] = [
 const UNAUTHORIZED: &str = "the cluster rejects the bridge's credentials (401). Its token may have \
                             expired; services/deploy/kubernetes/token.yaml creates one that does not";
 
-/// Why the cluster did not do something, and whether it may do it later.
+/// Describes an error and classifies it as temporary or permanent.
 pub fn in_words(error: kube::Error) -> RunnerError {
     match error {
         kube::Error::Api(status) => refusal(&status),
@@ -29,10 +29,10 @@ pub fn in_words(error: kube::Error) -> RunnerError {
     }
 }
 
-/// What the cluster answered; none where the bridge may not ask.
+/// Maps a 403 to `None`.
 ///
 /// # Errors
-/// When it did not answer.
+/// When the request failed for another reason.
 pub fn if_allowed<T>(answer: kube::Result<T>) -> Result<Option<T>, RunnerError> {
     match answer {
         Err(kube::Error::Api(status)) if status.is_forbidden() => Ok(None),
@@ -40,13 +40,13 @@ pub fn if_allowed<T>(answer: kube::Result<T>) -> Result<Option<T>, RunnerError> 
     }
 }
 
-/// Why nothing is heard of the cluster.
+/// Describes a transport error with its causes.
 pub fn silence(error: &kube::Error) -> String {
     let mut words = vec![error.to_string()];
     let mut cause = error.source();
     while let Some(error) = cause {
         let text = error.to_string();
-        // Many repeat their cause.
+        // Many errors already include the text of their cause.
         if !words.iter().any(|it| it.contains(&text)) {
             words.push(text);
         }

@@ -1,4 +1,4 @@
-//! Makes sandboxes as pods, and ends them.
+//! The runner that creates and removes sandboxes as pods.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,14 +27,14 @@ use crate::pod::SeenPod;
 use crate::prerequisites::{Found, Prerequisites, Volumes};
 use crate::watched::Watched;
 
-/// For the cluster to answer at the start.
+/// How long to wait for the cluster's first response at startup.
 const FIRST_LOOK: Duration = Duration::from_secs(3);
 
-/// What has no volume ends with its pod.
+/// The failure reason for a suspended sandbox without a volume, whose files are lost with its pod.
 const FILES_ARE_GONE: &str = "it was suspended, and this cluster has no volumes to preserve \
      its files (KUBERNETES_STORAGE_CLASS)";
 
-/// The namespace, as a place where sandboxes run.
+/// Runs sandboxes in one namespace.
 pub struct Kubernetes {
     cluster: Cluster,
     ground: Arc<Prerequisites>,
@@ -73,13 +73,13 @@ impl Kubernetes {
         }
         let made = self.make_by_digest(desired, &found).await;
         made.map_err(|error| match desired.started_at {
-            // What keeps it from coming back may pass, and its files would be lost.
+            // Retry a failed resume: the cause may be temporary, and failing would lose the files.
             Some(_) => RunnerError::Later(error.to_string()),
             None => error,
         })
     }
 
-    /// Makes it once it is known what its image is.
+    /// Creates the sandbox once its image is resolved.
     async fn make_by_digest(
         &self,
         desired: &Desired,
@@ -101,7 +101,7 @@ impl Kubernetes {
         })
     }
 
-    /// What it is made of, if that is known.
+    /// Resolves the sandbox's image to a digest.
     async fn image(&self, desired: &Desired, found: &Found) -> Result<Image, RunnerError> {
         let name = &*desired.image;
         if name.contains('@') {
@@ -120,7 +120,8 @@ impl Kubernetes {
         images::told(name, &look, OffsetDateTime::now_utc())
     }
 
-    /// The pod that looks at an image for a sandbox. Creates it and returns none if it is missing.
+    /// Returns an image inspection pod for a sandbox. If it is missing, creates it and returns
+    /// `None`.
     async fn await_look(
         &self,
         sandbox: Uuid,
@@ -135,7 +136,7 @@ impl Kubernetes {
         Ok(seen.map(|it| self.sight.warnings.explain(it)))
     }
 
-    /// Has looks at images go that are of no use any more.
+    /// Deletes the image inspection pods that are not needed.
     async fn remove_old_looks(&self) {
         let outdated = self.looks.outdated(&self.sight.looks(), Instant::now());
         for id in outdated {
@@ -146,7 +147,7 @@ impl Kubernetes {
         }
     }
 
-    /// The pod last: it needs the others.
+    /// Creates the sandbox's objects. The pod comes last, because it depends on the others.
     async fn make_objects(&self, desired: &Desired, found: &Found) -> Result<(), RunnerError> {
         let id = desired.id;
         let reach = Reach::of(&self.cluster, &desired.egress, found.own.as_deref()).await?;
@@ -158,7 +159,7 @@ impl Kubernetes {
             has_own_users: found.has_own_users,
             longest_life: self.longest_life,
         };
-        // One that keeps its files already stays as it is, whatever the settings say by now.
+        // An existing volume claim is kept, even if the settings have changed.
         if let Volumes::Of(class) = &found.volumes
             && !has_claim
         {
@@ -169,7 +170,7 @@ impl Kubernetes {
         }
         if !reach.rules.is_empty() {
             if self.pod(id).await?.is_some() || self.keeper(id).await?.is_some() {
-                // Made a moment ago, and not seen yet. Its names lead to the addresses of then.
+                // Just created and not cached yet. Keep the policy, which matches its hosts file.
                 return Ok(());
             }
             let policy = manifest.policy();
@@ -178,14 +179,13 @@ impl Kubernetes {
         if !self.sight.keepers.is_served() {
             return self.cluster.apply::<Pod>(id, &manifest.pod()).await;
         }
-        // Its controller would be told what the cluster has against the pod, and try for ever.
+        // Dry-run the pod first, because the controller would retry a rejected pod forever.
         self.cluster.try_out::<Pod>(&manifest.pod()).await?;
         self.cluster.apply::<Keeper>(id, &manifest.keeper()).await
     }
 
-    /// What there is of a sandbox. Where nothing is seen the cluster is asked, since more follows from
-    /// that: what is seen may be old when the way to the cluster was cut, and this bridge may have
-    /// taken over from one that saw more.
+    /// Finds a sandbox's object. A cache miss is confirmed with the API server, because absence has
+    /// consequences and the cache may be stale after a partition or a change of leader.
     async fn look_for<K, T>(&self, seen: &Watched<T>, id: Uuid) -> Result<Option<T>, RunnerError>
     where
         K: Kind,
@@ -210,7 +210,8 @@ impl Kubernetes {
         pod.observed(id, self.cluster.namespace(), OffsetDateTime::now_utc())
     }
 
-    /// What a newer wish changes about a pod is its end, which the database sees to.
+    /// Records a new generation on an existing pod. Only the expiry can change, and the database
+    /// enforces that.
     async fn follow(&self, pod: &SeenPod, desired: &Desired) -> Result<Observed, RunnerError> {
         let (id, generation) = (desired.id, desired.generation);
         self.cluster
@@ -222,7 +223,8 @@ impl Kubernetes {
         })
     }
 
-    /// Lets a pod begin that its keeper has made, unless that is about to go with it.
+    /// Removes the scheduling gate of a keeper's pod. Deletes the pod instead if the keeper is
+    /// stale.
     async fn begin(&self, pod: &SeenPod, desired: &Desired) -> Result<Observed, RunnerError> {
         let (id, generation) = (desired.id, desired.generation);
         let keeper = self.keeper(id).await?;
@@ -236,14 +238,14 @@ impl Kubernetes {
         })
     }
 
-    /// Ends what is left of an earlier life.
+    /// Deletes a pod left over from an earlier start.
     async fn end_earlier(&self, pod: &SeenPod, desired: &Desired) -> Result<Observed, RunnerError> {
         self.end(desired.id, pod, desired.grace()).await?;
         let waits = Observed::new(desired.id, Phase::Provisioning);
         Ok(waits.because("its previous pod is still terminating"))
     }
 
-    /// A keeper has made no pod so far. One of an earlier life never shall.
+    /// Waits for a keeper to create its pod. Deletes a keeper left over from an earlier start.
     async fn await_pod(
         &self,
         keeper: &SeenKeeper,
@@ -256,13 +258,13 @@ impl Kubernetes {
         Ok(waits.because(&keeper.why_no_pod))
     }
 
-    /// Ends the pod, and keeps what is on its volume.
+    /// Deletes the pod and keeps its volume.
     async fn suspend(&self, desired: &Desired) -> Result<Observed, RunnerError> {
         let id = desired.id;
         let claim = self.look_for::<PersistentVolumeClaim, _>(&self.sight.claims, id);
         let has_claim = claim.await?.is_some();
         let pod = self.pod(id).await?;
-        // The volume of a pod may be seen later than the pod.
+        // The claim may reach the cache later than its pod.
         let has_volume = has_claim || pod.as_ref().is_some_and(|it| it.has_volume);
         let loses_files = desired.started_at.is_some() && !has_volume;
         if let Some(pod) = &pod {
@@ -271,11 +273,11 @@ impl Kubernetes {
                 return Ok(Observed::new(id, Phase::Terminating));
             }
         }
-        // What it reaches is looked up again when it comes back.
+        // The egress list is resolved again on resume.
         self.remove_keeper(id).await?;
         self.remove_policy(id).await?;
         if has_claim {
-            // Last: whoever sees this note has nothing more to do.
+            // This comes last, because the annotation marks the suspension as complete.
             let (name, generation) = (id.to_string(), desired.generation);
             let noted = self
                 .cluster
@@ -292,11 +294,11 @@ impl Kubernetes {
         })
     }
 
-    /// Asks a pod to end, unless it was.
+    /// Deletes a pod, unless it is already being deleted.
     async fn end(&self, id: Uuid, pod: &SeenPod, grace: Duration) -> Result<(), RunnerError> {
-        // Or there would be another one.
+        // Delete the keeper first, or it would create a replacement pod.
         self.remove_keeper(id).await?;
-        // No grace at all would take the pod off the list while it may still run.
+        // A zero grace period would remove the pod object while its processes may still run.
         let mut grace = grace.max(Duration::from_secs(1));
         if let Some(ending) = pod.ending {
             if ending.is_forgotten(OffsetDateTime::now_utc()) {
@@ -333,13 +335,13 @@ impl Kubernetes {
         self.cluster.remove::<NetworkPolicy>(&name, &how).await
     }
 
-    /// Whether something can be done in a sandbox.
+    /// Fails unless the sandbox is running.
     async fn require_running(&self, id: Uuid) -> Result<(), RunnerError> {
         let is_running = |pod: &SeenPod| self.observed(id, pod).phase == Phase::Running;
         if self.sight.pods.get(id).as_ref().is_some_and(is_running) {
             return Ok(());
         }
-        // The bridge that acts may have seen its start before this one.
+        // The cache may lag behind the leader, which may already have seen the pod start.
         let pod = self.cluster.find::<Pod>(id).await?.map(SeenPod::from);
         let observed = self.observed(id, &pod.ok_or(RunnerError::NotFound)?);
         if observed.phase == Phase::Running {
@@ -356,7 +358,7 @@ impl Runner for Kubernetes {
     const NAME: &'static str = "kubernetes";
 
     async fn trouble(&self) -> Option<String> {
-        // That nothing is known yet is no trouble for people to hear of.
+        // Wait briefly, so that an empty cache at startup is not reported as a problem.
         let known = async { tokio::join!(self.ground.first_look(), self.sight.first_word()) };
         let _ = timeout(FIRST_LOOK, known).await;
         let trouble = self.ground.found().trouble;
@@ -373,7 +375,7 @@ impl Runner for Kubernetes {
     async fn observe(&self) -> Result<Vec<Observed>, RunnerError> {
         let found = self.ground.found();
         if !found.is_ours {
-            // Those of others would be taken for orphans.
+            // Another database's sandboxes would be treated as orphans.
             return Err(RunnerError::Later(found.trouble.unwrap_or_default()));
         }
         let all = self.sight.all(self.cluster.namespace())?;
@@ -383,7 +385,7 @@ impl Runner for Kubernetes {
     }
 
     async fn look(&self, id: Uuid) -> Result<Option<Observed>, RunnerError> {
-        // Nobody looks for one that is still to be made.
+        // This is never called for a sandbox that is still waiting to be created.
         self.looks.leave(id);
         if let Some(pod) = self.cluster.find::<Pod>(id).await? {
             return Ok(Some(self.observed(id, &SeenPod::from(pod))));
@@ -396,12 +398,12 @@ impl Runner for Kubernetes {
         let id = desired.id;
         let pod = match desired.status {
             Status::Suspended => return self.suspend(desired).await,
-            // One that is there is not made a second time.
+            // The cache suffices here, because creating an existing pod again has no effect.
             Status::Requested | Status::Provisioning => self.sight.pods.get(id),
             _ => self.pod(id).await?,
         };
         let is_running = desired.status == Status::Running;
-        // One that has not begun is not the one that ran.
+        // A gated pod is a replacement, not the pod that ran.
         let pod = pod.filter(|it| !(is_running && it.waits_to_begin()));
         match pod {
             Some(pod) if pod.ending.is_some() || pod.has_ended() => {
@@ -409,7 +411,7 @@ impl Runner for Kubernetes {
             }
             Some(pod) if pod.waits_to_begin() => self.begin(&pod, desired).await,
             Some(pod) => self.follow(&pod, desired).await,
-            // Never made again behind people's back, without what ran in it.
+            // Never silently recreate a sandbox whose processes were lost.
             None if is_running => Ok(Observed::new(id, Phase::Missing)),
             None => match self.sight.keepers.get(id) {
                 Some(keeper) => self.await_pod(&keeper, desired).await,

@@ -39,7 +39,7 @@ impl Warnings {
         }
     }
 
-    /// Runs for ever.
+    /// Polls the warning events forever.
     pub async fn follow(&self, pods: &Watched<SeenPod>, events: Api<Event>) {
         let wanted = ListParams::default().fields("type=Warning,involvedObject.kind=Pod");
         loop {

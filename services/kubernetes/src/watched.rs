@@ -1,7 +1,7 @@
-//! The sandboxes' objects of one kind, as the cluster has shown them last.
+//! A cache of the sandbox objects of one kind.
 //!
-//! All are listed once; then the cluster tells of each change. When that breaks off, all are listed
-//! again: the cluster may have forgotten where we were, or be a backup that never was there.
+//! The objects are listed once and then watched. If the watch fails they are listed again, because
+//! the resource version may have expired or the cluster may have been restored from a backup.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -21,30 +21,30 @@ use crate::refusal::in_words;
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
 const LONGEST_PAUSE: Duration = Duration::from_secs(5);
 
-/// For a page of the list to arrive.
+/// The timeout for each page of the list.
 const ANSWER: Duration = Duration::from_secs(30);
 
-/// After so long without a change the objects are listed again: a request may hang unanswered.
+/// The objects are listed again after this long without a change, in case the watch has hung.
 const QUIET: Duration = Duration::from_secs(120);
 
-/// The cluster ends each watch after so many seconds.
+/// The server-side timeout of each watch, in seconds.
 const WATCH: u32 = 60;
 
-/// The cluster has forgotten the version that was asked for.
+/// The status for an expired resource version.
 const GONE: u16 = 410;
 
-/// The cluster has no such kind, or the bridge has nothing to do with it.
+/// The statuses for a kind that the bridge may not access or that the cluster does not have.
 const NOT_SERVED: [u16; 2] = [403, 404];
 
-/// Whether it is known what there is now.
+/// The state of the watch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Hearing {
-    /// The cluster has not answered yet.
+    /// The cluster has not responded yet.
     NotYet,
     Good,
-    /// There is no such kind here.
+    /// The cluster does not serve this kind.
     NotServed,
-    /// Nothing is heard, for this reason.
+    /// The watch failed, for this reason.
     Lost(String),
 }
 
@@ -52,9 +52,9 @@ enum Hearing {
 pub struct Watched<T> {
     seen: Mutex<HashMap<Uuid, T>>,
     hearing: watch::Sender<Hearing>,
-    /// Hears of each change.
+    /// Notified on each change.
     news: Arc<Notify>,
-    /// There are clusters without this kind.
+    /// Whether a cluster may lack this kind.
     is_optional: bool,
 }
 
@@ -68,7 +68,7 @@ impl<T: Clone> Watched<T> {
         }
     }
 
-    /// Those of a kind that a cluster may not have.
+    /// Creates a cache for a kind that a cluster may lack.
     pub fn of_some_clusters(news: Arc<Notify>) -> Self {
         Self {
             is_optional: true,
@@ -81,18 +81,18 @@ impl<T: Clone> Watched<T> {
         *self.hearing.borrow() != Hearing::NotServed
     }
 
-    /// What there is of one sandbox.
+    /// Returns a sandbox's cached object.
     pub fn get(&self, id: Uuid) -> Option<T> {
         self.seen().get(&id).cloned()
     }
 
-    /// What there is, for as long as nobody else has to look.
+    /// Locks the cache. Other users block until the guard is dropped.
     pub fn seen(&self) -> MutexGuard<'_, HashMap<Uuid, T>> {
-        // A panic elsewhere leaves nothing half done here.
+        // Poisoning is harmless, because no update can be left incomplete.
         self.seen.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Why it is not known what there is now; none when it is.
+    /// The reason why the cache is not current, or `None` if it is.
     pub fn silence(&self) -> Option<String> {
         match &*self.hearing.borrow() {
             Hearing::NotYet => Some("the cluster has not responded yet".to_owned()),
@@ -101,14 +101,14 @@ impl<T: Clone> Watched<T> {
         }
     }
 
-    /// Waits for the first answer, or the first failure.
+    /// Waits for the first response or failure.
     pub async fn first_word(&self) {
         let mut hearing = self.hearing.subscribe();
-        // Its sender is here.
+        // Cannot fail, because `self` owns the sender.
         let _ = hearing.wait_for(|it| *it != Hearing::NotYet).await;
     }
 
-    /// Looks for ever.
+    /// Watches the objects forever, reconnecting with a backoff.
     pub async fn follow<K: Kind>(&self, objects: Api<K>)
     where
         T: From<K>,
@@ -184,8 +184,8 @@ impl<T: Clone> Watched<T> {
     }
 }
 
-/// An object and the sandbox that it belongs to. What has another name is none of ours, whatever
-/// labels somebody gave it; nor is one whose name writes an id in another way.
+/// Pairs an object with its sandbox ID. Ignores an object whose name is not a canonical UUID,
+/// whatever its labels.
 fn part<K: Kind, T: From<K>>(object: K) -> Option<(Uuid, T)> {
     let name = object.meta().name.as_ref()?;
     let id: Uuid = name.parse().ok()?;

@@ -7,7 +7,7 @@ use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 use uuid::Uuid;
 
-/// What everybody is notified of.
+/// An alert that is broadcast to the configured destinations.
 #[derive(Debug, Clone)]
 pub enum Alert {
     Budget(BudgetAlert),
@@ -22,11 +22,11 @@ pub enum Alert {
     Runner(SilentRunner),
     Unpriced(UnpricedUsage),
     Provider(FailingProvider),
-    /// Any other kind that brings its own sentence, in the member `message`.
+    /// Any other kind, described by the text in its `message` field.
     Message(String),
 }
 
-/// By its kind. Not by serde's own means: what they keep of amounts in between is not exact.
+/// Dispatches on `kind`. serde's tagged enums would buffer amounts with a loss of precision.
 impl<'de> Deserialize<'de> for Alert {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let payload = Value::deserialize(deserializer)?;
@@ -57,22 +57,22 @@ impl<'de> Deserialize<'de> for Alert {
     }
 }
 
-/// Approvals wait for long (sql/idempotent/approvals/approval_alerts.sql).
+/// Approvals have been pending for a long time (sql/idempotent/approvals/approval_alerts.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct Reminder {
-    /// How many wait; at most 1000.
+    /// The number of pending approvals, up to 1000.
     pub waiting: u32,
-    /// Of the oldest.
+    /// When the oldest one was requested.
     #[serde(with = "time::serde::rfc3339")]
     pub oldest_at: OffsetDateTime,
     pub subject: String,
     pub title: Option<String>,
-    /// Strangers may have written the title. Older messages do not say.
+    /// Whether the title is untrusted input. Older messages omit this field.
     #[serde(default)]
     pub is_from_outside: bool,
 }
 
-/// Agents have put a service off for long (sql/idempotent/money/money_deferrals.sql).
+/// Agents have deferred a service for a long time (sql/idempotent/money/money_deferrals.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct DeferralAlert {
     pub service: String,
@@ -81,20 +81,20 @@ pub struct DeferralAlert {
     #[serde(with = "time::serde::rfc3339")]
     pub until: OffsetDateTime,
     pub reason: Option<String>,
-    /// Who did so last: `agent:<id>`.
+    /// The last actor to defer it, such as `agent:<id>`.
     pub actor: String,
 }
 
-/// Tasks wait that no living agent can take (sql/idempotent/tasks/lanes.sql).
+/// Tasks are queued that no online agent can claim (sql/idempotent/tasks/lanes.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct Starvation {
-    /// What they require.
+    /// The capabilities that they require.
     pub capabilities: Vec<String>,
     #[serde(with = "time::serde::rfc3339")]
     pub since: OffsetDateTime,
 }
 
-/// A model call used something that has no price (sql/idempotent/gateway/model_call_finish.sql).
+/// A model call used a unit that has no price (sql/idempotent/gateway/model_call_finish.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct UnpricedUsage {
     pub service: String,
@@ -117,7 +117,7 @@ pub struct FailedRun {
     pub reason: Option<String>,
 }
 
-/// A schedule starts nothing more by itself (sql/idempotent/workflows/schedules.sql).
+/// A schedule was paused automatically (sql/idempotent/workflows/schedules.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct PausedSchedule {
     pub schedule: String,
@@ -129,22 +129,22 @@ pub struct PausedSchedule {
 #[derive(Debug, Clone, Deserialize)]
 pub struct Outliers {
     pub task_kind: String,
-    /// How many are new.
+    /// The number of new outliers.
     pub tasks: u32,
-    /// The dearest of them.
+    /// The most expensive of them.
     pub task_id: Uuid,
     pub title: Option<String>,
-    /// Strangers may have written the title. Older messages do not say.
+    /// Whether the title is untrusted input. Older messages omit this field.
     #[serde(default)]
     pub is_from_outside: bool,
     #[serde(with = "rust_decimal::serde::arbitrary_precision")]
     pub cost_usd: Decimal,
-    /// What a task of this kind costs.
+    /// The usual cost of a task of this kind.
     #[serde(with = "rust_decimal::serde::arbitrary_precision")]
     pub usual_usd: Decimal,
 }
 
-/// A sandbox does not run any more, and nobody wanted that (sql/idempotent/sandboxes/sandbox_money.sql).
+/// A sandbox stopped unexpectedly (sql/idempotent/sandboxes/sandbox_money.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct SandboxAlert {
     pub kind: SandboxKind,
@@ -154,17 +154,17 @@ pub struct SandboxAlert {
     pub reason: Option<String>,
 }
 
-/// What became of it.
+/// What happened to the sandbox.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 pub enum SandboxKind {
-    /// For want of money.
+    /// Suspended because it is over budget.
     #[serde(rename = "sandbox_suspended")]
     Suspended,
     #[serde(rename = "sandbox_lost")]
     Lost,
 }
 
-/// Nothing is heard of who makes sandboxes (sql/idempotent/sandboxes/sandbox_upkeep.sql).
+/// A sandbox runner has stopped reporting (sql/idempotent/sandboxes/sandbox_upkeep.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct SilentRunner {
     pub runner: String,
@@ -172,21 +172,21 @@ pub struct SilentRunner {
     pub since: OffsetDateTime,
 }
 
-/// Something was stopped, paused or resumed (sql/idempotent/tasks/stops.sql).
+/// Work was stopped, paused or resumed (sql/idempotent/tasks/stops.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct StopAlert {
     pub kind: StopKind,
     pub scope: StopScope,
-    /// None: everything.
+    /// `None` if all work is affected.
     pub scope_id: Option<Uuid>,
-    /// Of the agent, service or task.
+    /// The name of the agent, service, task or project.
     pub name: Option<String>,
     pub reason: Option<String>,
     /// `user:<id>`, `service:<id>` or `role:<name>`.
     pub actor: String,
 }
 
-/// Whether it ends or goes on.
+/// Whether work was stopped or resumed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum StopKind {
@@ -194,7 +194,7 @@ pub enum StopKind {
     Resumed,
 }
 
-/// What it is about.
+/// The kind of object that a stop applies to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum StopScope {
@@ -206,7 +206,7 @@ pub enum StopScope {
 }
 
 impl StopScope {
-    /// The scope in words.
+    /// The scope's display name.
     pub fn name(self) -> &'static str {
         match self {
             Self::All => "everything",
@@ -228,9 +228,9 @@ pub struct BudgetAlert {
     pub service: Option<String>,
     /// The name of the project, key or user.
     pub name: Option<String>,
-    /// The highest threshold that was reached and not reported yet, if there was one.
+    /// The highest threshold that was reached and not yet reported, if any.
     pub threshold_percent: Option<i32>,
-    /// Spent in the window.
+    /// The amount spent in the window.
     #[serde(with = "rust_decimal::serde::arbitrary_precision")]
     pub spent_usd: Decimal,
     /// The window's limit.
@@ -238,16 +238,16 @@ pub struct BudgetAlert {
     pub budget_usd: Decimal,
     #[serde(with = "time::serde::rfc3339")]
     pub window_start: OffsetDateTime,
-    /// None: the window does not end.
+    /// `None` if the budget never resets.
     #[serde(deserialize_with = "time_or_infinity")]
     pub window_end: Option<OffsetDateTime>,
-    /// The name of the service that is charged instead, if there is one.
+    /// The name of the fallback service, if there is one.
     pub substitute: Option<String>,
-    /// The name of the agent whose cost took a service this far, if that is known.
+    /// The name of the agent whose charge brought the service to this level, if known.
     pub agent: Option<String>,
 }
 
-/// What happened.
+/// The kind of budget alert.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Kind {
@@ -257,7 +257,7 @@ pub enum Kind {
     ServiceSuspended,
 }
 
-/// Whose budget it is.
+/// The kind of object that a budget belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Scope {
@@ -273,7 +273,7 @@ pub enum Scope {
 }
 
 impl Scope {
-    /// The scope in words.
+    /// The scope's display name.
     pub fn name(self) -> &'static str {
         match self {
             Self::Service => "service",
@@ -289,7 +289,7 @@ impl Scope {
     }
 }
 
-/// Postgres writes the end of a window that has none as `infinity`.
+/// Parses a window's end. Postgres writes `infinity` for a window that never ends.
 fn time_or_infinity<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<Option<OffsetDateTime>, D::Error> {

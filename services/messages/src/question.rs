@@ -1,4 +1,4 @@
-//! An approval as people are asked about it, and as they see what became of it.
+//! Formats an approval request and its outcome as a message.
 
 use devart_core::status::ApprovalStatus as Status;
 use rust_decimal::Decimal;
@@ -9,20 +9,20 @@ use uuid::Uuid;
 use crate::text::Text;
 use crate::wording::{minute, usd};
 
-/// What is shown of a description, a payload or a reason, in characters. The database knows it, and
-/// says whether that is all (`is_whole`).
+/// The maximum length of a description, payload or reason, in characters. The database uses the
+/// same limit to compute `is_whole`.
 const LONGEST_EXCERPT: usize = 400;
 
-/// Of an action that is still to be decided: all that the database gives.
+/// The limit for the action of an open approval. The database sends no more than this.
 const LONGEST_ACTION: usize = 1000;
 
-/// Of notes, summaries and capabilities, and of all once it is decided.
+/// The limit for notes, summaries and capabilities, and for all fields of a decided approval.
 const SHORT_EXCERPT: usize = 200;
 
-/// What the database says of an approval (sql/idempotent/approvals/approval_summaries.sql).
+/// The database's summary of an approval (sql/idempotent/approvals/approval_summaries.sql).
 #[derive(Debug, Clone, Deserialize)]
 pub struct Question {
-    /// What the buttons say.
+    /// The ID that the message's buttons carry.
     pub question_id: Uuid,
     pub subject: String,
     pub subject_id: Uuid,
@@ -30,9 +30,9 @@ pub struct Question {
     /// Whether it still takes votes.
     pub is_open: bool,
     pub quorum: u32,
-    /// For yes.
+    /// The number of approving votes.
     pub votes: u32,
-    /// Who decided.
+    /// The users who decided it.
     pub voters: Vec<Uuid>,
     /// Their email addresses, which are shown instead of ids if they are given.
     pub voter_names: Option<String>,
@@ -41,40 +41,40 @@ pub struct Question {
     #[serde(with = "time::serde::rfc3339::option")]
     pub expires_at: Option<OffsetDateTime>,
     pub title: Option<String>,
-    /// Whether strangers may have written it.
+    /// Whether it may contain untrusted input.
     #[serde(default)]
     pub is_from_outside: bool,
     pub description: Option<String>,
-    /// JSON, perhaps cut off.
+    /// JSON, possibly truncated.
     pub payload: Option<String>,
-    /// Why money is needed.
+    /// The reason for a budget request.
     pub reason: Option<String>,
-    /// What it costs, or what is missing.
+    /// The cost, or the budget shortfall.
     pub usd: Option<Decimal>,
     pub service: Option<String>,
-    /// What an agent must be able to do that may take the task.
+    /// The task's required capabilities.
     pub capabilities: Option<String>,
-    /// What an agent says of its action.
+    /// The agent's summary of its action.
     pub summary: Option<String>,
-    /// The exact action that it wants to carry out.
+    /// The exact action that the agent wants to perform.
     pub action: Option<String>,
-    /// Whether a message shows all that is asked, as it is.
+    /// Whether a message can show the whole request exactly.
     #[serde(default)]
     pub is_whole: bool,
-    /// How it was decided, beyond the status.
+    /// A more specific decision than the status, such as `revise`.
     pub decision: Option<String>,
-    /// What was said with that.
+    /// The approver's note on the decision.
     pub note: Option<String>,
-    /// Whether somebody approved their own request.
+    /// Whether the requester approved their own request.
     #[serde(default)]
     pub is_own_request: bool,
-    /// Whether approvals behind this one are not shown here.
+    /// Whether further pending approvals are not shown.
     #[serde(default)]
     pub has_more: bool,
 }
 
 impl Question {
-    /// What is asked, exactly, and how it stands.
+    /// Describes the request and its current status.
     pub fn describe(&self) -> Text {
         let text = self.what(self.headline());
         let text = match (&self.usd, &self.service) {

@@ -1,21 +1,20 @@
-//! Text with a little form, as Telegram's MarkdownV2 and as plain text.
+//! Text with basic formatting, rendered as Telegram's MarkdownV2 or as plain text.
 
 use std::fmt;
 
 use devart_kit::invisible::{is_invisible, is_joiner};
 
-/// What MarkdownV2 takes for markup unless a backslash is before it. The Bot API lists them under
-/// "MarkdownV2 style"; the backslash itself is one, since it would take the character behind it
-/// along.
+/// The characters that MarkdownV2 requires to be escaped. The Bot API lists them under "MarkdownV2
+/// style". The backslash is included, because it would escape the next character.
 const RESERVED: &str = r"_*[]()~`>#+-=|{}.!\";
 
-/// The same within code.
+/// The characters to escape within code.
 const RESERVED_IN_CODE: &str = r"`\";
 
 /// Names are cut to this many characters, so that a text is never too long for a message.
 const LONGEST_PIECE: usize = 200;
 
-/// A text of pieces.
+/// A sequence of formatted pieces.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Text(pub(crate) Vec<Piece>);
 
@@ -28,13 +27,13 @@ pub(crate) enum Piece {
 }
 
 impl Text {
-    /// Adds words as they are; they may break lines.
+    /// Appends text unchanged, including line breaks.
     pub fn plain(mut self, words: impl Into<String>) -> Self {
         self.0.push(Piece::Plain(words.into()));
         self
     }
 
-    /// Adds what somebody wrote, with its lines, up to so many characters.
+    /// Appends user-supplied text with its line breaks, truncated to `most` characters.
     pub fn excerpt(mut self, words: &str, most: usize) -> Self {
         self.0.push(Piece::Plain(lines(words, most)));
         self
@@ -46,19 +45,19 @@ impl Text {
         self
     }
 
-    /// Adds a name, on one line and not too long.
+    /// Appends a name in bold, on one line and truncated.
     pub fn bold(mut self, name: &str) -> Self {
         self.0.push(Piece::Bold(tame(name)));
         self
     }
 
-    /// Adds a figure or an id, on one line and not too long.
+    /// Appends a number or an ID as code, on one line and truncated.
     pub fn code(mut self, figure: &str) -> Self {
         self.0.push(Piece::Code(tame(figure)));
         self
     }
 
-    /// For `parse_mode` MarkdownV2.
+    /// Renders the text for `parse_mode` MarkdownV2.
     pub fn markdown(&self) -> String {
         self.0.iter().map(Piece::markdown).collect()
     }
@@ -68,7 +67,7 @@ impl Piece {
     fn markdown(&self) -> String {
         match self {
             Self::Plain(words) | Self::Quote(words) => escape(words, RESERVED),
-            // Two marks with nothing between them would mean something else.
+            // An empty pair of delimiters would be parsed as different markup.
             Self::Bold(words) | Self::Code(words) if words.is_empty() => String::new(),
             Self::Bold(words) => format!("*{}*", escape(words, RESERVED)),
             Self::Code(words) => format!("`{}`", escape(words, RESERVED_IN_CODE)),
@@ -114,13 +113,13 @@ fn tame(words: &str) -> String {
     one_line(words, LONGEST_PIECE)
 }
 
-/// On one line, without control characters, and cut where it is too long.
+/// Replaces line breaks and invisible characters with spaces, and truncates to `most` characters.
 pub fn one_line(words: &str, most: usize) -> String {
     cut(words.chars().map(visible), most)
 }
 
-/// A space for what nobody sees, or what turns the direction in which the rest is read: with it, a
-/// text would be shown as another one than it is. Scripts and emoji keep their joiners.
+/// Replaces an invisible or bidirectional control character, which could disguise a text, with a
+/// space. Joiners are kept, because some scripts and emoji need them.
 fn visible(character: char) -> char {
     match is_invisible(character) && !is_joiner(character) {
         true => ' ',

@@ -1,4 +1,4 @@
-//! An alert in words.
+//! The message text of each kind of alert.
 
 use rust_decimal::Decimal;
 use time::OffsetDateTime;
@@ -10,13 +10,13 @@ use crate::alert::{
 };
 use crate::text::Text;
 
-/// As long as a reason may be, in characters.
+/// The maximum length of a reason, in characters.
 const LONGEST_REASON: usize = 1000;
 
-/// As long as the kind of a task may be, in characters.
+/// The maximum length of a task kind, in characters.
 const LONGEST_KIND: usize = 200;
 
-/// What people are told.
+/// Formats an alert.
 pub fn of(alert: &Alert) -> Text {
     match alert {
         Alert::Budget(alert) => of_budget(alert),
@@ -48,7 +48,7 @@ pub fn of(alert: &Alert) -> Text {
     }
 }
 
-/// Which service nobody uses, since and until when, by whom and why.
+/// Formats a deferral: the service, period, actor and reason.
 fn of_deferral(alert: &DeferralAlert) -> Text {
     let (since, until) = (minute(alert.since), minute(alert.until));
     let text = Text::default()
@@ -64,7 +64,7 @@ fn of_deferral(alert: &DeferralAlert) -> Text {
     }
 }
 
-/// A task's title, and whether strangers may have written it.
+/// Appends a task's title, with a warning if it is untrusted input.
 fn titled(text: Text, title: &str, is_from_outside: bool) -> Text {
     let text = text.bold(title);
     match is_from_outside {
@@ -73,7 +73,7 @@ fn titled(text: Text, title: &str, is_from_outside: bool) -> Text {
     }
 }
 
-/// How many approvals wait, and for how long the oldest.
+/// Formats the number of pending approvals and the oldest one.
 fn of_reminder(reminder: &Reminder) -> Text {
     let count = match reminder.waiting {
         1 => "1 approval pending".to_owned(),
@@ -89,7 +89,7 @@ fn of_reminder(reminder: &Reminder) -> Text {
     }
 }
 
-/// Which agents are missed.
+/// Formats the capabilities that no online agent has.
 fn of_starvation(starvation: &Starvation) -> Text {
     let since = minute(starvation.since);
     let text = Text::default().plain(format!("🏜️ Tasks have been queued since {since} UTC"));
@@ -101,7 +101,6 @@ fn of_starvation(starvation: &Starvation) -> Text {
     }
 }
 
-/// Which run, why, and how it goes on.
 fn of_failed_run(run: &FailedRun) -> Text {
     let text = Text::default()
         .plain("❌ A run of ")
@@ -116,7 +115,6 @@ fn of_failed_run(run: &FailedRun) -> Text {
         .plain(" can be retried; completed tasks are kept")
 }
 
-/// Which schedule, and why.
 fn of_paused_schedule(schedule: &PausedSchedule) -> Text {
     Text::default()
         .plain("⏸️ The schedule ")
@@ -127,7 +125,7 @@ fn of_paused_schedule(schedule: &PausedSchedule) -> Text {
         .excerpt(&schedule.reason, LONGEST_REASON)
 }
 
-/// Which task stands out, by how much, and how many others.
+/// Formats the most expensive outlier and the number of others.
 fn of_outliers(outliers: &Outliers) -> Text {
     let text = Text::default().plain("💸 ");
     let text = match &outliers.title {
@@ -147,7 +145,6 @@ fn of_outliers(outliers: &Outliers) -> Text {
     }
 }
 
-/// Whose sandbox does not run any more, and why.
 fn of_sandbox(alert: &SandboxAlert) -> Text {
     let (sign, what) = match alert.kind {
         SandboxKind::Suspended => ("⏸️ ", " is suspended; its files stay"),
@@ -165,7 +162,6 @@ fn of_sandbox(alert: &SandboxAlert) -> Text {
     text.plain("\nit is ").code(&alert.sandbox_id.to_string())
 }
 
-/// Which runner, and since when.
 fn of_silent_runner(silent: &SilentRunner) -> Text {
     Text::default()
         .plain("❌ The sandbox runner (")
@@ -185,7 +181,7 @@ fn actor(stored: &str) -> String {
     }
 }
 
-/// What was stopped, by whom, why, and what follows.
+/// Formats a stop or resume: its target, actor, reason and effect.
 fn of_stop(alert: &StopAlert) -> Text {
     let text = stop_headline(alert)
         .plain("\nby ")
@@ -228,7 +224,7 @@ fn stop_headline(alert: &StopAlert) -> Text {
     text.plain(what)
 }
 
-/// What happened, the figures, the window, and what follows.
+/// Formats a budget alert: the event, amounts, window and effect.
 fn of_budget(alert: &BudgetAlert) -> Text {
     let text = figures(headline(alert), alert);
     let text = text.plain(format!("\n{}", window(alert)));
@@ -305,7 +301,7 @@ fn consequence(text: Text, substitute: Option<&str>) -> Text {
     }
 }
 
-/// At least cents, and as much more as there is.
+/// Formats an amount with at least two decimals, and more if it has them.
 pub fn usd(amount: Decimal) -> String {
     let mut amount = amount.normalize();
     if amount.scale() < 2 {

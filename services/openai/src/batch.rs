@@ -1,16 +1,16 @@
-//! A batch of texts, and what became of it.
+//! A batch of texts to embed, and its outcome.
 
 use std::time::Duration;
 
 use serde::Deserialize;
 use uuid::Uuid;
 
-/// Texts that the database wants vectors of.
+/// The result of claiming texts to embed.
 #[derive(Debug, Deserialize)]
 #[serde(untagged)]
 pub enum Claimed {
     Batch(Batch),
-    /// There is work, and no money for it.
+    /// Texts are waiting, but the service is over budget.
     Refused {
         refused: String,
     },
@@ -20,39 +20,39 @@ pub enum Claimed {
 pub struct Batch {
     pub model: String,
     pub inputs: Vec<Input>,
-    /// The money that is held for it; none where it costs nothing.
+    /// The budget hold for the batch. `None` if the model is free.
     pub hold_id: Option<Uuid>,
-    /// The same when these texts went out together before, and nobody knows what became of that.
+    /// Reused when the same texts were sent together before with an unknown result.
     pub idempotency_key: Option<String>,
 }
 
-/// A text, known by its digest.
+/// A text, identified by its digest.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct Input {
     pub digest: String,
     pub text: String,
 }
 
-/// What became of a batch. What is in none of the lists comes again when its lease ends.
+/// The outcome of a batch. Texts in none of the lists are retried when their lease expires.
 #[derive(Debug, Default, PartialEq)]
 pub struct Outcome {
     /// Digests and vectors.
     pub embedded: Vec<(String, Vec<f32>)>,
-    /// Digests, and why they can never be embedded.
+    /// The digests of texts that can never be embedded, with the reasons.
     pub refused: Vec<(String, String)>,
-    /// What was not done, and why.
+    /// The deferred texts, if any.
     pub put_off: Option<PutOff>,
-    /// What is to be paid; none when nobody knows.
+    /// The tokens to charge for.
     pub tokens: Tokens,
-    /// The provider had done it before, and has only said so again.
+    /// Whether the provider replayed a stored idempotent response.
     pub is_replay: bool,
 }
 
-/// What a provider has counted.
+/// The provider's token count.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Tokens {
     Counted(u64),
-    /// A call went out, and its answer was lost.
+    /// The request was sent, but its response was lost.
     Unknown,
 }
 
@@ -63,7 +63,7 @@ impl Default for Tokens {
 }
 
 impl Tokens {
-    /// As the database takes it.
+    /// The count for the database, or `None` if it is unknown.
     pub fn known(self) -> Option<i64> {
         match self {
             Self::Counted(tokens) => Some(i64::try_from(tokens).unwrap_or(i64::MAX)),
@@ -72,22 +72,22 @@ impl Tokens {
     }
 }
 
-/// Work that was not done.
+/// Texts that are deferred for a retry.
 #[derive(Debug, PartialEq, Eq)]
 pub struct PutOff {
     pub digests: Vec<String>,
     pub reason: String,
-    /// For how long to leave the provider alone. None: one of the texts is to blame, so they come
-    /// again at once, with fewer others.
+    /// How long to wait before calling the provider again. `None` if one of the texts caused the
+    /// error, in which case they are retried immediately in smaller batches.
     pub pause: Option<Duration>,
-    /// The provider said so.
+    /// Whether the provider asked for the pause.
     pub is_busy: bool,
-    /// Nobody knows whether the work was done, so the call is repeated as it was.
+    /// Whether the result is unknown, so that the same request must be repeated.
     pub is_open: bool,
 }
 
 impl Outcome {
-    /// None of these can be embedded.
+    /// The outcome when none of the texts can be embedded.
     pub fn refused(inputs: Vec<Input>, reason: &str) -> Self {
         let refused = inputs.into_iter();
         Self {

@@ -11,16 +11,16 @@ use secrecy::{ExposeSecret, SecretString};
 
 use crate::local;
 
-/// The model of last resort, which needs no files.
+/// The fallback model, which needs no files.
 pub(crate) const HASHING: &str = "feature-hashing";
 
-/// OpenAI itself.
+/// OpenAI's API.
 const OFFICIAL: &str = "https://api.openai.com/v1";
 
 const MODEL: &str = "text-embedding-ada-002";
 const SERVICE: &str = "embeddings";
 
-/// What a million tokens of its models cost, in US dollars.
+/// The known prices, in US dollars per million tokens.
 const PRICES: [(&str, &str); 5] = [
     // These run in this process, even if there is a provider.
     (local::NAME, "0"),
@@ -76,7 +76,7 @@ pub struct Config {
     pub sidecar: SidecarArgs,
 }
 
-/// Who embeds outside of this process.
+/// The settings of an external embedding provider.
 pub struct Outside {
     pub url: String,
     pub key: Option<SecretString>,
@@ -84,15 +84,15 @@ pub struct Outside {
     pub model: String,
     /// The vector length to request from that model.
     pub dimensions: Option<usize>,
-    /// As a decimal number.
+    /// A decimal number.
     pub usd_per_million_tokens: String,
 }
 
 impl Config {
-    /// What the settings say about a provider; none without a key and an address.
+    /// Returns the provider's settings, or `None` if neither a key nor a URL is set.
     ///
     /// # Errors
-    /// When the key is none, or nobody knows what the model costs.
+    /// When the key or another setting is invalid, or the model's price is unknown.
     pub fn outside(&self) -> anyhow::Result<Option<Outside>> {
         let key = given(&self.openai_api_key);
         let url = self.openai_base_url.trim().trim_end_matches('/');
@@ -134,7 +134,7 @@ impl Config {
         })
     }
 
-    /// The name of the service that pays.
+    /// The name of the service to charge.
     pub fn service(&self) -> &str {
         let name = self.openai_service.trim();
         if name.is_empty() { SERVICE } else { name }
@@ -164,7 +164,7 @@ impl Config {
     }
 }
 
-/// An empty variable, as `.env` files have them, means none.
+/// Treats an empty variable, common in `.env` files, as unset.
 fn given(secret: &Option<SecretString>) -> Option<SecretString> {
     let text = secret.as_ref()?.expose_secret().trim();
     (!text.is_empty()).then(|| text.into())

@@ -1,4 +1,4 @@
-//! Who makes vectors: a provider, the model in this process, or a hash of the words.
+//! Computes embeddings with a provider, the in-process model or feature hashing.
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -15,10 +15,10 @@ use crate::store::Offer;
 /// The model of the mock provider. Like those of feature hashing, its vectors are placeholders.
 const MOCK: &str = "stand-in";
 
-/// Texts that are sent at once.
+/// The batch size for a provider.
 const MOST_OUTSIDE: u16 = 256;
 
-/// Texts that this process embeds between two words to the database.
+/// The batch size for in-process models.
 const MOST_LOCAL: u16 = 16;
 
 pub struct Embedder {
@@ -27,7 +27,7 @@ pub struct Embedder {
     offer: Offer,
 }
 
-/// The model in this process, read at its first use.
+/// The in-process model, loaded on first use.
 struct Local {
     files: Option<local::Files>,
     model: OnceLock<Option<Arc<Model>>>,
@@ -48,7 +48,7 @@ impl Local {
 
 impl Embedder {
     /// # Errors
-    /// When a setting is unusable.
+    /// When a setting is invalid.
     pub fn new(config: &Config) -> anyhow::Result<Self> {
         let outside = config.outside()?;
         let files = config.openai_model_dir.as_deref().map(local::Files::within);
@@ -64,7 +64,7 @@ impl Embedder {
             local::NAME
         );
         let (model, models) = match &outside {
-            // Also those that it had before.
+            // A provider can serve any model, including those used earlier.
             Some(outside) => (outside.model.clone(), None),
             None if local.model().is_some() => {
                 let model = named.filter(|it| *it == HASHING).unwrap_or(local::NAME);
@@ -95,12 +95,12 @@ impl Embedder {
         })
     }
 
-    /// What the database learns about it.
+    /// The models and price to register in the database.
     pub fn offer(&self) -> Offer {
         self.offer.clone()
     }
 
-    /// How many texts to take at once.
+    /// The number of texts to claim at once.
     pub fn batch_size(&self) -> u16 {
         match self.provider {
             Some(_) => MOST_OUTSIDE,
@@ -108,7 +108,7 @@ impl Embedder {
         }
     }
 
-    /// Embeds texts, those of this batch, by its model.
+    /// Embeds a batch's texts with the batch's model.
     pub async fn embed(&self, batch: &Batch, inputs: Vec<Input>) -> Outcome {
         if batch.model == HASHING {
             return locally(inputs, feature_hashing::embed).await;
@@ -126,7 +126,7 @@ impl Embedder {
     }
 }
 
-/// On a thread of its own, so that whoever waits for the network does not wait for this.
+/// Embeds on a blocking thread, so that network I/O is not stalled.
 async fn locally(inputs: Vec<Input>, embed: impl Fn(&str) -> Vec<f32> + Send + 'static) -> Outcome {
     let digests = inputs.iter().map(|input| input.digest.clone()).collect();
     let work = move || {
@@ -139,8 +139,8 @@ async fn locally(inputs: Vec<Input>, embed: impl Fn(&str) -> Vec<f32> + Send + '
             ..Outcome::default()
         }
     };
-    // A panic is a bug, and comes to light here. Given back, the text that causes it comes with fewer
-    // others each time.
+    // A panic is a bug. The texts are requeued and retried in smaller batches, which isolates the
+    // one that causes it.
     spawn_blocking(work).await.unwrap_or_else(|error| {
         tracing::error!("embedding failed: {error}");
         Outcome {
@@ -156,7 +156,7 @@ async fn locally(inputs: Vec<Input>, embed: impl Fn(&str) -> Vec<f32> + Send + '
     })
 }
 
-/// With zeros up to what the database holds, which changes no similarity.
+/// Pads a vector with zeros to the stored length, which does not affect similarity.
 pub fn padded(mut vector: Vec<f32>) -> Vec<f32> {
     vector.resize(DIMENSIONS, 0.0);
     vector

@@ -1,5 +1,5 @@
-//! From the outbox to the embedder. A message only says that there is work: what, the database tells
-//! when a batch is claimed.
+//! The outbox handler for embeddings. A message only signals that there is work, and the handler
+//! then claims the texts from the database.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -13,31 +13,31 @@ use crate::batch::{Batch, Claimed};
 use crate::embedder::Embedder;
 use crate::store::Store;
 
-/// Batches of passages under way at once. With the model in this process more would only take turns
-/// at its processors.
+/// The number of concurrent batches, for passages and for queries. With the in-process model, more
+/// would only compete for CPUs.
 const BATCHES_AT_ONCE: usize = 2;
 
-/// What waits comes again so long after a pause at the latest (return_embeddings), and is
-/// announced again. Else it was deleted, or done by another bridge.
+/// Deferred texts are announced again at most this long after their pause (return_embeddings). If
+/// not, they were deleted or embedded by another bridge, and the error is stale.
 const LONGEST_WAIT: Duration = Duration::from_secs(660);
 
-/// Embeds what the database wants embedded.
+/// Embeds the texts that are queued in the database.
 pub struct Embeddings {
     embedder: Arc<Embedder>,
     store: Store,
-    /// Whoever searches waits, so that never stands behind passages.
+    /// Queries have their own limit and never queue behind passages, because a user is waiting.
     queries: Semaphore,
     passages: Semaphore,
-    /// And until when it counts.
+    /// The last error, and when it expires.
     trouble: Mutex<Option<(String, Instant)>>,
     /// Cancelled when the process is asked to stop.
     shutdown: CancellationToken,
 }
 
-/// There is work.
+/// A signal that texts are waiting.
 #[derive(Debug, Deserialize)]
 pub struct Work {
-    /// What people search for, rather than passages.
+    /// True for search queries, false for passages.
     queries: bool,
 }
 
@@ -53,9 +53,8 @@ impl Embeddings {
         }
     }
 
-    /// Embeds batch by batch until there is nothing to do, or nothing can be done. A batch that is
-    /// begun when the process is asked to stop is the last one: what is in the middle of another at
-    /// its end is paid again.
+    /// Embeds batches until none is left or the rest must wait. Claims no new batch after shutdown
+    /// begins, because an interrupted batch would be paid for twice.
     async fn work(&self, queries: bool) -> Result<(), sqlx::Error> {
         let most = self.embedder.batch_size();
         while !self.shutdown.is_cancelled()
@@ -78,7 +77,7 @@ impl Embeddings {
         Ok(())
     }
 
-    /// False when the rest has to wait.
+    /// Embeds and stores one batch. Returns false if the remaining texts must wait.
     async fn embed(&self, mut batch: Batch) -> Result<bool, sqlx::Error> {
         let inputs = std::mem::take(&mut batch.inputs);
         let mut outcome = self.embedder.embed(&batch, inputs).await;
@@ -119,8 +118,8 @@ impl OutboxHandler for Embeddings {
         let _place = if queries {
             self.queries.acquire().await.ok()
         } else {
-            // Whoever is at it goes on until there is nothing left; and the database tells again of
-            // what they just missed.
+            // The running handlers continue until the queue is empty, and the database announces
+            // any texts that they just miss.
             match self.passages.try_acquire() {
                 Ok(place) => Some(place),
                 Err(_) => return Ok(()),

@@ -1,14 +1,11 @@
-//! The bridge that embeds knowledge: texts that the database wants vectors of go to OpenAI, or to
-//! whoever speaks like it, and are paid for; without either a small model in this process does it,
-//! and without its file a hash of the words.
+//! The embedding bridge for the knowledge base. It uses OpenAI or a compatible provider and charges
+//! the cost. Without a provider it runs a small model in this process, and without that model's
+//! files it uses feature hashing.
 //!
-//! ```text
-//! outbox ("there is work") ──► handler ──► store: claim a batch, with money held for it
-//!                                 │            ▲ vectors, what they cost, what was refused
-//!                                 └──► embedder (provider or local) ──┘
-//! ```
+//! An outbox message wakes `handler`, which claims a batch with a budget hold through `store` and
+//! passes it to `embedder`. It then stores the vectors, their cost and any rejected texts.
 //!
-//! Any number may run: a batch is taken by a lease, and comes back when its bridge dies.
+//! Any number of bridges may run. A batch is leased, and is requeued if its bridge dies.
 
 mod batch;
 pub mod config;
@@ -31,14 +28,14 @@ use embedder::Embedder;
 use handler::Embeddings;
 use store::{Offer, Store};
 
-/// How often the database is told what embeds, until it has heard it.
+/// The retry interval for registering the model in the database.
 const BETWEEN_ATTEMPTS: Duration = Duration::from_secs(1);
 
-/// The process, from its settings to its orderly end. Here and not in `main.rs`, where all that
-/// this library has compiled of other crates would be compiled again.
+/// Runs the process from configuration to graceful shutdown. This is not in `main.rs`, where the
+/// generic code of other crates would be compiled a second time.
 ///
 /// # Errors
-/// When a setting is unusable, the address of health and metrics is taken, or the database role may
+/// When a setting is invalid, the health and metrics address is in use, or the database role may
 /// not deliver the topic.
 #[tokio::main]
 pub async fn main() -> anyhow::Result<()> {
@@ -89,7 +86,7 @@ async fn select_model(store: &Store, offer: &Offer) -> anyhow::Result<()> {
                      OPENAI_EMBEDDING_MODEL={model}",
                     local::NAME
                 ),
-                // Another bridge's login, which the outbox worker reports.
+                // The login belongs to another bridge. The outbox worker reports that.
                 "42501" => return Ok(()),
                 code if code.starts_with("22") || code == "23514" => {
                     anyhow::bail!("the database refused the embedding settings: {reason}")

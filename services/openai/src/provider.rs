@@ -1,4 +1,4 @@
-//! OpenAI, or whoever speaks like it: `POST embeddings` with up to 256 texts.
+//! The client for OpenAI and compatible providers: `POST embeddings` with up to 256 texts.
 
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -20,21 +20,21 @@ use crate::embedder::padded;
 /// 256 vectors of 1536 numbers are 8 MB of text.
 const LARGEST_ANSWER: usize = 64 << 20;
 
-/// How long to leave a provider alone that does not say for how long.
+/// The retry delay when the provider specifies none.
 const PAUSE: Duration = Duration::from_secs(10);
 
-/// The same where people must do something: pay, or mend a setting.
+/// The retry delay for errors that need an operator, such as an unpaid bill or a wrong setting.
 const LONG_PAUSE: Duration = Duration::from_secs(300);
 
-/// Of a text for which something else came.
+/// The error for a text whose vector is unusable.
 const NO_VECTOR: &str = "the provider returned an invalid vector";
 
-/// The longest silence that a provider may ask for.
+/// The maximum delay that a provider may request.
 const LONGEST_PAUSE: Duration = Duration::from_secs(86_400);
 
 pub struct Provider {
     api: HttpClient,
-    /// An empty one for a server that asks for none.
+    /// Empty for a server that needs no key.
     key: SecretString,
     model: String,
     /// The vector length to request from that model.
@@ -44,21 +44,21 @@ pub struct Provider {
     unusable: OnceLock<(String, String)>,
 }
 
-/// What a call came to.
+/// The result of a request.
 #[derive(Debug, PartialEq)]
 enum Answer {
-    /// A vector for each text; none where the provider has made nothing that is one.
+    /// One entry per text, which is `None` if its vector is invalid.
     Vectors(Vec<Option<Vec<f32>>>, Tokens),
-    /// At least one of the texts will not be taken.
+    /// The provider rejects at least one of the texts.
     Refused(String),
     /// The vectors were billed, but are longer than the database holds.
     TooLong(String, Tokens),
-    /// It may work later.
+    /// A retry may succeed.
     Failed {
         reason: String,
         pause: Duration,
         is_busy: bool,
-        /// Nobody knows whether the work was done.
+        /// Whether the provider may have processed the request.
         is_open: bool,
         tokens: Tokens,
     },
@@ -74,7 +74,7 @@ struct Reply {
 #[derive(Deserialize)]
 struct Datum {
     index: usize,
-    /// Servers write null for what is no number. As `f32` one that is too large would fail all.
+    /// Servers write null for NaN. With `f32`, one oversized number would fail the whole batch.
     embedding: Vec<Option<f64>>,
 }
 
@@ -85,7 +85,7 @@ struct Usage {
 
 impl Provider {
     /// # Errors
-    /// When an address cannot be used, or this machine trusts no authority for HTTPS.
+    /// When a URL is invalid, or this machine has no CA certificates for HTTPS.
     pub fn new(outside: Outside) -> anyhow::Result<Self> {
         let options = HttpOptions {
             timeout: Duration::from_secs(60),
@@ -111,8 +111,8 @@ impl Provider {
             .then_some(DIMENSIONS))
     }
 
-    /// Embeds texts by one request. When it is refused, they come again with fewer others each time,
-    /// so that one bad text keeps none of the others (return_embeddings).
+    /// Embeds texts in one request. A rejected batch is retried in ever smaller batches, so that
+    /// one bad text does not block the others (return_embeddings).
     pub async fn embed(&self, batch: &Batch, inputs: Vec<Input>) -> Outcome {
         let (answer, is_replay) = match self.unusable.get() {
             Some((model, reason)) if *model == batch.model => {
@@ -173,7 +173,7 @@ impl Provider {
         }
     }
 
-    /// What comes of a request, and whether it is only said again.
+    /// Sends the request. Returns its result, and whether the response was an idempotent replay.
     async fn ask(&self, batch: &Batch, inputs: &[Input]) -> (Answer, bool) {
         let texts: Vec<&str> = inputs.iter().map(|input| input.text.as_str()).collect();
         let mut body = json!({"model": batch.model, "input": texts, "encoding_format": "float"});
@@ -205,7 +205,7 @@ fn digests(inputs: Vec<Input>) -> Vec<String> {
     inputs.into_iter().map(|input| input.digest).collect()
 }
 
-/// Texts that have a vector now, and those that never will.
+/// Separates the texts with a valid vector from those that failed permanently.
 fn told_apart(inputs: Vec<Input>, vectors: Vec<Option<Vec<f32>>>) -> Outcome {
     let mut outcome = Outcome::default();
     for (input, vector) in inputs.into_iter().zip(vectors) {
@@ -217,7 +217,7 @@ fn told_apart(inputs: Vec<Input>, vectors: Vec<Option<Vec<f32>>>) -> Outcome {
     outcome
 }
 
-/// Whether this was answered before under the same idempotency key, so that it costs nothing again.
+/// Whether the provider replayed its response for the idempotency key, which is not billed again.
 fn is_replay(headers: &HeaderMap) -> bool {
     let said = headers.get("idempotent-replayed");
     said.is_some_and(|it| it.as_bytes().eq_ignore_ascii_case(b"true"))
@@ -228,17 +228,17 @@ fn lost(error: &HttpError) -> Answer {
         reason: format!("the provider {error}"),
         pause: PAUSE,
         is_busy: false,
-        // An answer that is too long would come again.
+        // Repeating the same request would return the oversized response again.
         is_open: !matches!(error, HttpError::Unreachable(_) | HttpError::TooLarge(_)),
         tokens: match error {
             HttpError::Unreachable(_) => Tokens::Counted(0),
-            // It may have done the work, which costs.
+            // The provider may have processed and billed the request.
             _ => Tokens::Unknown,
         },
     }
 }
 
-/// What the provider, or something between it and us, means.
+/// Interprets a response from the provider or from a proxy.
 fn understand(answer: &HttpAnswer, inputs: &[Input], key: &SecretString) -> Answer {
     let status = answer.status;
     if status.is_success() {
@@ -253,14 +253,13 @@ fn understand(answer: &HttpAnswer, inputs: &[Input], key: &SecretString) -> Answ
         }
         None => format!("the provider returned {status}"),
     };
-    // Something between us and the provider waits no longer for it, which may do the work all the
-    // same. 524 is Cloudflare's.
+    // A proxy timed out, but the provider may still process the request. Cloudflare uses 524.
     let is_lost = matches!(status.as_u16(), 504 | 524);
     let failed = |pause, is_busy| Answer::Failed {
         reason: reason.clone(),
         pause,
         is_busy,
-        // Or an earlier one under the same key is still at work.
+        // 409 means that an earlier request with the same idempotency key is still running.
         is_open: is_lost || status == StatusCode::CONFLICT,
         tokens: match is_lost {
             true => Tokens::Unknown,
@@ -283,8 +282,8 @@ fn understand(answer: &HttpAnswer, inputs: &[Input], key: &SecretString) -> Answ
     }
 }
 
-/// Some servers repeat the key that they refuse, and what they say is shown and logged. Short ones
-/// are no secrets, but parts of words.
+/// Redacts the key, which some servers echo in errors that are shown and logged. A short key is
+/// left alone: it is not a real secret, and could match parts of words.
 fn without(key: &SecretString, message: &str) -> String {
     let key = key.expose_secret();
     if key.len() < 8 {
@@ -293,7 +292,7 @@ fn without(key: &SecretString, message: &str) -> String {
     message.replace(key, "(the key)")
 }
 
-/// In seconds, or as a date; of anything else nobody knows what it means.
+/// Parses `Retry-After` as seconds or a date. Other formats are ignored.
 fn retry_after(headers: &HeaderMap) -> Option<Duration> {
     let asked = headers.get(RETRY_AFTER)?.to_str().ok()?.trim();
     let pause = match asked.parse() {
@@ -337,14 +336,14 @@ fn vectors(body: &[u8], inputs: &[Input]) -> Answer {
         return Answer::TooLong(reason, tokens);
     }
     let vectors: Vec<_> = reply.data.into_iter().map(usable).collect();
-    // That is not for one of the texts.
+    // If every vector is invalid, the fault is the provider's and not the texts'.
     if vectors.len() > 1 && vectors.iter().all(Option::is_none) {
         return failed(NO_VECTOR.to_owned());
     }
     Answer::Vectors(vectors, tokens)
 }
 
-/// What can be compared with others.
+/// Returns the padded vector, unless it is zero or has invalid numbers.
 fn usable(datum: Datum) -> Option<Vec<f32>> {
     let numbers = datum.embedding.into_iter();
     let vector: Vec<f32> = numbers
@@ -354,8 +353,8 @@ fn usable(datum: Datum) -> Option<Vec<f32>> {
     length.is_normal().then(|| padded(vector))
 }
 
-/// As the provider says, or an estimate. No token is shorter than a byte, and a server adds few to a
-/// text: whoever says more would empty the budget.
+/// The provider's token count, or an estimate. The count is capped so that a wrong one cannot drain
+/// the budget: a token is at least one byte, and servers add only a few per text.
 fn counted(tokens: Option<u64>, inputs: &[Input]) -> u64 {
     let sum = |of_text: fn(u64) -> u64| -> u64 {
         let texts = inputs.iter().map(|input| input.text.len() as u64);

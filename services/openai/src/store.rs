@@ -1,5 +1,5 @@
-//! The database's side, one function per call (sql/idempotent/knowledge/embeddings.sql). It decides what
-//! is embedded when, and holds the money.
+//! The bridge's database calls, one method per SQL function
+//! (sql/idempotent/knowledge/embeddings.sql). The database schedules the work and holds the budget.
 
 use std::time::Duration;
 
@@ -11,31 +11,31 @@ use crate::batch::{Batch, Claimed, Outcome, PutOff};
 /// How long a batch may take before another bridge gets it.
 const LEASE: &str = "5 minutes";
 
-/// The same for what somebody searches for and waits for.
+/// The shorter lease for search queries, where a user is waiting.
 const LEASE_OF_QUERIES: &str = "15 seconds";
 
-/// How long to leave a database alone that does not take vectors.
+/// The retry interval when storing vectors fails.
 const BETWEEN_ATTEMPTS: Duration = Duration::from_secs(1);
 
-/// What passes by itself, as SQLSTATE: conflicts, time that ran out, and a server that only reads.
+/// Transient SQLSTATEs: conflicts, timeouts and a read-only server.
 const PASSING: [&str; 5] = ["40001", "40P01", "55P03", "57014", "25006"];
 
-/// The door to what the database wants embedded.
+/// Calls the embedding functions of the database.
 #[derive(Debug, Clone)]
 pub struct Store {
     pool: Pool,
 }
 
-/// What this bridge can do.
+/// The models that this bridge supports.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Offer {
     pub model: String,
-    /// All that it can do; none for any.
+    /// All supported models, or `None` for any.
     pub models: Option<Vec<String>>,
     pub free_models: Vec<String>,
     pub service: String,
     pub usd_per_million_tokens: Option<String>,
-    /// The models whose stored vectors it may replace; none for any.
+    /// The models whose stored vectors it may replace, or `None` for any.
     pub replaces: Option<Vec<String>>,
 }
 
@@ -46,7 +46,7 @@ impl Store {
         Self { pool }
     }
 
-    /// Says what embeds from now on.
+    /// Registers the offered model as the current one.
     pub async fn use_embedder(&self, offer: &Offer) -> Result<()> {
         sqlx::query("select devart_private.use_embedder($1, $2, $3, $4, $5::numeric / 1000000, $6)")
             .bind(&offer.model)
@@ -60,7 +60,7 @@ impl Store {
             .map(drop)
     }
 
-    /// Takes texts to embed, those of searches or those of passages; none when there are none.
+    /// Claims a batch of queries or passages. Returns `None` if none are waiting.
     pub async fn claim(&self, queries: bool, most: u16) -> Result<Option<Claimed>> {
         let claimed: Option<String> = sqlx::query_scalar(
             "select devart_private.claim_embeddings($1, $2, $3::interval)::text",
@@ -75,11 +75,11 @@ impl Store {
         claimed.map_err(|error| sqlx::Error::Decode(Box::new(error)))
     }
 
-    /// Stores the vectors of a batch, which it takes, and says what all of it cost.
+    /// Stores a batch's vectors, which it takes from `outcome`, and settles its cost.
     ///
-    /// Tries again for as long as the database is away: what is thrown away here would be paid again.
-    /// So it goes on when this future is dropped, as it is once the message that brought the work
-    /// belongs to another bridge.
+    /// Retries while the database is unavailable, because discarded vectors would be paid for
+    /// again. For the same reason it continues if this future is dropped, as happens when the
+    /// outbox message's lease passes to another bridge.
     pub async fn store(&self, batch: &Batch, outcome: &mut Outcome) -> Result<()> {
         let embedded = std::mem::take(&mut outcome.embedded);
         let (digests, vectors): (Vec<String>, Vec<Vec<f32>>) = embedded.into_iter().unzip();
@@ -96,7 +96,7 @@ impl Store {
         storing.await.map_err(panicked)?
     }
 
-    /// Says that a text can never be embedded.
+    /// Marks a text as permanently failed.
     pub async fn refuse(&self, model: &str, digest: &str, reason: &str) -> Result<()> {
         sqlx::query("select devart_private.return_embeddings($1, $2, $3, true)")
             .bind(model)
@@ -107,7 +107,7 @@ impl Store {
             .map(drop)
     }
 
-    /// Gives texts back for later.
+    /// Requeues texts for a later attempt.
     pub async fn put_off(&self, model: &str, put_off: &PutOff) -> Result<()> {
         sqlx::query("select devart_private.return_embeddings($1, $2, $3, false, $4, $5, $6)")
             .bind(model)
@@ -122,7 +122,7 @@ impl Store {
     }
 }
 
-/// What became of a batch, as the database takes it.
+/// The arguments of `store_embeddings`.
 struct Made {
     model: String,
     digests: Vec<Vec<u8>>,
@@ -144,7 +144,7 @@ impl Made {
         }
     }
 
-    /// Stored twice, they are paid once.
+    /// Idempotent: storing a batch twice charges it once.
     async fn store_once(&self, pool: &Pool) -> Result<()> {
         sqlx::query("select devart_private.store_embeddings($1, $2, $3, $4, $5, $6)")
             .bind(&self.model)
@@ -159,7 +159,7 @@ impl Made {
     }
 }
 
-/// Whether the database may take it later.
+/// Whether a retry may succeed.
 fn is_passing(error: &sqlx::Error) -> bool {
     let code = error.as_database_error().and_then(|error| error.code());
     let is_busy = |code: &str| code.starts_with("53") || PASSING.contains(&code);
@@ -168,7 +168,7 @@ fn is_passing(error: &sqlx::Error) -> bool {
         || code.is_some_and(|code| is_busy(&code))
 }
 
-/// Digests come from the database, so each is one.
+/// Decodes hex digests. They come from the database, so all are valid.
 fn bytes(digests: &[String]) -> Vec<Vec<u8>> {
     let digests = digests.iter();
     digests.filter_map(|it| hex::decode(it).ok()).collect()

@@ -11,12 +11,11 @@ use devart_kit::strong_secret::require_login;
 use lapin::uri::{AMQPUri, SASLMechanism};
 use secrecy::{ExposeSecret, SecretString};
 
-/// Seconds without a sign of life after which either side gives the connection up, unless the URL
-/// says otherwise.
+/// The AMQP heartbeat timeout, unless the URL sets one.
 const HEARTBEAT_SECONDS: u16 = 10;
 
-/// Rows leased with one call, and messages handled at the same time: a broker confirms hundreds as
-/// fast as one, so that larger steps save commits of the database (`make bench`, `bridge`).
+/// The default batch size and concurrency. A broker confirms hundreds of messages as fast as one,
+/// so larger batches save database commits (`make bench`, `bridge`).
 const STEP: &str = "500";
 
 /// Publishes task notifications to RabbitMQ.
@@ -43,7 +42,7 @@ pub struct Config {
 }
 
 impl Config {
-    /// From arguments and environment; ends the process with a message when they are wrong.
+    /// Parses the arguments and environment. Exits with a message if they are invalid.
     pub fn read() -> Self {
         let matches = Self::with_own_defaults().get_matches();
         Self::from_arg_matches(&matches).unwrap_or_else(|error| error.exit())
@@ -55,8 +54,8 @@ impl Config {
             .mut_arg("concurrency", |it| it.default_value(STEP))
     }
 
-    /// Leaves the client library's own log out unless it is asked for: it reports as errors what we
-    /// are told anyway, and that a queue is not there when we ask whether it is.
+    /// Disables lapin's log unless the filter names it. lapin logs errors that it also returns,
+    /// including the expected "not found" when checking for a queue.
     pub fn with_quiet_client(mut self) -> Self {
         let filter = &mut self.sidecar.telemetry.log_filter;
         if !filter.contains("lapin") {
@@ -69,11 +68,10 @@ impl Config {
         self
     }
 
-    /// Where the broker is.
+    /// Parses the broker's URL.
     ///
     /// # Errors
-    /// When RABBITMQ_URL is no AMQP URL, or anybody could log in with its password. The URL itself
-    /// is not repeated.
+    /// When RABBITMQ_URL is not an AMQP URL, or its password is weak. The error omits the URL.
     pub fn broker_address(&self) -> anyhow::Result<AMQPUri> {
         let url = self.rabbitmq_url.expose_secret();
         let mut address: AMQPUri = url
@@ -86,7 +84,7 @@ impl Config {
     }
 }
 
-/// Whom the client library logs in as, which takes `guest` for what a URL leaves out.
+/// The credentials that lapin will use. It defaults the user and password to `guest`.
 fn login(address: &AMQPUri) -> Login {
     let userinfo = address.authority.userinfo.clone();
     let without_password = [

@@ -25,12 +25,12 @@ const FIRST_BACKOFF: Duration = Duration::from_millis(100);
 const LONGEST_BACKOFF: Duration = Duration::from_secs(5);
 /// Not every way in which a connection ends is reported as an event.
 const STATUS_INTERVAL: Duration = Duration::from_secs(1);
-/// Of a memory or disk alarm the broker tells only those who publish, so something is published now
-/// and then to nobody.
+/// The broker reports a memory or disk alarm only to publishers, so an unroutable message is
+/// published at this interval.
 const PROBE_INTERVAL: Duration = Duration::from_secs(5);
 const PROBE: &str = "devart.probe";
 
-/// A broker that can be published to until it is lost.
+/// One connection to the broker, usable until it is lost.
 pub struct Broker {
     pub topology: Topology,
     pub publisher: Publisher,
@@ -59,30 +59,30 @@ impl Broker {
         })
     }
 
-    /// A channel of one's own.
+    /// Opens a new channel.
     ///
     /// # Errors
-    /// When the broker refuses or is gone.
+    /// When the broker refuses or is unavailable.
     pub async fn channel(&self) -> lapin::Result<Channel> {
         self.connection.create_channel().await
     }
 
-    /// The name of the virtual host that all this is in.
+    /// The connection's virtual host.
     pub fn virtual_host(&self) -> &str {
         &self.virtual_host
     }
 
-    /// Whether the connection was lost, as far as it is known.
+    /// Whether the connection is known to be lost.
     pub fn is_lost(&self) -> bool {
         self.lost.is_cancelled()
     }
 
-    /// Whether the connection is there, by its own word.
+    /// Whether lapin reports the connection as open.
     pub fn is_connected(&self) -> bool {
         self.connection.status().connected()
     }
 
-    /// Whether the broker, out of memory or disk space, takes nothing from anybody.
+    /// Whether the broker is blocking publishers because of a memory or disk alarm.
     pub fn is_blocked(&self) -> bool {
         self.connection.status().blocked()
     }
@@ -103,7 +103,7 @@ impl Broker {
             .unwrap_or_else(PoisonError::into_inner) = error;
     }
 
-    /// Gives the connection up, for somebody found that it does not work.
+    /// Marks the connection as lost, which triggers a reconnect.
     pub fn give_up(&self) {
         self.lost.cancel();
     }
@@ -111,7 +111,7 @@ impl Broker {
     async fn close(&self) {
         self.lost.cancel();
         let closed = self.connection.close(200, "stopping".into());
-        // A broker that does not answer finds out by itself.
+        // An unresponsive broker will notice the closed connection by itself.
         let _ = timeout(CLOSE_TIMEOUT, closed).await;
     }
 }
@@ -122,7 +122,7 @@ async fn tell_loss(connection: Arc<Connection>, lost: CancellationToken) {
     let mut probe = Probe::default();
     while connection.status().connected() && !lost.is_cancelled() {
         tokio::select! {
-            // Channels report their ends too; the connection's status says which it was.
+            // Closed channels also raise events, so the loop checks the connection's status.
             _ = events.next() => {}
             _ = ticks.tick() => probe.send_when_due(&connection).await,
             () = lost.cancelled() => {}
@@ -134,7 +134,7 @@ async fn tell_loss(connection: Arc<Connection>, lost: CancellationToken) {
     lost.cancel();
 }
 
-/// What makes the broker tell of an alarm.
+/// Publishes probe messages, so that the broker reports its alarms.
 #[derive(Default)]
 struct Probe {
     channel: Option<Channel>,
@@ -146,7 +146,7 @@ impl Probe {
         let is_due = self.sent_at.is_none_or(|it| it.elapsed() >= PROBE_INTERVAL);
         if is_due && !connection.status().blocked() {
             self.sent_at = Some(Instant::now());
-            // What goes wrong with the connection is noticed elsewhere.
+            // Connection errors are detected by the caller's loop.
             let _ = timeout(STATUS_INTERVAL, self.send(connection)).await;
         }
     }
@@ -165,10 +165,10 @@ impl Probe {
     }
 }
 
-/// The broker of the moment; none while it is away.
+/// The current connection, or `None` while the broker is unavailable.
 pub type BrokerWatch = watch::Receiver<Option<Arc<Broker>>>;
 
-/// Keeps a connection until it is closed.
+/// Maintains a connection until it is closed.
 pub struct Keeper {
     brokers: BrokerWatch,
     stop: CancellationToken,
@@ -189,12 +189,12 @@ pub fn keep(address: AMQPUri, confirm_timeout: Duration) -> Keeper {
 }
 
 impl Keeper {
-    /// Follows the connection from now on.
+    /// Subscribes to changes of the connection.
     pub fn subscribe(&self) -> BrokerWatch {
         self.brokers.clone()
     }
 
-    /// Closes the connection in order.
+    /// Closes the connection gracefully.
     pub async fn close(self) {
         self.stop.cancel();
         let _ = self.task.await;
@@ -232,7 +232,7 @@ async fn connect(address: &AMQPUri, confirm_timeout: Duration) -> anyhow::Result
         .context("no answer")?
 }
 
-/// Offers the broker until it is lost.
+/// Shares the connection with subscribers until it is lost.
 async fn serve(
     broker: Arc<Broker>,
     brokers: &watch::Sender<Option<Arc<Broker>>>,

@@ -1,7 +1,7 @@
-//! Queues that somebody deletes: the broker notifies us.
+//! Subscribes to the broker's events about deleted queues.
 //!
-//! Its plugin rabbitmq_event_exchange publishes what happens at the broker to an exchange. Where it
-//! is missing, or not for us, deleted queues are found when lanes and queues are next compared.
+//! The events come from the plugin rabbitmq_event_exchange. If it is disabled or inaccessible,
+//! deleted queues are found at the next comparison of lanes and queues.
 
 use std::collections::HashSet;
 use std::sync::{Arc, Once, Weak};
@@ -21,31 +21,31 @@ use crate::route::Route;
 const EVENTS: &str = "amq.rabbitmq.event";
 const QUEUE_DELETED: &str = "queue.deleted";
 
-/// Of more at once the oldest are forgotten, and found later.
+/// The event queue's length limit. Older events are dropped, and the next comparison covers them.
 const MOST_WAITING: i32 = 10_000;
 
-/// A broker out of memory or disk space answers nothing.
+/// The timeout for subscribing. A broker with a memory or disk alarm does not respond.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// The deletions at one broker after the other.
+/// Follows queue deletions across reconnects.
 #[derive(Default)]
 pub struct Deletions {
-    /// The last one that was asked.
+    /// The connection that was last subscribed on.
     broker: Weak<Broker>,
-    /// Whether it will not tell.
+    /// Whether the broker refused the subscription.
     is_refused: bool,
     followed: Option<Followed>,
 }
 
 struct Followed {
-    /// Open for as long as this is there.
+    /// Keeps the channel open.
     channel: Channel,
     events: Consumer,
     virtual_host: String,
 }
 
 impl Deletions {
-    /// Listens to this broker from now on, unless it already does, or was refused.
+    /// Subscribes on this connection, unless that is already done or was refused.
     pub async fn follow(&mut self, broker: &Arc<Broker>) {
         if Weak::as_ptr(&self.broker) == Arc::as_ptr(broker) {
             let is_open = |it: &Followed| it.channel.status().connected();
@@ -68,7 +68,7 @@ impl Deletions {
         }
     }
 
-    /// Waits for deletions in the broker's virtual host; gives the lanes whose queues they may be.
+    /// Waits for deletions in the broker's virtual host, and returns the possibly affected lanes.
     pub async fn next(&mut self) -> HashSet<String> {
         loop {
             let Some(followed) = &mut self.followed else {
@@ -87,7 +87,7 @@ impl Deletions {
 }
 
 impl Followed {
-    /// The lanes of this event, and of those that have come in behind it.
+    /// The lanes of this event and of any others that have already arrived.
     fn lanes_with(&mut self, event: &Delivery) -> HashSet<String> {
         let mut lanes: HashSet<String> = lane_in(&event.properties, &self.virtual_host)
             .into_iter()
@@ -99,7 +99,8 @@ impl Followed {
     }
 }
 
-/// Events of all virtual hosts come to that of the exchange.
+/// The lane of a deleted queue. The exchange receives the events of all virtual hosts, so others
+/// are filtered out.
 fn lane_in(event: &BasicProperties, virtual_host: &str) -> Option<String> {
     let headers = event.headers().as_ref()?.inner();
     let text = |name: &str| Some(headers.get(name)?.as_long_string()?.to_string());
@@ -138,7 +139,7 @@ async fn open(broker: &Broker) -> lapin::Result<Followed> {
     })
 }
 
-/// A queue that nobody else sees, and that ends with the connection.
+/// The options for an exclusive queue that is deleted with its connection.
 fn for_ourselves() -> QueueDeclareOptions {
     QueueDeclareOptions {
         exclusive: true,
@@ -149,7 +150,7 @@ fn for_ourselves() -> QueueDeclareOptions {
 
 fn arguments() -> FieldTable {
     let mut arguments = FieldTable::default();
-    // Whatever the virtual host makes by default: no other kind is exclusive.
+    // Override the virtual host's default type, because only classic queues can be exclusive.
     arguments.insert(
         "x-queue-type".into(),
         AMQPValue::LongString("classic".into()),
@@ -158,7 +159,7 @@ fn arguments() -> FieldTable {
     arguments
 }
 
-/// Once for each process, however often it connects.
+/// Logs why deletions are not reported, once per process.
 fn say_why_not(broker: &Broker, error: &lapin::Error) {
     static SAID: Once = Once::new();
     let reason = if is_not_found(error) {

@@ -1,26 +1,25 @@
-//! What an error of the broker harms: its message, its channel, or the whole connection.
+//! Classifies a broker error by whether it affects the message, the attempt or the connection.
 
 use lapin::protocol::{AMQPErrorKind, AMQPSoftError};
 use lapin::{Error, ErrorKind};
 
-/// What an error means for the message that met it.
+/// The scope of an error.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Harm {
-    /// It will never work: the broker refuses this message, queue or exchange, and nothing else.
+    /// Permanent: the broker rejects this message, queue or exchange only.
     Message,
-    /// It may work later, over the same connection.
+    /// A retry on the same connection may succeed.
     Attempt,
-    /// The connection is lost, or of no more use.
+    /// The connection is lost or unusable.
     Connection,
 }
 
-/// What the error harms. `is_connected`: whether the connection is, as far as it is known.
+/// Classifies an error. `is_connected` is the connection's last known state.
 pub fn harm(error: &Error, is_connected: bool) -> Harm {
     match error.kind() {
         ErrorKind::SerialisationError(_) => Harm::Message,
         ErrorKind::ProtocolError(error) => match error.kind() {
-            // Whatever is missing can be made, permissions can be given back, and who holds a queue
-            // lets it go.
+            // Missing objects can be declared, permissions can be restored, and locks get released.
             AMQPErrorKind::Soft(
                 AMQPSoftError::NOTFOUND
                 | AMQPSoftError::ACCESSREFUSED
@@ -29,7 +28,7 @@ pub fn harm(error: &Error, is_connected: bool) -> Harm {
             AMQPErrorKind::Soft(_) => Harm::Message,
             AMQPErrorKind::Hard(_) => Harm::Connection,
         },
-        // Somebody else's error has closed a channel, or too many are open.
+        // Another message's error closed the channel, or too many channels are open.
         ErrorKind::InvalidChannelState(..)
         | ErrorKind::InvalidChannel(_)
         | ErrorKind::ChannelsLimitReached
@@ -41,7 +40,7 @@ pub fn harm(error: &Error, is_connected: bool) -> Harm {
     }
 }
 
-/// Whether the broker says that what was asked for is not there.
+/// Whether the broker reported NOT_FOUND.
 pub fn is_not_found(error: &Error) -> bool {
     matches!(error.kind(), ErrorKind::ProtocolError(error)
         if *error.kind() == AMQPErrorKind::Soft(AMQPSoftError::NOTFOUND))

@@ -1,4 +1,4 @@
-//! From the outbox to the broker: one message at a time, however long the broker is away.
+//! The outbox handler that publishes each task message, and waits out broker outages.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -18,19 +18,19 @@ use crate::route::Route;
 
 const AFTER_RETURN: Duration = Duration::from_millis(100);
 
-/// A broker that does not answer for so long is left, and a new connection made.
+/// If the broker is unresponsive for this long, the bridge reconnects.
 const QUEUE_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Connections that may be lost with a message under way. One more, and it counts as a failure: it
-/// may be the message that ends them.
+/// An attempt fails once this many connections are lost with its message in flight, because the
+/// message may be the cause.
 const CONNECTIONS: u32 = 3;
 
 /// Delivers messages about tasks.
 pub struct TaskMessages {
     broker: BrokerWatch,
     lost_lanes: LostLanes,
-    /// Held while looking into a message that was not confirmed: of many for a queue, the first one
-    /// does it.
+    /// Serializes the recovery of unconfirmed messages, so that only the first one recreates a
+    /// queue.
     unconfirmed: tokio::sync::Mutex<()>,
 }
 
@@ -43,8 +43,8 @@ impl TaskMessages {
         }
     }
 
-    /// The broker, as soon as there is one. Meanwhile the worker keeps the message's lease, so that
-    /// a broker that is away for minutes costs no attempt.
+    /// Waits for a connection. The worker keeps renewing the message's lease meanwhile, so a long
+    /// outage uses up no attempts.
     async fn broker(&self) -> Option<Arc<Broker>> {
         let mut brokers = self.broker.clone();
         let is_usable =
@@ -73,7 +73,7 @@ impl TaskMessages {
                     .await
             }
             Outcome::Doubtful => {
-                // Perhaps an exchange is gone, which can be made again.
+                // An exchange may have been deleted, so declare the route again.
                 broker.topology.doubt(route);
                 match self.ensure(broker, route, message).await {
                     Some(outcome) => outcome,
@@ -84,7 +84,7 @@ impl TaskMessages {
         }
     }
 
-    /// Makes the queues on the route; gives an outcome when that cannot be done.
+    /// Declares the route's queues. Returns an outcome only if that fails.
     async fn ensure(
         &self,
         broker: &Broker,
@@ -102,19 +102,19 @@ impl TaskMessages {
         }
     }
 
-    /// Over a channel of the message's own: should the broker close it, we know for what. One at a
-    /// time, for channels are few.
+    /// Publishes on a dedicated channel, so that a channel error identifies its message. Runs one
+    /// at a time, because channels are limited.
     async fn publish_alone(&self, broker: &Broker, publication: &Publication) -> Outcome {
         let _one_at_a_time = self.unconfirmed.lock().await;
         let published = broker.publisher.publish_alone(publication).await;
         published.unwrap_or_else(|error| failed(broker, &error))
     }
 
-    /// After no word came: publishes once more, by itself, and if no word comes to that either,
-    /// recreates the queue.
+    /// Republishes an unconfirmed message on a dedicated channel, and recreates the queue if it is
+    /// again not confirmed.
     ///
-    /// A quorum queue whose broker was killed in the moment in which it was made stays without a
-    /// leader for good (github.com/rabbitmq/rabbitmq-server/issues/15725).
+    /// A quorum queue never gets a leader if its broker was killed while creating it
+    /// (github.com/rabbitmq/rabbitmq-server/issues/15725).
     async fn try_again(
         &self,
         broker: &Broker,
@@ -137,12 +137,12 @@ impl TaskMessages {
     async fn replace_queue(&self, broker: &Broker, route: &Route) {
         let replaced = in_time(broker, broker.topology.replace(route)).await;
         let replaced = replaced.context("no answer").and_then(|it| Ok(it?));
-        // Also after an error, which may have come when the queue was already deleted.
+        // Report the loss even after an error, because the queue may already have been deleted.
         match route {
             Route::Lane(lane) => self.lost_lanes.report(lane.clone()),
-            // Messages of all lanes wait in it.
+            // A delay queue holds messages of all lanes.
             Route::Delay { .. } => self.lost_lanes.report_all(),
-            // Nobody is invited by those.
+            // The dead-letter queue holds no notifications for agents.
             Route::Dead => {}
         }
         if let Err(error) = replaced {
@@ -172,10 +172,9 @@ impl OutboxHandler for TaskMessages {
                 Outcome::Refused => return Err(refused(&route)),
                 Outcome::Impossible(reason) => return Err(HandlerError::Permanent(reason)),
                 Outcome::Failed(reason) => return Err(HandlerError::retry(reason)),
-                // Its queue was recreated meanwhile, or the broker is given up.
+                // Retry: the queue was recreated, or the connection was dropped.
                 Outcome::Unconfirmed | Outcome::Doubtful => {}
-                // Sent again by the next connection: perhaps for the second time, which costs
-                // nothing.
+                // Resend on the next connection. A duplicate is harmless.
                 Outcome::Unknown => {
                     broker.give_up();
                     connections += 1;
@@ -185,7 +184,7 @@ impl OutboxHandler for TaskMessages {
                 }
             }
         }
-        // The process is ending, and the worker with it.
+        // The process is shutting down, and the worker will drop this future.
         std::future::pending().await
     }
 
@@ -205,8 +204,8 @@ impl OutboxHandler for TaskMessages {
     }
 }
 
-/// What the work gives; none when the broker does not answer. One out of memory or disk space may
-/// answer nothing for as long as that lasts, and one that answers others has many to answer.
+/// Awaits `work`, and returns `None` if the broker is unresponsive. Keeps waiting while the broker
+/// has a memory or disk alarm, or is busy responding to other requests.
 async fn in_time<T>(
     broker: &Broker,
     work: impl Future<Output = lapin::Result<T>>,
@@ -223,7 +222,7 @@ async fn in_time<T>(
     }
 }
 
-/// What an error means for the message that met it. Only a lost connection is everybody's.
+/// Maps an error to its message's outcome. Only a lost connection affects other messages.
 fn failed(broker: &Broker, error: &lapin::Error) -> Outcome {
     let said = || format!("RabbitMQ: {error}");
     match harm(error, broker.is_connected()) {
@@ -239,7 +238,7 @@ fn lost_with_it() -> HandlerError {
     ))
 }
 
-/// The first time, it is tried again as soon as the queue can have been recreated.
+/// The error for an unroutable message. The first retry comes quickly and redeclares the queue.
 fn returned(route: &Route, attempt: u32) -> HandlerError {
     HandlerError::Retry {
         error: format!("no queue is bound to exchange {}", route.exchange()),

@@ -1,9 +1,9 @@
-//! Ensures that every lane has its queue, and every waiting task an invitation.
+//! Ensures that every lane has a queue, and every waiting task has a notification.
 //!
-//! Invitations can be missing: the bridge was switched on after tasks were made, the broker lost
-//! its queues, an agent took messages of a lane that it cannot serve, or a message became too old.
-//! So the lanes of the database are compared with the queues, at each connection and now and then;
-//! and a lane whose queue is deleted, at once.
+//! Notifications can be missing if the bridge was enabled after tasks were created, the broker lost
+//! its queues, an agent consumed a lane that it cannot serve, or a message expired. So the
+//! database's lanes are compared with the queues on each connection and periodically. A lane whose
+//! queue is deleted is checked immediately.
 
 use std::collections::HashSet;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -24,45 +24,45 @@ use crate::handler::TaskMessages;
 use crate::route::Route;
 use crate::topology::Found;
 
-/// A task that has waited for so long beside an empty queue has no invitation on its way any more.
+/// A task that has waited this long while its queue is empty has lost its notification.
 const WAITING_SECONDS: f64 = 60.0;
 
-/// A million waiting tasks take a while to invite.
+/// Republishing for a million waiting tasks is slow.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(300);
 
-/// Lanes invited to with one call: few enough that the first need not wait for the last.
+/// Lanes are republished in batches of this size, so that the first does not wait for the last.
 const LANES_AT_ONCE: usize = 100;
 
-/// After a check that failed, the database being away for instance.
+/// The delay after a failed check, for example while the database is unavailable.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Lanes whose queues were lost while messages were on their way.
+/// The lanes whose queues were lost and need their notifications republished.
 #[derive(Clone, Default)]
 pub struct LostLanes(Arc<Lost>);
 
 #[derive(Default)]
 struct Lost {
     lanes: Mutex<HashSet<String>>,
-    /// Messages of any lanes were lost.
+    /// Whether messages of any lane may have been lost.
     all: AtomicBool,
     reported: Notify,
 }
 
 impl LostLanes {
-    /// Notes a lane, to have its tasks invited again.
+    /// Marks a lane for republishing.
     pub fn report(&self, lane: String) {
         self.with(|lanes| lanes.insert(lane));
         self.0.reported.notify_one();
     }
 
-    /// Notes all lanes, since nobody knows of which ones messages were lost.
+    /// Marks all lanes, for when it is unknown which ones lost messages.
     pub fn report_all(&self) {
         self.0.all.store(true, Ordering::Relaxed);
         self.0.reported.notify_one();
     }
 
-    /// Takes up what `lanes` there are. `reported` earlier, those that there are no more are
-    /// forgotten.
+    /// Reconciles the marks with the current `lanes`. Drops the `reported` lanes that do not exist,
+    /// and expands a report of all lanes.
     fn settle(&self, lanes: &[Lane], reported: &HashSet<String>) {
         let there: HashSet<&str> = lanes.iter().map(|it| it.routing_key.as_str()).collect();
         let is_all = self.0.all.swap(false, Ordering::Relaxed);
@@ -79,20 +79,20 @@ impl LostLanes {
     }
 }
 
-/// Keeps lanes and queues together until it is dropped.
+/// Reconciles lanes and queues until it is dropped.
 pub struct LaneKeeper {
     lost: LostLanes,
     _task: AbortOnDropHandle<()>,
 }
 
 impl LaneKeeper {
-    /// Where to report lost lanes.
+    /// A handle for reporting lost lanes.
     pub fn lost(&self) -> LostLanes {
         self.lost.clone()
     }
 }
 
-/// Compares lanes and queues at each connection and then each `interval`.
+/// Compares lanes and queues on each connection and then every `interval`.
 pub fn keep(pool: Pool, brokers: BrokerWatch, interval: Duration) -> LaneKeeper {
     let lost = LostLanes::default();
     let keeper = Lanes {
@@ -109,16 +109,16 @@ pub fn keep(pool: Pool, brokers: BrokerWatch, interval: Duration) -> LaneKeeper 
 struct Lanes {
     pool: Pool,
     lost: LostLanes,
-    /// The lanes that were compared last over this connection. One that has come since has its first
-    /// invitations on their way, so a queue that it lacks was never lost.
+    /// The lanes at the last comparison on this connection. A newer lane's first notifications are
+    /// still in flight, so its missing queue was never lost.
     compared: Option<HashSet<String>>,
 }
 
-/// What the wait between two looks at all lanes ended with.
+/// The event that ended the wait between two full comparisons.
 enum Waited {
-    /// It is time for the next one.
+    /// The next comparison is due.
     Enough,
-    /// There is another connection, or none.
+    /// The connection was replaced or lost.
     Connected,
     /// Queues of these lanes were deleted.
     Deleted(HashSet<String>),
@@ -140,7 +140,7 @@ impl Lanes {
             let pause = match &broker {
                 None => interval,
                 Some(broker) => {
-                    // Before looking, so that a queue that is deleted meanwhile is noticed.
+                    // Subscribe before comparing, so that a concurrent deletion is noticed.
                     deletions.follow(broker).await;
                     self.look(broker, interval, None).await
                 }
@@ -174,9 +174,9 @@ impl Lanes {
         look_at: Instant,
     ) -> Waited {
         tokio::select! {
-            // Whatever else there is to do, another connection is noticed.
+            // A connection change takes priority over the other events.
             biased;
-            // Also when it will change no more.
+            // This also fires when the sender is dropped.
             _ = brokers.changed() => Waited::Connected,
             () = self.lost.0.reported.notified() => Waited::Enough,
             () = sleep_until(look_at) => Waited::Enough,
@@ -184,7 +184,8 @@ impl Lanes {
         }
     }
 
-    /// Compares all lanes or some of them with their queues. Gives when to look again.
+    /// Compares all lanes, or the given ones, with their queues. Returns the delay until the next
+    /// comparison.
     async fn look(
         &mut self,
         broker: &Broker,
@@ -200,7 +201,7 @@ impl Lanes {
         }
     }
 
-    /// A broker out of memory or disk answers nothing for as long as that lasts.
+    /// Adds a timeout, because a broker does not respond during a memory or disk alarm.
     async fn check_in_time(
         &mut self,
         broker: &Broker,
@@ -216,7 +217,8 @@ impl Lanes {
         broker: &Broker,
         only: Option<&HashSet<String>>,
     ) -> anyhow::Result<()> {
-        // Before asking for the lanes: one that is made and lost meanwhile is not among them.
+        // Snapshot the reports first, because a lane created and lost after the query is not in
+        // `lanes`.
         let reported = self.lost.with(|lost| lost.clone());
         let lanes = self.lanes().await?;
         match only {
@@ -232,7 +234,7 @@ impl Lanes {
                 self.remove_retired(broker).await
             }
             Some(only) => {
-                // They had a queue, even if nobody has looked since they came.
+                // These lanes had a queue, even if they are newer than the last comparison.
                 if let Some(compared) = &mut self.compared {
                     compared.extend(only.iter().cloned());
                 }
@@ -250,7 +252,7 @@ impl Lanes {
             .await
     }
 
-    /// Makes queues that are missing and invites where invitations are. Returns the broker's error
+    /// Declares missing queues and republishes missing notifications. Returns the broker's error
     /// for each queue that cannot be used.
     async fn compare(&self, broker: &Broker, lanes: Vec<Lane>) -> anyhow::Result<Vec<String>> {
         let mut unusable = Vec::new();
@@ -259,7 +261,7 @@ impl Lanes {
             let route = Route::Lane(lane.routing_key.clone());
             let found = match broker.topology.look_at(&route).await {
                 Ok(found) => found,
-                // One bad queue keeps no other lane waiting.
+                // One bad queue must not block the other lanes.
                 Err(error) if harm(&error, broker.is_connected()) != Harm::Connection => {
                     unusable.push(error.to_string());
                     let queue = route.queue();
@@ -269,11 +271,10 @@ impl Lanes {
                 Err(error) => return Err(error.into()),
             };
             if found == Found::Missing && self.had_queue(&lane.routing_key) {
-                // Remembered until they are invited, since next time the queue is there.
+                // Mark the lane until it is republished, since the next check will find the queue.
                 self.lost.with(|lost| lost.insert(lane.routing_key.clone()));
             }
-            // Taken out before inviting: a report that comes in meanwhile asks for another
-            // invitation.
+            // Unmark before republishing, so that a concurrent report triggers another round.
             let is_lost = self.lost.with(|lost| lost.remove(&lane.routing_key));
             let is_empty = found == Found::Existing { messages: 0 };
             if is_lost || (is_empty && lane.has_waiting) {
@@ -287,13 +288,13 @@ impl Lanes {
         Ok(unusable)
     }
 
-    /// Whether the lane was there before, and with it a queue; at a new connection nobody knows.
+    /// Whether the lane had a queue before. On a new connection that is unknown, so it is assumed.
     fn had_queue(&self, lane: &str) -> bool {
         let compared = self.compared.as_ref();
         compared.is_none_or(|lanes| lanes.contains(lane))
     }
 
-    /// Deletes the queues of lanes that are no more, as soon as nothing is in them.
+    /// Deletes the queues of retired lanes once they are empty and unused.
     async fn remove_retired(&self, broker: &Broker) -> anyhow::Result<()> {
         let retired: Vec<String> = sqlx::query_scalar("select devart_private.retired_lanes()")
             .fetch_all(OneTrip::Alone(&self.pool))
@@ -322,7 +323,7 @@ impl Lanes {
         Ok(())
     }
 
-    /// Lanes that cannot be invited to now are lost, until they can.
+    /// Republishes notifications for these lanes. On an error they are marked as lost for a retry.
     async fn invite(&self, lanes: Vec<String>) -> anyhow::Result<()> {
         if lanes.is_empty() {
             return Ok(());
@@ -345,8 +346,7 @@ impl Lanes {
 
     async fn invite_now(&self, lanes: &[String]) -> anyhow::Result<i64> {
         let mut transaction = db::begin(&self.pool).await?;
-        // As long as the whole check, and no longer: nobody waits for it any more, and the next one
-        // would come on top.
+        // Match CHECK_TIMEOUT, so that an abandoned query does not overlap with the next one.
         sqlx::query("set local statement_timeout = '300s'")
             .execute(&mut *transaction)
             .await?;

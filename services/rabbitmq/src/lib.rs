@@ -1,6 +1,6 @@
-//! The bridge to RabbitMQ: each message about a task that the database writes to the outbox becomes
-//! a message in a queue. It decides nothing: a message is an invitation, and the database accepts
-//! or refuses whoever follows it.
+//! The RabbitMQ bridge, which publishes the outbox's task messages to queues. It makes no
+//! decisions: a message only notifies an agent, and the database accepts or rejects the agent's
+//! claim.
 
 pub mod config;
 mod connection;
@@ -22,11 +22,11 @@ use devart_kit::sidecar::Sidecar;
 use config::Config;
 use handler::TaskMessages;
 
-/// The process, from its settings to its orderly end. Here and not in `main.rs`, where all that
-/// this library has compiled of other crates would be compiled again.
+/// Runs the process from configuration to graceful shutdown. This is not in `main.rs`, where the
+/// generic code of other crates would be compiled a second time.
 ///
 /// # Errors
-/// When RABBITMQ_URL is no AMQP URL, the address of health and metrics is taken, or the database
+/// When RABBITMQ_URL is not an AMQP URL, the health and metrics address is in use, or the database
 /// role may not deliver the topic.
 #[tokio::main]
 pub async fn main() -> anyhow::Result<()> {
@@ -48,7 +48,7 @@ async fn run(config: &Config, sidecar: Sidecar) -> anyhow::Result<()> {
     let outcome = sidecar
         .run(TaskMessages::new(broker.subscribe(), lanes.lost()))
         .await;
-    // The worker has drained: nobody publishes any more.
+    // The worker has drained, so no publish is in flight.
     broker.close().await;
     outcome
 }

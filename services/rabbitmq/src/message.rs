@@ -1,4 +1,4 @@
-//! A message about a task: as the database writes it, and as RabbitMQ gets it.
+//! A task message: its outbox payload and its AMQP form.
 
 use lapin::BasicProperties;
 use lapin::types::{AMQPValue, FieldTable};
@@ -12,10 +12,10 @@ use crate::route::{LONGEST_NAME, Route};
 
 const PERSISTENT: u8 = 2;
 
-/// Headers must fit into one frame, so there the reason is cut; the body has all of it.
+/// Headers must fit in one frame, so the reason is truncated there. The body has the full text.
 const REASON_IN_HEADER_CHARS: usize = 1_000;
 
-/// No trace is longer. What is, would not fit into the frame of the headers.
+/// No valid traceparent is this long, and a longer one might not fit in the header frame.
 const LONGEST_TRACEPARENT: usize = 1_000;
 
 /// The payload of topic `rabbitmq.task` (sql/idempotent/rabbitmq/bridge_rabbitmq.sql).
@@ -23,7 +23,7 @@ const LONGEST_TRACEPARENT: usize = 1_000;
 pub struct TaskMessage {
     pub kind: Kind,
     pub task_id: Uuid,
-    /// The attempt that the message invites to; for dead: the last one.
+    /// The attempt to be claimed. For a dead task, the last attempt.
     pub attempt: i32,
     pub title: String,
     pub priority: Priority,
@@ -33,24 +33,24 @@ pub struct TaskMessage {
     pub run_at: Option<OffsetDateTime>,
     pub reason: Option<String>,
     pub traceparent: Option<String>,
-    /// internal or external; none in what an older database wrote.
+    /// `internal` or `external`. Older database versions omit it.
     pub trust: Option<String>,
 }
 
-/// What a message says of its task.
+/// The kind of a task message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Kind {
-    /// It can be started.
+    /// The task can be claimed.
     Invite,
-    /// It can be started from `run_at` on.
+    /// The task can be claimed from `run_at`.
     Delay,
-    /// It failed for good.
+    /// The task failed permanently.
     Dead,
 }
 
 impl TaskMessage {
-    /// The way of the message at the moment `now`.
+    /// The message's route at the time `now`.
     pub fn route(&self, now: OffsetDateTime) -> Route {
         let lane = self.routing_key.clone();
         match (self.kind, self.run_at) {
@@ -63,8 +63,8 @@ impl TaskMessage {
         }
     }
 
-    /// What keeps the message from ever being sent that way, if anything does: the broker would end
-    /// the whole connection for it.
+    /// The reason why the message can never be sent on this route, if any. Sending it would make
+    /// the broker close the whole connection.
     pub fn obstacle(&self, route: &Route) -> Option<String> {
         let names = [
             ("the routing key", route.routing_key().len()),
@@ -83,12 +83,12 @@ impl TaskMessage {
         })
     }
 
-    /// The same for each delivery of the message, so that whoever gets it twice can know.
+    /// An ID that is stable across redeliveries, so that consumers can detect duplicates.
     pub fn message_id(&self) -> String {
         format!("{}:{}", self.task_id, self.attempt)
     }
 
-    /// What agents read.
+    /// The JSON body that agents read.
     pub fn body(&self) -> Vec<u8> {
         let mut body = json!({
             "task_id": self.task_id, "attempt": self.attempt, "title": self.title,
@@ -103,7 +103,7 @@ impl TaskMessage {
         body.to_string().into_bytes()
     }
 
-    /// What the broker reads.
+    /// The AMQP properties.
     pub fn properties(&self) -> BasicProperties {
         BasicProperties::default()
             .with_delivery_mode(PERSISTENT)

@@ -1,8 +1,8 @@
-//! How urgent tasks are, in the database's words and in the broker's numbers.
+//! Maps task priorities to AMQP priorities.
 
 use serde::Deserialize;
 
-/// How urgent a task is.
+/// A task's priority.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Priority {
@@ -12,12 +12,12 @@ pub enum Priority {
     Low,
 }
 
-/// The number of the most urgent tasks' messages.
+/// The AMQP priority of critical tasks.
 pub const HIGHEST_PRIORITY: u8 = 5;
 
 impl Priority {
-    /// What the broker orders messages by. Some tell only numbers up to 4 from those above it,
-    /// which makes the difference where it matters most.
+    /// The AMQP priority. Some brokers only distinguish values up to 4 from higher ones, so only
+    /// critical tasks are above 4.
     pub fn number(self) -> u8 {
         match self {
             Self::Critical => HIGHEST_PRIORITY,

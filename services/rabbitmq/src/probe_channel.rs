@@ -1,8 +1,8 @@
-//! A channel for questions to the broker whose answer "no" closes it.
+//! A channel for requests that close it when they fail, such as passive declares.
 //!
-//! lapin keeps the error of a closed channel for the channel's number and refuses whoever gets that
-//! number next, so each "no" uses up a number of its connection. So this is a connection of its
-//! own, which is replaced before its numbers run out.
+//! lapin keeps a closed channel's error under its number, and fails the next channel with that
+//! number. Each failure therefore uses up a number, so this channel has its own connection, which
+//! is replaced before the numbers run out.
 
 use std::time::Duration;
 
@@ -13,11 +13,11 @@ use tokio::time::timeout;
 const NAME: &str = "devart-rabbitmq queues";
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// One question at a time.
+/// Serves one request at a time.
 pub struct ProbeChannel {
     address: AMQPUri,
     connection: Option<Connection>,
-    /// None while it is taken, and after an answer "no".
+    /// `None` while it is in use, and after a failed request.
     channel: Option<Channel>,
     /// The number of the last channel of this connection.
     last_number: u16,
@@ -33,10 +33,10 @@ impl ProbeChannel {
         }
     }
 
-    /// Takes the channel out. Whoever finds that it still works puts it back.
+    /// Takes the channel. The caller puts it back if it is still open.
     ///
     /// # Errors
-    /// When the broker refuses or is gone.
+    /// When the broker refuses or is unavailable.
     pub async fn take(&mut self) -> lapin::Result<Channel> {
         let is_open = |it: &Channel| it.status().connected();
         if let Some(channel) = self.channel.take().filter(is_open) {
@@ -47,7 +47,7 @@ impl ProbeChannel {
         Ok(channel)
     }
 
-    /// Keeps the channel for the next question.
+    /// Keeps the channel for the next request.
     pub fn put_back(&mut self, channel: Channel) {
         self.channel = Some(channel);
     }
@@ -70,7 +70,7 @@ impl ProbeChannel {
     }
 }
 
-/// Nobody waits for it.
+/// Closes a connection in the background.
 fn close(connection: Connection) {
     tokio::spawn(async move {
         let _ = timeout(CLOSE_TIMEOUT, connection.close(200, "done".into())).await;

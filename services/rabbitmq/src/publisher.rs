@@ -16,31 +16,31 @@ use tokio_util::sync::CancellationToken;
 
 /// While one channel waits for its confirms, the next one publishes.
 const CHANNELS: usize = 4;
-/// Messages of one channel that wait for confirms together.
+/// The maximum number of unconfirmed messages per channel.
 const BATCH: usize = 256;
 
-/// What became of a message.
+/// The outcome of publishing a message.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Outcome {
     /// The broker has it on disk.
     Confirmed,
-    /// No queue is bound where it was to go.
+    /// No queue is bound to its exchange and routing key.
     Returned,
-    /// The broker could not take it.
+    /// The broker sent a nack.
     Refused,
-    /// The broker, which takes messages, has said nothing about it for too long.
+    /// The confirm timed out while the broker was not blocked.
     Unconfirmed,
-    /// The channel was closed first, because of this message or of one beside it.
+    /// The channel was closed first, because of this message or another in its batch.
     Doubtful,
-    /// The broker will never take it; why.
+    /// A permanent failure, with the reason.
     Impossible(String),
-    /// It may be taken later; what went wrong.
+    /// A temporary failure, with the reason.
     Failed(String),
-    /// The connection was lost first, so nobody knows.
+    /// The connection was lost first, so the outcome is unknown.
     Unknown,
 }
 
-/// A message and where it goes.
+/// A message and its destination.
 #[derive(Debug, Clone)]
 pub struct Publication {
     pub exchange: String,
@@ -65,7 +65,7 @@ impl Publisher {
     /// Opens the channels. Cancels `lost` when the connection breaks.
     ///
     /// # Errors
-    /// When the broker refuses or is gone.
+    /// When the broker refuses or is unavailable.
     pub async fn open(
         connection: &Arc<Connection>,
         confirm_timeout: Duration,
@@ -94,7 +94,7 @@ impl Publisher {
         })
     }
 
-    /// Publishes and waits for the broker's word.
+    /// Publishes a message and waits for its confirm.
     pub async fn publish(&self, publication: Publication) -> Outcome {
         let turn = self.next.fetch_add(1, Ordering::Relaxed);
         let (outcome, answer) = oneshot::channel();
@@ -108,8 +108,8 @@ impl Publisher {
         answer.await.unwrap_or(Outcome::Unknown)
     }
 
-    /// Publishes over a channel of its own: a queue that takes nothing keeps the confirms of other
-    /// queues waiting on the channels that it was published to over.
+    /// Publishes on a dedicated channel. On a shared channel, a stuck queue delays the confirms of
+    /// other queues.
     ///
     /// # Errors
     /// When the connection is lost.
@@ -140,7 +140,7 @@ struct Patience {
 }
 
 impl Patience {
-    /// None when no word comes.
+    /// Waits for a confirm. Returns `None` on a timeout.
     async fn wait(
         &self,
         confirmation: impl Future<Output = lapin::Result<Confirmation>>,
@@ -149,8 +149,7 @@ impl Patience {
         loop {
             match timeout(self.confirm_timeout, confirmation.as_mut()).await {
                 Ok(confirmed) => return confirmed.map(Some),
-                // Without memory or disk space it takes nothing from anybody, until it has some
-                // again.
+                // Keep waiting: the broker blocks all publishers during a memory or disk alarm.
                 Err(_) if self.connection.status().blocked() => {}
                 Err(_) => return Ok(None),
             }
@@ -158,8 +157,8 @@ impl Patience {
     }
 }
 
-/// Publishes over one channel after the other: the broker closes a channel for one message that it
-/// does not like. Ends when the connection is lost.
+/// Publishes until the connection is lost. Opens a new channel whenever the broker closes one,
+/// which a single bad message can cause.
 async fn serve_all(mut channel: Channel, mut entries: mpsc::Receiver<Entry>, patience: Patience) {
     loop {
         serve(&channel, &mut entries, &patience).await;
@@ -174,11 +173,11 @@ async fn serve_all(mut channel: Channel, mut entries: mpsc::Receiver<Entry>, pat
     }
 }
 
-/// Publishes what has gathered, then waits for all of it. Ends when the channel breaks: all that
-/// was under way is in doubt then.
+/// Publishes the queued messages in batches and waits for their confirms. Returns when the channel
+/// breaks, and then marks the whole batch as doubtful.
 ///
-/// lapin hands a returned message to whichever confirm comes next, not to its own, so which of a
-/// batch came back is known when the last confirm is in and not before.
+/// lapin attaches a returned message to the next confirm, not to its own. So the returned messages
+/// of a batch are known only after its last confirm.
 async fn serve(channel: &Channel, entries: &mut mpsc::Receiver<Entry>, patience: &Patience) {
     let mut batch = Vec::with_capacity(BATCH);
     while entries.recv_many(&mut batch, BATCH).await > 0 {
@@ -196,10 +195,11 @@ async fn serve(channel: &Channel, entries: &mut mpsc::Receiver<Entry>, patience:
                 Ok(confirmation) if !is_broken => {
                     outcome(&entry.publication, confirmation.as_ref(), &returned)
                 }
-                // Also what was confirmed: that it came back may have been told with another one.
+                // This includes confirmed messages, whose return may have been attached to a lost
+                // confirm.
                 _ => Outcome::Doubtful,
             };
-            // Whoever asked may have given up meanwhile.
+            // The caller may have stopped waiting.
             let _ = entry.outcome.send(outcome);
         }
         if is_broken {
@@ -225,7 +225,8 @@ async fn send(channel: &Channel, publication: &Publication) -> lapin::Result<Con
         .await
 }
 
-/// Returned messages by what tells messages of one batch apart: a task may have several in flight.
+/// Identifies returned messages by exchange, routing key and message ID, because a task may have
+/// several in flight.
 fn returned_ids<'a>(
     confirmations: impl Iterator<Item = &'a Confirmation>,
 ) -> HashSet<(String, String, String)> {

@@ -1,16 +1,15 @@
-//! What queues are made of, which depends on the broker's version.
+//! The queue type and arguments, which depend on the broker's version.
 
 use lapin::types::{AMQPValue, FieldTable};
 
 use crate::priority::HIGHEST_PRIORITY;
 use crate::route::{Route, TASKS};
 
-/// An invitation is forgotten after a day, so that a lane that nobody consumes, since its agents
-/// claim their tasks, does not fill the broker. Tasks that still wait are then invited to again
-/// (see `lanes`).
+/// Notifications expire after a day, so that a lane without consumers (its agents claim tasks
+/// directly) does not fill the broker. Tasks that still wait are then republished (see `lanes`).
 const INVITATION_LIFETIME_MS: u32 = 24 * 60 * 60 * 1000;
 
-/// What queues are made of.
+/// The type of the declared queues.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum QueueType {
     /// Before RabbitMQ 4, whose replicated queues have no priorities.
@@ -21,7 +20,7 @@ pub enum QueueType {
 }
 
 impl QueueType {
-    /// The type for a broker of this version: its first two numbers.
+    /// The type for a broker with this major and minor version.
     pub fn of(version: (u32, u32)) -> Self {
         match version {
             (..4, _) => Self::Classic,
@@ -29,7 +28,7 @@ impl QueueType {
         }
     }
 
-    /// What the route's last queue is declared with.
+    /// The arguments for declaring the route's queue.
     pub fn arguments(self, route: &Route) -> FieldTable {
         let mut arguments = Arguments::default();
         arguments.text("x-queue-type", self.name());
@@ -39,12 +38,12 @@ impl QueueType {
                 if self == Self::Classic {
                     arguments.number("x-max-priority", HIGHEST_PRIORITY);
                 } else {
-                    // An agent without a free hand gives messages back, and that is no failure.
+                    // A busy agent requeues messages, which must not count as a failed delivery.
                     arguments.number("x-delivery-limit", -1);
                 }
             }
             Route::Delay { seconds, .. } => {
-                // Steps end well below the limit (devart_core::delay::LONGEST_STEP).
+                // Delay steps are well below the limit (devart_core::delay::LONGEST_STEP).
                 let milliseconds = u32::try_from(seconds * 1000).unwrap_or(u32::MAX);
                 arguments.number("x-message-ttl", milliseconds);
                 arguments.text("x-dead-letter-exchange", TASKS);

@@ -1,4 +1,4 @@
-//! The ways of messages: names of exchanges and queues, which agents rely on.
+//! Message routes: the names of exchanges and queues, which agents rely on.
 
 use lapin::ExchangeKind;
 
@@ -6,20 +6,20 @@ use lapin::ExchangeKind;
 pub const TASKS: &str = "devart.tasks";
 const DEAD: &str = "devart.dead";
 
-/// What the names of the lanes' queues begin with; those of the other queues do, too.
+/// The prefix of the lanes' queue names. The other queues have it too.
 const OF_LANES: &str = "tasks.";
 
-/// Names and routing keys have a byte for their length.
+/// AMQP stores the length of a name or routing key in one byte.
 pub const LONGEST_NAME: usize = 255;
 
-/// The way of a message: an exchange, a routing key, and the queue that it ends up in.
+/// A message's exchange, routing key and destination queue.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Route {
     /// To the agents of a lane, by its routing key.
     Lane(String),
-    /// To the agents of a lane after so many seconds.
+    /// To the agents of a lane, after a delay.
     Delay { lane: String, seconds: u64 },
-    /// To whoever looks after what failed for good.
+    /// To the dead-letter queue, for tasks that failed permanently.
     Dead,
 }
 
@@ -32,7 +32,7 @@ impl Route {
         }
     }
 
-    /// A delayed message keeps its lane's key, by which it is routed on when its time has come.
+    /// A delayed message keeps its lane's key, which routes it when the delay expires.
     pub fn routing_key(&self) -> &str {
         match self {
             Self::Lane(lane) | Self::Delay { lane, .. } => lane,
@@ -53,7 +53,7 @@ impl Route {
         queue.strip_prefix(OF_LANES)
     }
 
-    /// The length of the longest name of a queue that the message comes through.
+    /// The length of the longest queue name on the route.
     pub fn longest_queue_name(&self) -> usize {
         match self {
             Self::Delay { lane, .. } => Self::Lane(lane.clone()).queue().len(),

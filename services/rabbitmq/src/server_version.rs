@@ -1,7 +1,7 @@
-//! What a broker says before anybody has logged in: its version, on which depends what queues are
-//! made of.
+//! Reads the broker's version from its greeting, before authentication. The version determines the
+//! queue type.
 //!
-//! lapin keeps this to itself, so it takes a connection of its own, which ends after the greeting.
+//! lapin does not expose it, so this opens a separate connection that ends after the greeting.
 
 use anyhow::{Context, bail, ensure};
 use futures::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
@@ -16,10 +16,10 @@ const METHOD_FRAME: [u8; 3] = [1, 0, 0];
 const START: [u8; 6] = [0, 10, 0, 10, 0, 9];
 const LONGEST_GREETING: usize = 64 * 1024;
 
-/// The first two numbers of the broker's version.
+/// Returns the broker's major and minor version.
 ///
 /// # Errors
-/// When the broker cannot be reached or greets in another way.
+/// When the broker is unreachable or its greeting is invalid.
 pub async fn version(address: &AMQPUri) -> anyhow::Result<(u32, u32)> {
     let runtime = lapin::runtime::default_runtime()?;
     let mut stream = address

@@ -1,10 +1,10 @@
-//! Exchanges and queues: ensures that they are there.
+//! Ensures that exchanges and queues exist.
 //!
-//! One that exists is used as it is, so that an operator may make it otherwise, and a newer broker
-//! keeps the queues of its predecessor. So a queue is first looked for, and only made when it is
-//! missing; one of which nothing is known yet is made at once, and looked for if it is there and
-//! otherwise: thousands of new lanes come together, and each answer "not there" costs a channel. It
-//! is bound in any case: a broker that crashes may keep a queue and lose its binding.
+//! An existing queue is used as it is, so that an operator can configure it differently and an
+//! upgraded broker keeps its queues. A known queue is therefore checked passively and declared only
+//! if it is missing. An unknown queue is declared first and checked only if its arguments conflict,
+//! because thousands of new lanes can arrive together and each "not found" costs a channel. The
+//! queue is always bound, because a crashed broker may keep a queue and lose its binding.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -23,32 +23,32 @@ use crate::probe_channel::ProbeChannel;
 use crate::queue_type::QueueType;
 use crate::route::Route;
 
-/// How a queue was found.
+/// The result of checking a queue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Found {
-    /// It was there, with so many messages that nobody has yet.
+    /// The queue existed, with this many ready messages.
     Existing { messages: u32 },
-    /// It was missing and had to be made.
+    /// The queue was missing and has been declared.
     Missing,
 }
 
-/// What is known of a queue that has been there.
+/// The cached state of a queue that has existed.
 #[derive(Debug, Clone, Copy, Default)]
 struct Known {
-    /// Whether there is no reason to doubt that it still is.
+    /// Whether it is assumed to still exist.
     certain: bool,
-    /// When it was made, if that was over this connection.
+    /// When it was declared, if that was on this connection.
     made_at: Option<Instant>,
 }
 
 /// The queues of one connection's broker.
 pub struct Topology {
     queues: QueueType,
-    /// Queues that have been there.
+    /// The queues that have existed.
     known: Mutex<HashMap<String, Known>>,
-    /// Held while looking: of many messages for a queue, the first one does it.
+    /// Held during a check, so that only the first of many messages for a queue performs it.
     looking: tokio::sync::Mutex<ProbeChannel>,
-    /// When the broker last answered whoever looked.
+    /// When the broker last responded to a check or declaration.
     answered_at: Mutex<Instant>,
 }
 
@@ -62,16 +62,16 @@ impl Topology {
         }
     }
 
-    /// What this broker's queues are made of.
+    /// The type of this broker's queues.
     pub fn queue_type(&self) -> QueueType {
         self.queues
     }
 
-    /// Makes the queues on the route unless they are known to be there. Gives whether the lane's
-    /// queue had been there before and was lost, with all that was in it.
+    /// Declares the route's queues unless they are known to exist. Returns true if the lane's queue
+    /// existed before and was lost with its messages.
     ///
     /// # Errors
-    /// When the broker refuses or is gone.
+    /// When the broker refuses or is unavailable.
     pub async fn ensure(&self, route: &Route) -> lapin::Result<bool> {
         match route {
             Route::Lane(_) => self.ensure_queue(route).await,
@@ -99,7 +99,7 @@ impl Topology {
         Ok(was_there && found == Found::Missing)
     }
 
-    /// Makes the route's last queue, or finds it as we would make it; false when it is otherwise.
+    /// Declares the route's queue. Returns false if it exists with different arguments.
     async fn make_unseen(&self, looking: &mut ProbeChannel, route: &Route) -> lapin::Result<bool> {
         match self.declare(looking, route).await {
             Ok(()) => {
@@ -111,10 +111,10 @@ impl Topology {
         }
     }
 
-    /// Looks whether the route's last queue is there, and makes it if not.
+    /// Checks whether the route's queue exists, and declares it if not.
     ///
     /// # Errors
-    /// When the broker refuses or is gone.
+    /// When the broker refuses or is unavailable.
     pub async fn look_at(&self, route: &Route) -> lapin::Result<Found> {
         let mut looking = self.looking.lock().await;
         self.look(&mut looking, route).await
@@ -133,17 +133,17 @@ impl Topology {
         Ok(found)
     }
 
-    /// Whether the route's last queue was made over this connection and after that time.
+    /// Whether the route's queue was declared on this connection after `time`.
     pub fn was_made_after(&self, route: &Route, time: Instant) -> bool {
         let made_at = self.known().get(&route.queue()).and_then(|it| it.made_at);
         made_at.is_some_and(|made_at| made_at > time)
     }
 
-    /// Deletes the route's last queue and declares it again, with nothing in it.
+    /// Deletes the route's queue with its messages, and declares it again.
     ///
     /// # Errors
-    /// When the broker refuses or is gone: some end all connections that wait for the queue's
-    /// confirms.
+    /// When the broker refuses or is unavailable. Some brokers close all connections that are
+    /// waiting for the queue's confirms.
     pub async fn replace(&self, route: &Route) -> lapin::Result<()> {
         let mut looking = self.looking.lock().await;
         let queue = route.queue();
@@ -194,7 +194,7 @@ impl Topology {
         Ok(is_unused)
     }
 
-    /// Notes that the queues on the route may be gone.
+    /// Records that the route's queues may be missing.
     pub fn doubt(&self, route: &Route) {
         let mut known = self.known();
         known.entry(route.queue()).or_default().certain = false;
@@ -204,7 +204,7 @@ impl Topology {
         }
     }
 
-    /// How many messages wait in the queue; none when it or its exchange is missing.
+    /// The number of ready messages in the queue, or `None` if it or its exchange is missing.
     async fn find(&self, looking: &mut ProbeChannel, route: &Route) -> lapin::Result<Option<u32>> {
         let channel = looking.take().await?;
         let peeked = Self::peek(&channel, route).await;
@@ -256,8 +256,8 @@ impl Topology {
             .is_some_and(|known| known.certain)
     }
 
-    /// Whether the broker has answered somebody within this time. Who waits behind many others waits
-    /// for them, and not for a silent broker.
+    /// Whether the broker has responded to any request within this time. This distinguishes a long
+    /// backlog of requests from an unresponsive broker.
     pub fn has_answered_within(&self, time: Duration) -> bool {
         self.answered_at().elapsed() < time
     }
@@ -273,7 +273,7 @@ impl Topology {
     }
 }
 
-/// Declares or looks for exchange and queue, and binds them. Gives how many messages wait.
+/// Declares or checks the exchange and queue, and binds them. Returns the number of ready messages.
 async fn establish(
     channel: &Channel,
     route: &Route,
@@ -308,7 +308,7 @@ async fn bind(channel: &Channel, route: &Route) -> lapin::Result<()> {
         .await
 }
 
-/// Whether the broker says that what was declared is there, and not as it was declared.
+/// Whether a declaration failed because the object exists with different arguments.
 fn is_otherwise(error: &lapin::Error) -> bool {
     is_soft(error, &AMQPSoftError::PRECONDITIONFAILED)
 }

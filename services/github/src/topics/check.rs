@@ -1,5 +1,5 @@
-//! `github.check`: how far a review is, and what it came to, beside the commit. One check run for each
-//! commit and kind; with a token, which may have none, a commit status.
+//! `github.check`: shows a review's progress and result on its commit, as one check run per commit
+//! and kind. Tokens cannot create check runs, so with a token it posts a commit status.
 
 use std::sync::Arc;
 
@@ -17,12 +17,12 @@ use crate::recent_ids::RecentIds;
 use crate::refusal::{Kind, Refusal};
 use crate::repository::Repository;
 
-/// GitHub's limit for what a commit status says.
+/// GitHub's length limit for the description of a commit status.
 const LONGEST_DESCRIPTION: usize = 140;
 
 const LONGEST_TITLE: usize = 255;
 
-/// What means something else in an address, or may.
+/// Everything except the unreserved URL characters.
 const SPECIAL: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'-')
     .remove(b'_')
@@ -46,14 +46,14 @@ pub struct Check {
     installation_id: Option<u64>,
     repository: Repository,
     head_sha: String,
-    /// What it is called.
+    /// The name of the check.
     kind: String,
     status: Status,
     conclusion: Option<Conclusion>,
     title: Option<String>,
     summary: Option<String>,
     details_url: Option<String>,
-    /// Of the task or run.
+    /// The ID of the task or run.
     external_id: Option<String>,
 }
 
@@ -82,7 +82,7 @@ struct CheckRuns {
     check_runs: Vec<CheckRun>,
 }
 
-/// One that is there already.
+/// An existing check run.
 #[derive(Debug, Deserialize)]
 struct CheckRun {
     id: u64,
@@ -133,7 +133,7 @@ impl Check {
         {
             return Ok(());
         }
-        // The first; or GitHub takes no change at all. Of several, people see the newest.
+        // No check run exists, or GitHub rejected every update. Users see the newest of several.
         let mut body = self.check_run();
         body["head_sha"] = json!(self.head_sha);
         let path = format!("/repos/{}/check-runs", self.repository);
@@ -146,8 +146,8 @@ impl Check {
         format!("/repos/{}/check-runs/{id}", self.repository)
     }
 
-    /// Changes one into this; gives whether GitHub has done so. One that has ended it may not open
-    /// again: that one gets the words of this, and a conclusion that lets nothing be merged.
+    /// Updates a check run, and returns whether GitHub applied the update. If GitHub does not
+    /// reopen a completed run, sets the new text with a conclusion that blocks merging.
     async fn update(&self, access: &Access, known: &CheckRun) -> Result<bool, Refusal> {
         let is_changed = self.change(access, known).await?;
         if is_changed || self.status == Status::Completed {
@@ -161,7 +161,8 @@ impl Check {
         undecided.change(access, known).await
     }
 
-    /// Of one that has ended GitHub has been seen to answer that all is well, and to keep it.
+    /// Sends one update. For a completed run, GitHub may report success without applying the
+    /// change, so the response is checked.
     async fn change(&self, access: &Access, known: &CheckRun) -> Result<bool, Refusal> {
         let (path, body) = (self.path_of(known.id), self.check_run());
         match access.in_turn(Method::PATCH, &path, Some(&body)).await {
@@ -172,7 +173,7 @@ impl Check {
         }
     }
 
-    /// The newest of its name that the App has made.
+    /// Finds the App's newest check run with this name on the commit.
     async fn find(&self, access: &Access, app: u64) -> Result<Option<CheckRun>, Refusal> {
         let path = format!(
             "/repos/{}/commits/{}/check-runs?check_name={}&app_id={app}",
@@ -184,14 +185,14 @@ impl Check {
         Ok(check_runs.into_iter().max_by_key(|run| run.id))
     }
 
-    /// Whether this check run stands as it should.
+    /// Whether the check run has the desired completion state and conclusion.
     fn is_shown_by(&self, known: &CheckRun) -> bool {
         let conclusion = (self.status == Status::Completed).then(|| self.conclusion());
         known.has_ended() == conclusion.is_some() && known.conclusion == json!(conclusion)
     }
 
     fn check_run(&self) -> Value {
-        // GitHub takes no blank ones.
+        // GitHub rejects a blank title or summary.
         let is_said = |text: &&str| !text.trim().is_empty();
         let title = self.title.as_deref().filter(is_said);
         let title = title.unwrap_or(&self.kind);
@@ -239,12 +240,12 @@ impl Check {
         })
     }
 
-    /// Nothing that has ended is left without one.
+    /// A completed check needs a conclusion. The default is neutral.
     fn conclusion(&self) -> Conclusion {
         self.conclusion.unwrap_or(Conclusion::Neutral)
     }
 
-    /// What a commit status has for it.
+    /// The equivalent state of a commit status.
     fn state(&self) -> &'static str {
         use Conclusion::{ActionRequired, Cancelled, Failure, Neutral, Skipped, Success, TimedOut};
         match (self.status, self.conclusion()) {
@@ -255,7 +256,8 @@ impl Check {
         }
     }
 
-    /// GitHub takes no others, nor the check with them: it would never end.
+    /// Keeps only an HTTP(S) URL. GitHub rejects a check with any other, so it would never
+    /// complete.
     fn details_url(&self) -> Option<&str> {
         let url = self.details_url.as_deref()?;
         let address: Uri = url.parse().ok()?;
@@ -265,7 +267,7 @@ impl Check {
     }
 }
 
-/// For the log.
+/// Formats a check for the log.
 impl std::fmt::Display for Check {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let (state, title) = (self.state(), self.title.as_deref().unwrap_or_default());
@@ -277,7 +279,7 @@ impl std::fmt::Display for Check {
     }
 }
 
-/// As a part of an address.
+/// Percent-encodes a URL component.
 pub(super) fn encoded(text: &str) -> String {
     utf8_percent_encode(text, SPECIAL).to_string()
 }

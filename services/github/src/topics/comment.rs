@@ -1,4 +1,4 @@
-//! `github.comment`: one comment for each pull request and kind, which says what holds now.
+//! `github.comment`: keeps one comment per pull request and kind up to date.
 
 use std::sync::Arc;
 
@@ -43,7 +43,7 @@ impl Comment {
         let comments = format!("{}/comments", place.conversation());
         let written = find(github, &access, &comments, &marker).await?;
         let (method, path) = match written {
-            // An earlier attempt, perhaps, whose answer was lost.
+            // Already posted, perhaps by an earlier attempt whose response was lost.
             Some(written) if written.body.as_ref() == Some(&text) => return Ok(()),
             Some(Written { id, .. }) => {
                 let path = format!("/repos/{}/issues/comments/{id}", place.repository);

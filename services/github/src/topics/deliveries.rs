@@ -1,4 +1,4 @@
-//! The App's deliveries: what GitHub has told devart, or tried to. It does not try again by itself.
+//! Finds the App's failed webhook deliveries, which GitHub does not retry by itself.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -12,23 +12,23 @@ use super::Bridge;
 use crate::access::{Access, PAGE};
 use crate::refusal::Refusal;
 
-/// GitHub keeps them for three days; of a very busy App, this many are looked through.
+/// Bounds the scan for a very busy App. GitHub keeps deliveries for three days.
 const MOST_PAGES: usize = 50;
 
 const PATH: &str = "/app/hook/deliveries";
 
-/// An attempt to tell us of an event.
+/// One attempt to deliver a webhook event.
 #[derive(Debug, Deserialize)]
 struct Attempt {
     id: u64,
-    /// Of the event.
+    /// Identifies the event.
     guid: String,
-    /// What our API answered; 0 when it was not reached.
+    /// The status that devart's API returned, or 0 if it was unreachable.
     status_code: u16,
 }
 
-/// Looks for events that devart has missed, again and again. The first time after a pause, in which
-/// an API that starts together with this process gets ready: each is asked for once only.
+/// Polls for missed events. Sleeps first, so that an API started together with this process is
+/// ready: each redelivery is requested only once.
 pub async fn watch(bridge: Arc<Bridge>, interval: Duration) {
     let Some(app) = bridge.github.as_ref().and_then(|it| it.app()) else {
         return;
@@ -41,8 +41,8 @@ pub async fn watch(bridge: Arc<Bridge>, interval: Duration) {
     }
 }
 
-/// Has the database write a message for each (`topics/redelivery.rs`): no process that is killed
-/// takes them along.
+/// Queues an outbox message for each missed event (`topics/redelivery.rs`), so that the requests
+/// survive a crash of this process.
 async fn look(bridge: &Bridge, app: &Access) -> anyhow::Result<()> {
     let failed = failed(app).await?;
     if failed.is_empty() {
@@ -54,11 +54,11 @@ async fn look(bridge: &Bridge, app: &Access) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The newest attempt of each event for which one failed.
+/// Returns the newest failed attempt of each event.
 async fn failed(app: &Access) -> Result<HashMap<String, u64>, Refusal> {
     let mut failed = HashMap::new();
     each(app, "&status=failure", |attempt| {
-        // Older servers list all.
+        // Older servers ignore the status filter.
         if !(200..300).contains(&attempt.status_code) {
             failed.entry(attempt.guid).or_insert(attempt.id);
         }
@@ -68,7 +68,7 @@ async fn failed(app: &Access) -> Result<HashMap<String, u64>, Refusal> {
     Ok(failed)
 }
 
-/// The newest attempt to tell of an event.
+/// Finds the newest delivery attempt of an event.
 pub async fn find(app: &Access, guid: &str) -> Result<Option<u64>, Refusal> {
     let mut found = None;
     each(app, "", |attempt| {
@@ -79,7 +79,7 @@ pub async fn find(app: &Access, guid: &str) -> Result<Option<u64>, Refusal> {
     Ok(found)
 }
 
-/// Whether GitHub has told of an event once more after this attempt.
+/// Whether the event has a delivery attempt that is newer than `id`.
 pub async fn was_repeated(app: &Access, guid: &str, id: u64) -> Result<bool, Refusal> {
     let mut was_repeated = false;
     each(app, "", |attempt| {
@@ -91,13 +91,13 @@ pub async fn was_repeated(app: &Access, guid: &str, id: u64) -> Result<bool, Ref
     Ok(was_repeated)
 }
 
-/// Has GitHub tell of an event again.
+/// Asks GitHub to redeliver an event.
 pub async fn ask_again(app: &Access, id: u64) -> Result<(), Refusal> {
     let path = format!("{PATH}/{id}/attempts");
     app.in_turn(Method::POST, &path, None).await.map(drop)
 }
 
-/// Looks at attempts, the newest first, for as long as `look` wants more.
+/// Visits delivery attempts, newest first, until `look` returns false.
 async fn each(
     app: &Access,
     filter: &str,
@@ -119,7 +119,8 @@ async fn each(
     Ok(())
 }
 
-/// Of `<https://api.github.com/app/hook/deliveries?cursor=v1_1&per_page=100>; rel="next"`.
+/// Extracts the cursor from a `Link` header such as
+/// `<https://api.github.com/app/hook/deliveries?cursor=v1_1&per_page=100>; rel="next"`.
 fn next_cursor(headers: &HeaderMap) -> Option<String> {
     let links = headers.get(LINK)?.to_str().ok()?;
     let next = links.split(',').find(|it| it.contains(r#"rel="next""#))?;

@@ -1,4 +1,4 @@
-//! `github.diff`: what a pull request changes, for the agent that reviews it.
+//! `github.diff`: fetches and stores a pull request's changes for the reviewing agent.
 
 use std::sync::Arc;
 
@@ -18,10 +18,10 @@ pub struct Wanted {
     head_sha: String,
 }
 
-/// What was found at GitHub.
+/// The result of fetching a diff.
 enum Found {
     Changes(Changes),
-    /// The pull request has another commit than was asked for.
+    /// The pull request's head is not the requested commit.
     Other(String),
 }
 
@@ -49,8 +49,8 @@ impl OutboxHandler for Diffs {
             }
             Err(error) => Err(error),
         };
-        // Whoever waits for it learns why; and operators, who may mend it. The database may refuse
-        // what GitHub gives, too: hundreds of very long paths, say.
+        // Store the reason for the waiting task and for operators. The database can also reject
+        // GitHub's data, for example hundreds of very long paths.
         if let Err(HandlerError::Permanent(why)) = &outcome {
             self.keep(place, head_sha, Err(why)).await?;
         }
@@ -69,7 +69,7 @@ impl Diffs {
     }
 }
 
-/// The files first: should the pull request go on meanwhile, it shows afterwards.
+/// Reads the files before the head, so that a concurrent push is detected.
 async fn read(github: &Github, place: &Place, head_sha: &str) -> Result<Found, Refusal> {
     let access = github
         .access(&place.repository, place.installation_id)

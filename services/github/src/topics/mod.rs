@@ -1,4 +1,4 @@
-//! What the database wants of GitHub, a file for each topic.
+//! The outbox handlers of the GitHub bridge, one file per topic.
 
 mod check;
 mod comment;
@@ -20,20 +20,20 @@ use crate::markdown::short;
 use crate::refusal::Refusal;
 use crate::store::Store;
 
-/// How long GitHub takes until all of it knows what it has told.
+/// The time allowed for GitHub's API to become consistent with its webhooks.
 const MOMENT: Duration = Duration::from_secs(2);
 
-/// What a line of the log has of a text.
+/// The maximum number of characters of a message to log.
 const LONGEST_LINE: usize = 500;
 
-/// What all of them share.
+/// State shared by the handlers.
 pub struct Bridge {
-    /// None without an App and a token.
+    /// `None` if neither an App nor a token is configured.
     pub github: Option<Github>,
     pub store: Store,
 }
 
-/// Delivers all of them until the process is asked to stop.
+/// Delivers all topics until shutdown.
 ///
 /// # Errors
 /// When the role may not deliver one of them.
@@ -51,7 +51,7 @@ pub async fn deliver(bridge: &Arc<Bridge>, sidecar: &Sidecar) -> anyhow::Result<
 }
 
 impl Bridge {
-    /// GitHub; without it, the log is told what it would have been.
+    /// Returns the GitHub client. If there is none, logs the message that would have been sent.
     fn github(&self, what: impl FnOnce() -> String) -> Option<&Github> {
         if self.github.is_none() {
             tracing::info!("not sent to GitHub: {}", short(&what(), LONGEST_LINE));
@@ -60,24 +60,24 @@ impl Bridge {
     }
 }
 
-/// Hidden words by which we know again what we wrote.
+/// A hidden HTML comment that identifies a text posted by the bridge.
 fn marker(what: &str, id: impl std::fmt::Display) -> String {
     format!("<!-- devart:{what}:{id} -->")
 }
 
-/// Whether a text is ours by its first words. That of somebody else may have them, too.
+/// Whether a text starts with the marker. Other authors can copy it, so check the author too.
 fn is_marked(text: Option<&str>, marker: &str) -> bool {
     text.is_some_and(|text| text.trim_start().starts_with(marker))
 }
 
-/// Finds in a list of texts the one that we marked, from the first on.
+/// Finds the first comment or review in a list that the bridge posted with this marker.
 async fn find(
     github: &Github,
     access: &Access,
     path: &str,
     marker: &str,
 ) -> Result<Option<Written>, Refusal> {
-    /// GitHub takes no more comments on one pull request.
+    /// Covers GitHub's limit on comments per pull request.
     const MOST_PAGES: usize = 25;
     let login = github.login().await?;
     let mut found = None;
@@ -90,7 +90,7 @@ async fn find(
     Ok(found)
 }
 
-/// A comment or a review. Whoever wrote it may be gone.
+/// A comment or review. Its author's account may have been deleted.
 #[derive(Debug, serde::Deserialize)]
 struct Written {
     id: u64,
@@ -110,8 +110,8 @@ impl Written {
     }
 }
 
-/// Asks GitHub for something; what it refuses buries the message. GitHub tells of things a moment
-/// before all of it knows them, so what it does not find, or not understand, it is asked for twice.
+/// Calls GitHub. A permanent error dead-letters the message. GitHub sends webhooks shortly before
+/// its API is consistent with them, so a 404 or 422 is retried once.
 async fn patiently<T, F>(mut ask: impl FnMut() -> F) -> Result<T, HandlerError>
 where
     F: Future<Output = Result<T, Refusal>>,

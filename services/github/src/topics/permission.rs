@@ -1,5 +1,5 @@
-//! `github.permission`: whether somebody who asks for a review by a comment may write to the
-//! repository.
+//! `github.permission`: checks whether a user who requests a review in a comment has write access
+//! to the repository.
 
 use std::sync::Arc;
 
@@ -19,11 +19,11 @@ pub struct Asker {
     installation_id: Option<u64>,
     repository: Repository,
     login: String,
-    /// Of the comment.
+    /// The webhook delivery of the comment.
     delivery_id: String,
 }
 
-/// What GitHub says of somebody.
+/// A user's permission as returned by GitHub.
 #[derive(Debug, Deserialize)]
 struct Granted {
     permission: String,
@@ -43,7 +43,7 @@ impl OutboxHandler for Permissions {
             Ok(permission) => return self.tell(asker, Ok(&permission)).await,
             Err(error) => error,
         };
-        // Whoever looks for the review learns why there is none.
+        // Record the reason, so that users can see why no review started.
         if let HandlerError::Permanent(why) = &error {
             self.tell(asker, Err(why)).await?;
         }

@@ -1,5 +1,5 @@
-//! `github.redelivery`: GitHub is to tell the App of an event once more: somebody wants that, or
-//! devart has missed it.
+//! `github.redelivery`: asks GitHub to redeliver a webhook event, on a user's request or because
+//! devart missed it.
 
 use std::sync::Arc;
 
@@ -13,11 +13,11 @@ pub struct Redeliveries(pub Arc<Bridge>);
 
 #[derive(Debug, Deserialize)]
 pub struct Redelivery {
-    /// By which the event is known; none where an attempt is named.
+    /// Identifies the event. May be omitted if `delivery_id` is set.
     guid: Option<String>,
-    /// By which GitHub knows one attempt to tell of it.
+    /// GitHub's ID of one delivery attempt.
     delivery_id: Option<u64>,
-    /// Whether GitHub must not be asked again if it has been.
+    /// Whether to skip the request if it has already been made.
     #[serde(default)]
     once: bool,
 }
@@ -47,7 +47,7 @@ impl OutboxHandler for Redeliveries {
                 HandlerError::Permanent(format!("GitHub no longer has the delivery {name}"))
             })?,
         };
-        // Whoever had this message before us may have been killed, or not have heard the answer.
+        // An earlier attempt may have sent the request and then crashed or lost the response.
         let may_be_done = once && !self.0.store.begins_to_ask(&name).await?;
         if may_be_done && deliveries::was_repeated(app, &name, id).await? {
             return Ok(());

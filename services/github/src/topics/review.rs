@@ -1,4 +1,4 @@
-//! `github.review`: what an agent says of a pull request, with remarks on its lines. Once.
+//! `github.review`: posts an agent's review of a pull request once, with its line comments.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ pub struct Reviews(pub Arc<Bridge>);
 
 #[derive(Debug, Deserialize)]
 pub struct Review {
-    /// None: whatever is the newest.
+    /// `None` means the current head.
     head_sha: Option<String>,
     event: Event,
     body: String,
@@ -37,7 +37,7 @@ enum Event {
     RequestChanges,
 }
 
-/// On a line of a file, or on several.
+/// A review comment on a line or a range of lines.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 struct Remark {
     path: String,
@@ -49,16 +49,16 @@ struct Remark {
     body: String,
 }
 
-/// A review as GitHub is told it.
+/// A review prepared for posting.
 struct Draft<'a> {
     marker: String,
     commit: String,
     event: Event,
-    /// Before the body.
+    /// Shown before the body.
     note: Option<String>,
     body: &'a str,
     on_lines: Vec<Remark>,
-    /// Those that are on no line that the pull request shows.
+    /// Comments on lines outside the diff. They are appended to the body.
     elsewhere: Vec<Remark>,
 }
 
@@ -81,7 +81,7 @@ impl Review {
         let access = github.access(&place.repository, place.installation_id);
         let access = access.await?;
         let reviews = format!("{}/reviews", place.path());
-        // An earlier attempt, whose answer was lost.
+        // Already posted by an earlier attempt whose response was lost.
         if find(github, &access, &reviews, marker).await?.is_some() {
             return Ok(());
         }
@@ -110,7 +110,7 @@ impl Review {
         } else if !self.comments.is_empty() {
             match files::changed(access, place).await {
                 Ok(files) => draft.place(&shown(&files)),
-                // They are too large for GitHub, say. What is said has its place in the body.
+                // For example, the diff is too large for GitHub. The comments go in the body.
                 Err(refusal) if refusal.is_for_good() => {
                     tracing::info!("posting a review without line comments: {refusal}");
                 }
@@ -121,7 +121,7 @@ impl Review {
     }
 }
 
-/// The lines that the pull request shows, by path.
+/// The lines of the diff, by path.
 fn shown(files: &[File]) -> HashMap<&str, Shown> {
     let shown = files.iter().filter_map(|file| {
         let patch = file.patch.as_deref()?;
@@ -131,7 +131,8 @@ fn shown(files: &[File]) -> HashMap<&str, Shown> {
 }
 
 impl Draft<'_> {
-    /// The pull request has gone on since: what is said counts for no commit that nobody has seen.
+    /// Downgrades the review to a comment when the pull request has newer commits, so that its
+    /// verdict does not apply to unreviewed code.
     fn is_late(&mut self) {
         let commit: String = self.commit.chars().take(7).collect();
         self.event = Event::Comment;
@@ -140,7 +141,7 @@ impl Draft<'_> {
         ));
     }
 
-    /// Puts each remark where the pull request shows it.
+    /// Attaches each comment to its line, if the line is in the diff.
     fn place(&mut self, shown: &HashMap<&str, Shown>) {
         for mut remark in std::mem::take(&mut self.elsewhere) {
             let side = remark.side.unwrap_or_default();
@@ -155,7 +156,7 @@ impl Draft<'_> {
         }
     }
 
-    /// Posts it; what GitHub does not take, in a simpler form.
+    /// Posts the review, and retries in a simpler form if GitHub rejects the content.
     async fn post(mut self, access: &Access, reviews: &str) -> Result<(), Refusal> {
         loop {
             match access.change(Method::POST, reviews, &self.json()).await {
@@ -167,8 +168,9 @@ impl Draft<'_> {
         }
     }
 
-    /// False when there is no simpler form. GitHub may take no remark on a line that it shows (one that
-    /// was moved, say), no verdict on a pull request of one's own, and no commit that was removed.
+    /// Moves line comments into the body, or else drops the verdict. Returns false if neither is
+    /// left. GitHub may reject a comment on a line in the diff (a moved line, for example), a
+    /// verdict on the author's own pull request, or a removed commit.
     fn simplify(&mut self) -> bool {
         if !self.on_lines.is_empty() {
             self.elsewhere
@@ -186,7 +188,7 @@ impl Draft<'_> {
             "event": self.event, "body": self.text(),
             "comments": self.on_lines.iter().map(Remark::json).collect::<Vec<_>>(),
         });
-        // Without one it is about the newest.
+        // Without a commit ID, the review applies to the current head.
         if self.note.is_none() {
             body["commit_id"] = json!(self.commit);
         }
@@ -203,7 +205,7 @@ impl Draft<'_> {
         let parts = parts.map(str::to_owned);
         let elsewhere = self.elsewhere.iter().map(Remark::with_its_place);
         let parts = parts.chain(elsewhere);
-        // Agents quote what strangers wrote.
+        // Agents quote untrusted input, which may leave markup open.
         let parts: Vec<String> = parts.map(|part| markdown::closed(&part)).collect();
         markdown::cut(&parts.join("\n\n"), LONGEST)
     }

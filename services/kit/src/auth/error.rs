@@ -1,18 +1,18 @@
-//! Why somebody is not who they say.
+//! Authentication errors.
 
-/// What checking a credential gives.
+/// The result of checking a credential.
 pub type AuthResult<T> = Result<T, AuthError>;
 
-/// A credential that was refused, or could not be checked or made.
+/// A credential was rejected, or could not be checked or issued.
 #[derive(Debug, thiserror::Error)]
 pub enum AuthError {
-    /// The caller's fault; the sentence is made for the caller.
+    /// The caller's fault. The message is safe to show to the caller.
     #[error("{0}")]
     Refused(String),
-    /// The database could not say whose a key is.
+    /// The key lookup in the database failed.
     #[error("the key cannot be looked up: {0}")]
     Database(#[from] sqlx::Error),
-    /// Whether a token is good cannot be told: its issuer's keys cannot be had just now.
+    /// The token cannot be verified, because its issuer's keys are temporarily unavailable.
     #[error("the keys that verify this token are temporarily unavailable; try again")]
     KeysUnavailable,
     /// A token could not be signed.

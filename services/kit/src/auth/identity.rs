@@ -1,8 +1,8 @@
-//! Somebody whose credential was checked.
+//! The identity of an authenticated caller.
 
 use uuid::Uuid;
 
-/// Somebody whose credential was checked.
+/// An authenticated caller.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Identity {
     Person {
@@ -17,7 +17,7 @@ pub enum Identity {
         id: Uuid,
         task_id: Uuid,
     },
-    /// A script with its own account.
+    /// A service account, used by scripts.
     ServiceAccount {
         id: Uuid,
     },
@@ -34,8 +34,8 @@ impl Identity {
         }
     }
 
-    /// Under which id its requests are counted: an agent's token for one task uses up nothing of the
-    /// agent's, nor of its other tasks'.
+    /// The ID that its requests are counted under for rate limits. A task token is counted
+    /// separately from its agent and from the agent's other tasks.
     pub fn counted_as(&self) -> Uuid {
         match self {
             Self::AgentOnTask { task_id, .. } => *task_id,
@@ -43,8 +43,8 @@ impl Identity {
         }
     }
 
-    /// A name under which nobody can be mistaken for another, nor an agent's token for one task for
-    /// the agent: what is kept for one is for no other.
+    /// A unique name for scoping stored data to this caller. A task token's name differs from its
+    /// agent's.
     pub fn principal(&self) -> String {
         match self {
             Self::Person { id, .. } => format!("user:{id}"),

@@ -1,4 +1,4 @@
-//! Signing tokens: the embedded issuer's sessions of people, and agents' exchanged tokens.
+//! Signs tokens: user sessions of the embedded issuer, and tokens that agents get for their keys.
 
 use std::time::Duration;
 
@@ -21,11 +21,11 @@ use crate::strong_secret::require_signing_secret;
 
 /// How long an agent's exchanged token lasts.
 pub const AGENT_TOKEN_LIFETIME: Duration = Duration::from_secs(15 * 60);
-/// How long a person's session lasts.
+/// How long a user's access token lasts.
 pub const SESSION_LIFETIME: Duration = Duration::from_secs(60 * 60);
 
-/// The lease of a task that an agent's token can be for: then it counts for this task only, and no
-/// longer than the lease. The database looks at each call.
+/// The task lease that an agent token can be scoped to. Such a token is valid only for this task
+/// and only during the lease, which the database checks on each call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TaskLease {
     pub task_id: Uuid,
@@ -33,17 +33,17 @@ pub struct TaskLease {
     pub lease_token: Uuid,
 }
 
-/// The program in a sandbox: it acts for the task whose lease this is, as long as the sandbox runs.
+/// The program in a sandbox. It acts for the leased task while the sandbox runs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SandboxProgram {
     pub sandbox_id: Uuid,
     pub agent_id: Uuid,
-    /// Of the key with which the agent asked for the sandbox; none when people did.
+    /// The ID of the key with which the agent requested the sandbox. `None` if a user requested it.
     pub key_id: Option<String>,
     pub lease: TaskLease,
 }
 
-/// Checks tokens, and signs those of this installation.
+/// Verifies tokens and signs this installation's own.
 pub struct Tokens {
     verifier: Verifier,
     header: Header,
@@ -52,10 +52,10 @@ pub struct Tokens {
 }
 
 impl Tokens {
-    /// The first issuer signs, with the algorithm that is set.
+    /// Signs as the first issuer, with the configured algorithm.
     ///
     /// # Errors
-    /// When a setting is unusable.
+    /// When a setting is invalid.
     pub fn new(checking: &CheckingArgs, signing: &SigningArgs) -> anyhow::Result<Self> {
         let keys = comma_separated(signing.jwt_signing_key.expose_secret());
         let keys = keys.iter().map(|key| SigningKey::parse(key));
@@ -95,20 +95,21 @@ impl Tokens {
         })
     }
 
-    /// Whose token this is, and the role and claims the database sees.
+    /// Verifies a token. Returns its identity, and the role and claims for the database.
     ///
     /// # Errors
-    /// Refused when the token is forged, expired, for somebody else, or names no person or agent.
+    /// `Refused` when the token is forged, expired, for another audience, or identifies neither a
+    /// user nor an agent.
     pub async fn verify(&self, token: &str) -> AuthResult<(Identity, Caller)> {
         self.verifier.verify(token).await
     }
 
-    /// The keys that others check our tokens with; none while they are signed with a secret.
+    /// The public keys that verify this installation's tokens. Empty when signing with a secret.
     pub fn published_keys(&self) -> &[PublicKey] {
         &self.published
     }
 
-    /// What the database sees of an agent that showed its key.
+    /// The role and claims of an agent that authenticated with its key.
     pub fn agent_caller(&self, agent_id: Uuid, key: &PresentedKey) -> Caller {
         Caller::new(
             Role::DevartAgent,
@@ -116,11 +117,12 @@ impl Tokens {
         )
     }
 
-    /// A token of [`AGENT_TOKEN_LIFETIME`] for an agent that showed its key; with a lease, for that
-    /// task only. It counts as long as the key and the lease do: the database looks at each call.
+    /// Issues a token of [`AGENT_TOKEN_LIFETIME`] to an agent that presented its key. A lease
+    /// scopes it to that task. On each call the database checks that the key and lease are still
+    /// valid.
     ///
     /// # Errors
-    /// When it cannot be signed.
+    /// When signing fails.
     pub fn issue_for_agent(
         &self,
         agent_id: Uuid,
@@ -135,11 +137,12 @@ impl Tokens {
             .map(|(token, _)| token)
     }
 
-    /// A token of [`AGENT_TOKEN_LIFETIME`] for the program in a sandbox, as it was signed `age` ago:
-    /// given again, it lasts no longer. It counts as long as the sandbox, its lease and the key do.
+    /// Issues a token of [`AGENT_TOKEN_LIFETIME`] for the program in a sandbox. It is backdated by
+    /// `age`, so reissuing does not extend it. It is valid only while the sandbox, its lease and
+    /// the key are.
     ///
     /// # Errors
-    /// When it cannot be signed.
+    /// When signing fails.
     pub fn issue_for_sandbox(&self, program: &SandboxProgram, age: Duration) -> AuthResult<String> {
         let mut claims = self.agent_claims(program.agent_id, program.key_id.as_deref());
         add_lease(&mut claims, program.lease);
@@ -149,11 +152,11 @@ impl Tokens {
             .map(|(token, _)| token)
     }
 
-    /// An access token of [`SESSION_LIFETIME`] for a person, and the second it expires. `claims`: of
-    /// the session and the person, beside those that every token has.
+    /// Issues a user's access token of [`SESSION_LIFETIME`], and returns it with its expiry in Unix
+    /// time. `claims` has the session and user claims. The standard claims are added here.
     ///
     /// # Errors
-    /// When it cannot be signed.
+    /// When signing fails.
     pub fn issue_for_person(
         &self,
         user_id: Uuid,

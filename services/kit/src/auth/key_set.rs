@@ -7,12 +7,13 @@ use serde_json::Value;
 
 use super::signing_key::SigningKey;
 
-/// Bytes of an RSA key's modulus: shorter ones can be broken, longer ones our library refuses.
+/// The accepted RSA modulus sizes in bytes. Shorter keys are weak, and the library rejects longer
+/// ones.
 const RSA_BYTES: std::ops::RangeInclusive<usize> = 256..=512;
-/// Bytes of a point of the curve P-256, uncompressed.
+/// The size of an uncompressed P-256 point.
 const POINT_BYTES: usize = 65;
 
-/// Keys that check tokens. Each is for one algorithm, whatever a token says.
+/// Verification keys. Each is bound to one algorithm, regardless of a token's header.
 pub struct KeySet(Vec<Key>);
 
 struct Key {
@@ -22,11 +23,11 @@ struct Key {
 }
 
 impl KeySet {
-    /// Reads a published document. Keys that are for something else, or that cannot be used, are
-    /// passed over, and so harm no other; secrets (`oct`) are never taken.
+    /// Parses a JSON Web Key Set. Skips keys that are unusable or meant for another purpose, and
+    /// never accepts secrets (`oct`).
     ///
     /// # Errors
-    /// When it is no such document.
+    /// When the document is not a key set.
     pub fn parse(document: &[u8]) -> anyhow::Result<Self> {
         #[derive(Deserialize)]
         struct Document {
@@ -39,7 +40,7 @@ impl KeySet {
         Ok(Self(published.filter_map(Published::into_key).collect()))
     }
 
-    /// The keys of this id for this algorithm. Ids should differ, but need not: each counts.
+    /// Returns all keys with this ID and algorithm. IDs are not required to be unique.
     pub fn find(&self, id: &str, algorithm: Algorithm) -> Vec<DecodingKey> {
         let named = |key: &&Key| key.id == id && key.algorithm == algorithm;
         self.0
@@ -61,7 +62,7 @@ impl<'a> FromIterator<&'a SigningKey> for KeySet {
     }
 }
 
-/// A published key, as far as we look at it.
+/// The relevant fields of a JSON Web Key.
 #[derive(Deserialize)]
 struct Published {
     kid: String,

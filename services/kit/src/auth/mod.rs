@@ -1,9 +1,9 @@
-//! Who is asking: a person with a JWT, an agent with a key or a JWT, or a script with a key. Knows no
-//! HTTP: the services take credentials out of their requests and answer refusals in their own form.
+//! Authenticates callers: a user with a JWT, an agent with a key or a JWT, or a service account
+//! with a key. Each service extracts the credentials from its requests and formats its own errors.
 //!
-//! [`Verifier`] checks tokens for every service; [`Tokens`] signs them, too. Which algorithms count
-//! follows from the keys that are configured: each key has one, and a token is checked with keys of
-//! the algorithm that it names or not at all.
+//! [`Verifier`] checks tokens for every service, and [`Tokens`] also signs them. The configured
+//! keys determine the accepted algorithms: each key has one, and a token is checked only against
+//! keys of the algorithm in its header.
 
 mod error;
 mod identity;

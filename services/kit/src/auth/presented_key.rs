@@ -1,4 +1,4 @@
-//! A key that somebody presents: an agent's own, or a service account's.
+//! An API key presented by an agent or a service account.
 
 use devart_core::api_key::{self, Holder};
 use uuid::Uuid;
@@ -15,18 +15,18 @@ pub struct PresentedKey {
 }
 
 impl PresentedKey {
-    /// An agent's. Refuses a mistyped key without asking the database.
+    /// Parses an agent key. Rejects a mistyped key without querying the database.
     ///
     /// # Errors
-    /// Refused when the form or the checksum is wrong, or it is a service account's.
+    /// `Refused` when the format or checksum is wrong, or it is a service account key.
     pub fn parse(text: &str) -> AuthResult<Self> {
         Self::parse_for(Holder::Agent, text)
     }
 
-    /// The same for anybody's.
+    /// Parses a key of the given holder type.
     ///
     /// # Errors
-    /// Refused when the form or the checksum is wrong, or it is somebody else's.
+    /// `Refused` when the format or checksum is wrong, or the key is of another type.
     pub fn parse_for(holder: Holder, text: &str) -> AuthResult<Self> {
         let parsed = api_key::parse(text).map_err(|error| AuthError::refused(error.to_string()))?;
         if parsed.holder != holder {
@@ -42,7 +42,7 @@ impl PresentedKey {
         })
     }
 
-    /// The part of it that names it and is no secret.
+    /// The public part that identifies the key.
     pub fn id(&self) -> &str {
         &self.key_id
     }
@@ -52,10 +52,10 @@ impl PresentedKey {
         self.sha256
     }
 
-    /// Asks the database, as the login role, whose key this is.
+    /// Looks up the key's owner in the database, as the login role.
     ///
     /// # Errors
-    /// Refused when it is unknown, expired or revoked.
+    /// `Refused` when the key is unknown, expired or revoked.
     pub async fn authenticate(&self, pool: &Pool) -> AuthResult<Uuid> {
         let query = match self.holder {
             Holder::Agent => "select devart_private.authenticate_agent_key($1, $2)",

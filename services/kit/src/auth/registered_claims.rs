@@ -1,4 +1,4 @@
-//! The claims that say for how long, for whom and by whom a token is (RFC 7519, 4.1).
+//! Checks a token's validity period, audience and issuer (RFC 7519, 4.1).
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -6,18 +6,18 @@ use serde_json::{Map, Value};
 
 use super::error::{AuthError, AuthResult};
 
-/// The audience of every token, people's and agents', as Supabase has it.
+/// The audience of all user and agent tokens, the same as in Supabase.
 pub const AUDIENCE: &str = "authenticated";
 
 /// How far ahead another machine's clock may be, in seconds.
 const NOT_BEFORE_LEEWAY: f64 = 30.0;
 
-/// Checks `exp`, `nbf`, `aud` and `iss` at a moment, in seconds since 1970. By us: this workspace
-/// builds serde_json with arbitrary precision (money), under which jsonwebtoken takes every number
-/// for malformed.
+/// Checks `exp`, `nbf`, `aud` and `iss` at the Unix time `now`. jsonwebtoken cannot do this: the
+/// workspace builds serde_json with arbitrary precision (for money), which makes it treat every
+/// number as malformed.
 ///
 /// # Errors
-/// Refused when one of them is wrong, is missing (but for `nbf`), or is no number.
+/// `Refused` when a claim is wrong, has the wrong type, or is missing (`nbf` is optional).
 pub fn check(claims: &Map<String, Value>, issuers: &[String], now: f64) -> AuthResult<()> {
     match seconds(claims, "exp") {
         Some(expires_at) if expires_at > now => {}
@@ -40,7 +40,7 @@ pub fn check(claims: &Map<String, Value>, issuers: &[String], now: f64) -> AuthR
     Ok(())
 }
 
-/// One audience or several, as RFC 7519 allows.
+/// RFC 7519 allows one audience or an array.
 fn is_for_us(audience: Option<&Value>) -> bool {
     match audience {
         Some(Value::String(one)) => one == AUDIENCE,
@@ -49,7 +49,7 @@ fn is_for_us(audience: Option<&Value>) -> bool {
     }
 }
 
-/// A claim that is a text.
+/// Returns a string claim.
 pub fn text<'a>(claims: &'a Map<String, Value>, name: &str) -> Option<&'a str> {
     claims.get(name)?.as_str()
 }
@@ -59,7 +59,7 @@ fn seconds(claims: &Map<String, Value>, name: &str) -> Option<f64> {
     claims.get(name)?.as_f64()
 }
 
-/// This moment, in seconds since 1970.
+/// The current Unix time in seconds.
 pub fn now() -> f64 {
     SystemTime::now()
         .duration_since(UNIX_EPOCH)

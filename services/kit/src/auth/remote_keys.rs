@@ -1,9 +1,9 @@
-//! The keys that an issuer publishes at a URL, fetched when a token needs them and kept for a while.
+//! Fetches an issuer's published keys on demand and caches them.
 //!
-//! They are used for ten minutes and fetched again after five, so that an issuer that is away for a
-//! moment is not missed. A key id that is not among them makes us look again, as it does when an
-//! issuer has a new key; since anybody can make up ids, not more often than every ten seconds. While
-//! nobody knows whether a token is good, the answer is that, and not that it is bad.
+//! Keys are used for ten minutes and refreshed after five, so a brief outage of the issuer has no
+//! effect. An unknown key ID also triggers a refresh, since the issuer may have a new key. Any
+//! caller can invent IDs, so that happens at most every ten seconds. If the keys cannot be fetched,
+//! the error says they are unavailable instead of rejecting the token.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -21,7 +21,7 @@ const USED_FOR: Duration = Duration::from_secs(10 * 60);
 const PAUSE_BETWEEN_UNKNOWN: Duration = Duration::from_secs(10);
 const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(1);
 
-/// A request waits for this long.
+/// Incoming requests can block for this long on a fetch.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The keys at one URL.
@@ -29,28 +29,28 @@ pub struct RemoteKeys(Arc<Shared>);
 
 struct Shared {
     client: HttpClient,
-    /// Held by who fetches, so that one does.
+    /// Held during a fetch, so that only one runs at a time.
     turn: tokio::sync::Mutex<()>,
     known: Mutex<Known>,
 }
 
-/// What we know of them.
+/// The cached keys and the state of the last fetch.
 #[derive(Default)]
 struct Known {
-    /// The last that came, and when they were asked for.
+    /// The last keys received, and when they were requested.
     keys: Option<(KeySet, Instant)>,
-    /// When an answer last came, or did not.
+    /// When the last fetch succeeded or failed.
     fetched_at: Option<Instant>,
     has_failed: bool,
-    /// When an unknown id last made us look.
+    /// When an unknown ID last triggered a fetch.
     looked_at: Option<Instant>,
 }
 
 impl RemoteKeys {
-    /// Fetches nothing yet.
+    /// Creates an empty cache without fetching.
     ///
     /// # Errors
-    /// When the address cannot be used.
+    /// When the URL is invalid.
     pub fn new(url: &str) -> anyhow::Result<Self> {
         let options = HttpOptions {
             connect_timeout: TIMEOUT,
@@ -64,10 +64,10 @@ impl RemoteKeys {
         })))
     }
 
-    /// The keys of this id for this algorithm, one at least.
+    /// Returns at least one key with this ID and algorithm.
     ///
     /// # Errors
-    /// Refused when the issuer has none; unavailable while that cannot be told.
+    /// `Refused` when the issuer has none, and `KeysUnavailable` when its keys cannot be fetched.
     pub async fn find(&self, id: &str, algorithm: Algorithm) -> AuthResult<Vec<DecodingKey>> {
         let now = Instant::now();
         let (keys, are_due, may_look) = {
@@ -83,14 +83,14 @@ impl RemoteKeys {
             return Ok(keys);
         }
         if may_look || !is_idle {
-            // A panic has left what was known, by which we judge.
+            // If the fetch panics, the cache is unchanged and still decides the result.
             let _ = self.fetch(now).await;
         }
         self.0.known().judge(id, algorithm, Instant::now())
     }
 
-    /// Fetches the keys, unless somebody does so meanwhile. Goes on when nobody waits for it any
-    /// more: who hangs up does not take the answer from others.
+    /// Fetches the keys, unless a concurrent fetch finishes first. Runs as its own task, so that a
+    /// client that disconnects does not cancel it for the others.
     fn fetch(&self, wanted_at: Instant) -> JoinHandle<()> {
         let shared = Arc::clone(&self.0);
         tokio::spawn(async move {
@@ -113,7 +113,7 @@ impl Shared {
         KeySet::parse(&answer.body).context("returned an invalid response")
     }
 
-    /// What is known is consistent between any two statements.
+    /// Ignores poisoning, because the cache is consistent between any two statements.
     fn known(&self) -> MutexGuard<'_, Known> {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -137,12 +137,12 @@ impl Known {
         asked_at.is_some_and(|at| now.duration_since(at) < REFETCHED_AFTER)
     }
 
-    /// Whether the keys should be fetched although those we have can be used.
+    /// Whether the cached keys are due for a refresh.
     fn are_due(&self, now: Instant) -> bool {
         !self.are_new(now) && !self.has_just_failed(now)
     }
 
-    /// Whether the keys may be fetched for an id that is not among them.
+    /// Whether an unknown ID may trigger a fetch.
     fn may_look(&self, now: Instant) -> bool {
         let is_over = |at: Instant| now.duration_since(at) >= PAUSE_BETWEEN_UNKNOWN;
         let has_paused = self.usable(now).is_none() || self.looked_at.is_none_or(is_over);
@@ -154,7 +154,7 @@ impl Known {
         self.has_failed && self.fetched_at.is_some_and(is_new)
     }
 
-    /// Notes what came of asking.
+    /// Records the result of a fetch.
     fn learn(&mut self, keys: anyhow::Result<KeySet>, asked_at: Instant, now: Instant) {
         match &keys {
             Err(error) if !self.has_failed => {
@@ -164,7 +164,7 @@ impl Known {
             _ => {}
         }
         if self.are_new(now) {
-            // Nothing else makes us ask for them.
+            // Only an unknown ID triggers a fetch while the keys are fresh.
             self.looked_at = Some(now);
         }
         self.has_failed = keys.is_err();

@@ -1,4 +1,4 @@
-//! How tokens are checked and signed: settings, read from flags or the environment.
+//! Settings for verifying and signing tokens, read from flags or the environment.
 
 use clap::{Args, ValueEnum};
 use secrecy::SecretString;
@@ -61,9 +61,8 @@ pub enum SigningAlgorithm {
 }
 
 impl CheckingArgs {
-    /// The same for an installation whose people log in at Supabase Auth at `url`: its issuer is
-    /// accepted, and its keys are fetched where it publishes them unless another place is set. An
-    /// empty address changes nothing.
+    /// Adds Supabase Auth at `url` as an accepted issuer, and uses its published keys unless
+    /// another key URL is set. An empty `url` changes nothing.
     #[must_use]
     pub fn beside_supabase(mut self, url: &str) -> Self {
         let url = url.trim().trim_end_matches('/');

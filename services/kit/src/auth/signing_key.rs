@@ -10,14 +10,14 @@ use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair};
 
 const PEM: &[u8] = b"-----BEGIN";
 
-/// A private key, and what others check its tokens with.
+/// A private key and its public key.
 pub struct SigningKey {
     pub private: EncodingKey,
     pub checking: DecodingKey,
     pub public: PublicKey,
 }
 
-/// A public key of the curve P-256, as RFC 7517 writes it.
+/// A P-256 public key in the format of RFC 7517.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PublicKey {
     /// Its thumbprint (RFC 7638).
@@ -27,15 +27,15 @@ pub struct PublicKey {
 }
 
 impl SigningKey {
-    /// A key of the curve P-256 in PKCS#8: PEM, or the same or its bytes in base64.
+    /// Parses a P-256 key in PKCS#8: PEM, or PEM or DER in base64.
     ///
     /// # Errors
-    /// When it is another key, or none. It is not repeated.
+    /// When the text is not such a key. The error does not contain the text.
     pub fn parse(text: &str) -> anyhow::Result<Self> {
         let text = text.trim();
         let bytes = match text.as_bytes().starts_with(PEM) {
             true => text.as_bytes().to_vec(),
-            // What is wrong with it would repeat a part of it.
+            // The decoder's error would reveal part of the key.
             false => BASE64_STANDARD
                 .decode(text)
                 .map_err(|_| anyhow!("it is neither PEM nor base64"))?,
@@ -67,7 +67,7 @@ impl PublicKey {
     }
 }
 
-/// A new value for API_JWT_SIGNING_KEY, in one line.
+/// Generates a single-line value for API_JWT_SIGNING_KEY.
 pub fn generate_signing_key() -> String {
     let key = EcdsaKeyPair::generate_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, &SystemRandom::new());
     BASE64_STANDARD.encode(key.expect("the operating system gives random numbers"))

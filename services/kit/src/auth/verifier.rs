@@ -1,4 +1,4 @@
-//! Whose token this is.
+//! Verifies JWTs and identifies their callers.
 
 use anyhow::{Context, ensure};
 use jsonwebtoken::{Algorithm, DecodingKey, Validation};
@@ -17,29 +17,29 @@ use crate::config::comma_separated;
 use crate::db::{Caller, Role};
 use crate::strong_secret::require_signing_secret;
 
-/// Longer tokens are refused unread: no session has so much to say.
+/// Longer tokens are rejected without parsing. No real session needs this much.
 const MOST_BYTES: usize = 16 * 1024;
 
 /// Checks tokens: HS256 with the secret, ES256 and RS256 with published keys, and nothing else.
 pub struct Verifier {
-    /// None: no token that is signed with a secret counts.
+    /// `None` if HS256 tokens are not accepted.
     secret: Option<DecodingKey>,
-    /// The public halves of keys that this process signs with.
+    /// The public keys of this process's signing keys.
     own: KeySet,
     published: Option<RemoteKeys>,
     issuers: Vec<String>,
 }
 
 impl Verifier {
-    /// Without a secret only tokens that are signed with a published key count.
+    /// Without a secret, accepts only tokens that are signed with a published key.
     ///
     /// # Errors
-    /// When a setting is unusable, or no token could be accepted.
+    /// When a setting is invalid, or no token could be accepted.
     pub fn new(settings: &CheckingArgs) -> anyhow::Result<Self> {
         Self::trusting(settings, &[])
     }
 
-    /// As [`Self::new`]; tokens that are signed with one of these keys count, too.
+    /// Like [`Self::new`], but also accepts tokens signed with the keys in `own`.
     pub(super) fn trusting(settings: &CheckingArgs, own: &[SigningKey]) -> anyhow::Result<Self> {
         let secret = settings.jwt_secret.expose_secret();
         let url = settings.jwks_url.trim();
@@ -61,15 +61,16 @@ impl Verifier {
         })
     }
 
-    /// Who signs here.
+    /// The issuer of the tokens that this installation signs.
     pub(super) fn first_issuer(&self) -> &str {
         &self.issuers[0]
     }
 
-    /// Whose token this is, and the role and claims the database sees.
+    /// Verifies a token. Returns its identity, and the role and claims for the database.
     ///
     /// # Errors
-    /// Refused when the token is forged, expired, for somebody else, or names no person or agent.
+    /// `Refused` when the token is forged, expired, for another audience, or identifies neither a
+    /// user nor an agent.
     pub async fn verify(&self, token: &str) -> AuthResult<(Identity, Caller)> {
         let claims = self.signed_claims(token).await?;
         registered_claims::check(&claims, &self.issuers, registered_claims::now())?;
@@ -90,18 +91,18 @@ impl Verifier {
         Ok((identity, Caller::new(role, &Value::Object(claims))))
     }
 
-    /// What a token says that was signed with a key of ours, or of an issuer that we trust.
+    /// Returns a token's claims if it is signed with a trusted key.
     async fn signed_claims(&self, token: &str) -> AuthResult<Map<String, Value>> {
         if token.len() > MOST_BYTES {
             return Err(AuthError::refused("the token is too long"));
         }
         let header = jsonwebtoken::decode_header(token).map_err(|_| forged())?;
-        // An extension that must be understood, and is not (RFC 7515, 4.1.11).
+        // No critical header extension is supported (RFC 7515, 4.1.11).
         if header.crit.is_some() {
             return Err(forged());
         }
         let claims = match header.alg {
-            // With an id or without: there is one secret.
+            // There is only one secret, so the key ID is ignored.
             Algorithm::HS256 => {
                 let secret = self.secret.as_ref();
                 secret.and_then(|secret| claims_signed_with(secret, Algorithm::HS256, token))
@@ -116,7 +117,7 @@ impl Verifier {
         claims.ok_or_else(forged)
     }
 
-    /// The keys that a token may be signed with which names this one.
+    /// Returns the candidate keys for a token's key ID and algorithm.
     async fn keys(&self, id: Option<&str>, algorithm: Algorithm) -> AuthResult<Vec<DecodingKey>> {
         let Some(id) = id else {
             return Err(AuthError::refused("the token has no key ID"));
@@ -129,7 +130,7 @@ impl Verifier {
     }
 }
 
-/// An agent, or one with a token for one task.
+/// The identity of an agent token, which may be scoped to a task.
 fn agent(id: Uuid, claims: &Map<String, Value>) -> AuthResult<Identity> {
     if !claims.contains_key("task_id") {
         return Ok(Identity::Agent { id });
@@ -150,7 +151,7 @@ fn claims_signed_with(
     token: &str,
 ) -> Option<Map<String, Value>> {
     let mut validation = Validation::new(algorithm);
-    // `registered_claims` checks them.
+    // `registered_claims` checks these claims.
     validation.required_spec_claims.clear();
     validation.validate_exp = false;
     validation.validate_aud = false;

@@ -1,7 +1,7 @@
-//! A stream that says why a head was refused.
+//! A stream that adds an explanation to hyper's responses to invalid headers.
 //!
-//! To a head that is too large or no HTTP, the library answers a bare status by itself, and no
-//! handler hears of it. Here such an answer is replaced by one in the words of the program.
+//! When a request's headers are too large or malformed, hyper responds with a bare status and calls
+//! no handler. This stream replaces that response with the service's own.
 
 use std::io::{self, IoSlice};
 use std::pin::Pin;
@@ -13,16 +13,16 @@ use axum::response::Response;
 use futures::FutureExt;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-/// What the library says is no longer than this.
+/// The maximum size of hyper's bare response.
 const MOST_BARE_BYTES: usize = 200;
 
-/// What a program answers to a head that was refused with this status.
+/// Builds the response to a request whose headers were rejected with this status.
 pub type Words = fn(StatusCode) -> Response;
 
 pub struct HeaderErrors<S> {
     stream: S,
     words: Words,
-    /// What is still to be written of an answer that took the place of a bare one.
+    /// The unwritten part of a replacement response.
     rest: Vec<u8>,
 }
 
@@ -35,7 +35,7 @@ impl<S> HeaderErrors<S> {
         }
     }
 
-    /// Whether these bytes were a bare answer; then another one is written instead.
+    /// If these bytes are a bare error response, queues its replacement and returns true.
     fn takes_over(&mut self, bytes: &[u8]) -> bool {
         let status = bare_refusal(bytes);
         if let Some(status) = status {
@@ -58,7 +58,7 @@ impl<S: AsyncWrite + Unpin> HeaderErrors<S> {
     }
 }
 
-/// The status of an answer that is nothing but a refused head's.
+/// Returns the status if the bytes are hyper's bare response to invalid headers.
 fn bare_refusal(bytes: &[u8]) -> Option<StatusCode> {
     if bytes.len() > MOST_BARE_BYTES || !bytes.ends_with(b"\r\n\r\n") {
         return None;
@@ -74,10 +74,10 @@ fn bare_refusal(bytes: &[u8]) -> Option<StatusCode> {
     (is_of_a_head && head.contains("content-length: 0\r\n")).then_some(status)
 }
 
-/// The whole answer as it is sent; the connection ends with it.
+/// Serializes a response that closes the connection.
 fn text_of(answer: Response) -> Vec<u8> {
     let (head, body) = answer.into_parts();
-    // It is there already: nothing is waited for.
+    // The body is already in memory, so this does not wait.
     let body = body::to_bytes(body, usize::MAX).now_or_never();
     let body = body.and_then(Result::ok).unwrap_or_default();
     let mut text = format!("HTTP/1.1 {}\r\n", head.status).into_bytes();

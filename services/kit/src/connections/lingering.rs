@@ -1,8 +1,8 @@
-//! A stream that hears its client out before it closes.
+//! A stream that drains the client's input before closing (lingering close).
 //!
-//! A client that is still sending when it is answered gets "connection reset" instead of the answer
-//! if the socket is closed with something unread in it (RFC 9112, 9.6). So the answer goes out, and
-//! what comes meanwhile is read and dropped, within limits.
+//! If a socket is closed with unread data, a client that is still sending gets "connection reset"
+//! instead of the response (RFC 9112, 9.6). So after the response is sent, further input is read
+//! and discarded, within limits.
 
 use std::io::{self, IoSlice};
 use std::pin::Pin;
@@ -12,15 +12,15 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Sleep, sleep};
 
-/// How long a client may go on sending after the answer.
+/// How long a client may keep sending after the response.
 const LONGEST: Duration = Duration::from_secs(2);
-/// And how much.
+/// How much a client may send after the response.
 const MOST_BYTES: usize = 2 * 1024 * 1024;
 const PIECE_BYTES: usize = 16 * 1024;
 
 pub struct Lingering<S> {
     stream: S,
-    /// Since it was shut down.
+    /// Set once the stream has been shut down.
     farewell: Option<Farewell>,
 }
 

@@ -1,5 +1,5 @@
-//! A stream that keeps its client's place: also after an upgrade, when the stream outlives the
-//! connection that HTTP was spoken over.
+//! A stream that holds its connection slot, even after an upgrade, when the stream outlives the
+//! HTTP connection.
 
 use std::io::{self, IoSlice};
 use std::pin::Pin;
@@ -11,7 +11,7 @@ use super::Place;
 
 pub struct WithPermit<S> {
     stream: S,
-    /// None at the side door.
+    /// `None` for an overflow connection.
     _place: Option<Place>,
 }
 

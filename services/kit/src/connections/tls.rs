@@ -17,21 +17,21 @@ use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 use tokio_util::sync::CancellationToken;
 
-/// How often the files are looked at. Certificates are renewed days before they end; SIGHUP is for
-/// who does not want to wait.
+/// How often the files are checked. Certificates are renewed days before they expire, and SIGHUP
+/// reloads them immediately.
 const LOOK_INTERVAL: Duration = Duration::from_secs(10);
 
-/// The certificate that clients are shown now.
+/// The current server certificate.
 #[derive(Clone)]
 pub struct Tls(watch::Receiver<Arc<ServerConfig>>);
 
-/// A certificate, with those that vouch for it, and its private key.
+/// The paths of a certificate chain and its private key.
 struct Files {
     certificate: PathBuf,
     key: PathBuf,
 }
 
-/// What was in them.
+/// The contents of the two files.
 #[derive(PartialEq, Eq)]
 struct Contents {
     certificate: Vec<u8>,
@@ -39,10 +39,10 @@ struct Contents {
 }
 
 impl Tls {
-    /// Reads two files in PEM format; until shutdown again when they change, and at SIGHUP.
+    /// Reads two PEM files. Until shutdown, reloads them when they change and on SIGHUP.
     ///
     /// # Errors
-    /// When they cannot be read, or do not belong together.
+    /// When they cannot be read, or the key does not match the certificate.
     pub fn open(
         certificate: PathBuf,
         key: PathBuf,
@@ -59,7 +59,7 @@ impl Tls {
         Ok(Self(receiver))
     }
 
-    /// The stream inside of TLS, unless the client speaks something else or takes longer.
+    /// Performs the TLS handshake. Returns `None` if it fails or times out.
     pub(super) async fn shake_hands<S>(&self, stream: S, patience: Duration) -> Option<TlsStream<S>>
     where
         S: AsyncRead + AsyncWrite + Unpin,
@@ -77,8 +77,8 @@ impl Tls {
 }
 
 impl Files {
-    /// Shows what is in the files from now on. What cannot be used changes nothing: one of them may
-    /// be there before the other.
+    /// Reloads the certificate when the files change. Invalid contents are ignored, because one
+    /// file may be replaced before the other.
     async fn follow(
         self,
         mut seen: Contents,
@@ -133,7 +133,7 @@ impl Contents {
             !chain.is_empty(),
             "the certificate file contains no certificate"
         );
-        // What is wrong with it could repeat a part of it.
+        // The parser's error could reveal part of the key.
         let Ok(key) = PrivateKeyDer::from_pem_slice(&self.key) else {
             bail!("the key file contains no private key in PEM format");
         };

@@ -1,8 +1,8 @@
-//! A request's body that tells whether it was read to its end.
+//! A request body that tracks whether it was fully read.
 //!
-//! Where it was not, the connection closes after the answer, and the client must hear so with it:
-//! one that keeps its connections would send its next request into the closing one and lose it
-//! (RFC 9112, 9.6).
+//! If it was not, the connection closes after the response, and the response must say so. Otherwise
+//! a keep-alive client would send its next request on the closing connection and lose it (RFC 9112,
+//! 9.6).
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -12,13 +12,13 @@ use std::task::{Context, Poll, ready};
 use axum::http::{HeaderValue, Response, header};
 use hyper::body::{Body, Frame, SizeHint};
 
-/// The body.
+/// Wraps a request body.
 pub struct TrackedBody<B> {
     body: B,
     end: End,
 }
 
-/// Whether the body came to its end.
+/// Records whether the body was fully read.
 #[derive(Clone)]
 pub struct End(Arc<AtomicBool>);
 
@@ -34,7 +34,7 @@ impl<B: Body + Unpin> TrackedBody<B> {
 }
 
 impl End {
-    /// Says in the answer that the connection closes after it, if something is left unread.
+    /// Adds `Connection: close` to the response if part of the body is unread.
     pub fn announce<B>(&self, answer: &mut Response<B>) {
         if !self.0.load(Ordering::Acquire) {
             let close = HeaderValue::from_static("close");

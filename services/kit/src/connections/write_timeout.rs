@@ -1,4 +1,4 @@
-//! A stream to a client whose patience ends when the client does not take what is written.
+//! A stream that times out when the client stops reading.
 
 use std::io::{self, IoSlice};
 use std::pin::Pin;
@@ -8,12 +8,12 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Sleep, sleep};
 
-/// What is written must be taken within a time, or the stream fails. A client that takes a part
-/// gets no further time for the rest: a byte now and then would keep an answer in memory for ever.
+/// Fails a write that is not fully accepted in time. Partial writes do not extend the deadline, or
+/// a client that reads a byte at a time could keep a response in memory forever.
 pub struct WriteTimeout<S> {
     stream: S,
     patience: Duration,
-    /// Since something had to wait.
+    /// Set when a write first blocks.
     deadline: Option<Pin<Box<Sleep>>>,
 }
 
@@ -26,7 +26,7 @@ impl<S> WriteTimeout<S> {
         }
     }
 
-    /// What to make of a write of `offered` bytes.
+    /// Applies the deadline to the result of writing `offered` bytes.
     fn judge(
         &mut self,
         context: &mut Context<'_>,

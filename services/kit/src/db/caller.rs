@@ -1,15 +1,15 @@
-//! Who a transaction acts for.
+//! The role and claims that a transaction runs with.
 
 use serde_json::{Map, Value};
 
 use super::one_trip::OneTrip;
 
-/// The roles that a request can take on, as PostgREST does.
+/// The roles that a request can assume, as in PostgREST.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
-    /// Nobody in particular.
+    /// An unauthenticated caller.
     Anon,
-    /// A person.
+    /// A user.
     Authenticated,
     /// An agent.
     DevartAgent,
@@ -25,7 +25,7 @@ impl Role {
         }
     }
 
-    /// The role of that name, unless no request may take it on (`service_role`, say).
+    /// Returns the role with this name, or `None` if requests may not assume it (`service_role`).
     pub fn from_claim(name: &str) -> Option<Self> {
         [Self::Anon, Self::Authenticated, Self::DevartAgent]
             .into_iter()
@@ -70,19 +70,18 @@ impl Caller {
         &self.claims
     }
 
-    /// Whether its token is of a session, and so worth nothing once that has ended.
+    /// Whether the token belongs to a session, and so becomes invalid when the session ends.
     pub fn has_session(&self) -> bool {
         self.has_session
     }
 }
 
-/// A connection that has no caller's role, and the caller for whom one of the functions in
-/// `sql/idempotent/system/as_caller.sql` is to be called over it: they take on role and claims in the
-/// call itself.
+/// A connection and a caller for the functions in `sql/idempotent/system/as_caller.sql`. Those
+/// functions assume the role and claims themselves, so the connection has no caller's role.
 pub struct AsCaller<'a> {
-    /// What to call over.
+    /// The connection for the call.
     pub connection: OneTrip<'a>,
-    /// Whose role and claims are the call's first two arguments.
+    /// The caller whose role and claims are the first two arguments.
     pub caller: &'a Caller,
 }
 

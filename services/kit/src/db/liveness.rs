@@ -1,24 +1,24 @@
-//! Whether the database still answers whoever waits for it.
+//! Tracks how long a query has been waiting for the database.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// When the question was asked that has no answer yet.
+/// The start time of the pending query, if any.
 #[derive(Debug, Clone, Default)]
 pub struct Pulse(Arc<Mutex<Option<Instant>>>);
 
-/// A question that is being asked, until this is dropped.
+/// Marks a query as pending until it is dropped.
 #[derive(Debug)]
 pub struct Asking(Pulse);
 
 impl Pulse {
-    /// A question is asked from now on. There is one who asks, one question after the other.
+    /// Marks the start of a query. Assumes a single caller that runs one query at a time.
     pub fn ask(&self) -> Asking {
         self.set(Some(Instant::now()));
         Asking(self.clone())
     }
 
-    /// How long there has been no answer; none while nobody waits for one.
+    /// How long the pending query has waited, or `None` if there is none.
     pub fn silent_for(&self) -> Option<Duration> {
         let asked_at = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         asked_at.map(|it| it.elapsed())

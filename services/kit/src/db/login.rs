@@ -1,5 +1,5 @@
-//! Whom a process logs in to Postgres as. What the URL does not say comes from where every client
-//! of Postgres looks: PGHOST, PGUSER, PGPASSWORD, a password file.
+//! Checks the password that a process uses for Postgres. Values missing from the URL come from the
+//! standard sources: PGHOST, PGUSER, PGPASSWORD and the password file.
 
 use std::env;
 
@@ -9,13 +9,13 @@ use sqlx::postgres::PgConnectOptions;
 
 use crate::strong_secret::require_login;
 
-/// Refuses a password that anybody could log in with. `is_in_url`: whether the URL has one.
+/// Rejects a weak password. `is_in_url` is true if the URL contains the password.
 ///
 /// # Errors
-/// As [`require_login`]; says where the password comes from.
+/// As for [`require_login`]. The error names the source of the password.
 pub(super) fn require_strong(options: &PgConnectOptions, is_in_url: bool) -> anyhow::Result<()> {
     if options.get_socket().is_some() {
-        // Only who is on this machine reaches it.
+        // A Unix socket is reachable only from this machine.
         return Ok(());
     }
     let what = match (is_in_url, env::var_os("PGPASSWORD")) {
@@ -31,7 +31,7 @@ pub(super) fn require_strong(options: &PgConnectOptions, is_in_url: bool) -> any
     require_login(what, &login)
 }
 
-/// The driver tells it as a part of a URL only, and fails for users and hosts that do not fit in.
+/// sqlx exposes the password only within a URL, which it cannot build for some users and hosts.
 fn password(options: &PgConnectOptions) -> String {
     let url = options.clone().username("u").host("h").to_url_lossy();
     let encoded = url.password().unwrap_or_default();

@@ -1,4 +1,4 @@
-//! One statement as a whole transaction, in one round trip, over a connection that may be dead.
+//! Runs one statement as a whole transaction in one round trip, and handles dead connections.
 
 use futures::future::BoxFuture;
 use futures::stream::{self, BoxStream};
@@ -12,13 +12,13 @@ use super::timeouts::{Timeouts, silence};
 use super::transaction::begin;
 use super::{Pool, is_connection_error};
 
-/// Where a function that takes the caller on itself is called.
+/// An executor for a single statement, such as a function that assumes the caller's role itself.
 #[derive(Debug)]
 pub enum OneTrip<'a> {
     /// Within the transaction that is open on this connection.
     Within(&'a mut PgConnection),
-    /// Over a connection of this pool, in a transaction of the call's own. Should the server have
-    /// ended the connection before the call, another one is taken: [`never_ran`] tells.
+    /// On a pooled connection, in its own transaction. Retries on another connection if
+    /// [`never_ran`] proves that the statement did not commit.
     Alone(&'a Pool),
 }
 
@@ -64,7 +64,7 @@ async fn send_in_transaction(
     transaction.commit().await
 }
 
-/// What comes of it, within the time in which Postgres would have ended it.
+/// Awaits `work`, and fails once Postgres would have cancelled the statement.
 async fn in_time<T>(
     patience: Timeouts,
     work: impl Future<Output = Result<T, sqlx::Error>>,
@@ -80,7 +80,7 @@ async fn sent_alone(
     may_repeat: bool,
     answers: &mut Vec<Answer>,
 ) -> Result<bool, sqlx::Error> {
-    // Dropped while it waits for an answer, it is closed: it might wait for ever.
+    // If this future is dropped mid-query, the connection is closed: the response may never arrive.
     let mut connection = pool.acquire().await?;
     let sending = send(&mut connection, statement.clone(), answers);
     let sent = in_time(pool.timeouts, sending).await;
@@ -107,14 +107,14 @@ fn leaves_connection_usable(error: &sqlx::Error) -> bool {
     error.is_some_and(|it| it.severity() == PgSeverity::Error && it.code() != "25006")
 }
 
-/// Whether the error, after these answers, proves that the transaction of a statement sent with
-/// arguments (the extended protocol) did not commit.
+/// Whether the error and the responses so far prove that a statement sent with arguments (the
+/// extended protocol) did not commit.
 ///
-/// A backend that is told to end says 57P01 as FATAL, when it was idle (it never reads the
-/// statement) or in the middle of the statement (which is rolled back). In both cases no row and
-/// no completion of the statement came before, which the backend writes into the same stream ahead
-/// of the commit, at Sync. Between the commit and the answer it ends without a word. The routine
-/// tells Postgres from a pooler, which may say 57P01 about a server whose answer it has not read.
+/// A terminated backend sends FATAL 57P01 either while idle (it never reads the statement) or
+/// during the statement (which is rolled back). In both cases it has sent no row or command
+/// completion, which precede the commit at Sync on the same stream. If it is terminated between the
+/// commit and the response, it sends nothing. The routine name distinguishes Postgres from a
+/// pooler, which may report 57P01 for a server whose response it has not read.
 fn never_ran(error: &sqlx::Error, answers: &[Answer]) -> bool {
     let sqlx::Error::Database(error) = error else {
         return false;
@@ -129,8 +129,8 @@ fn never_ran(error: &sqlx::Error, answers: &[Answer]) -> bool {
             })
 }
 
-/// Everything that the server says, up to the end of the transaction: a deferred constraint may
-/// still refuse what has been answered.
+/// Reads all responses up to the end of the transaction, because a deferred constraint can still
+/// fail after the rows are returned.
 async fn send(
     connection: &mut PgConnection,
     statement: Statement,

@@ -64,7 +64,7 @@ impl Pool {
         self.slots.status().size
     }
 
-    /// The number of open connections that nobody uses.
+    /// The number of idle connections.
     pub fn num_idle(&self) -> usize {
         self.slots.status().available
     }
@@ -181,7 +181,7 @@ fn may_accept_soon(error: &sqlx::Error) -> bool {
     }
 }
 
-/// A connection in an unknown state. It is closed when it is dropped, so that nobody else gets it.
+/// A connection in an unknown state. Dropping it closes it, so that it is never reused.
 pub(super) struct Borrowed(Option<Object<Connector>>);
 
 const HELD: &str = "only give_back and drop take the connection, and both consume it";

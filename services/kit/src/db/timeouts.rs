@@ -1,18 +1,16 @@
-//! How long an answer of the database is waited for, and what a pooler in between needs. Both belong
-//! to a pool of connections.
+//! A pool's client-side timeouts, and the transaction setup that a pooler requires.
 
 use std::time::Duration;
 
 use crate::config::{PoolArgs, Pooler};
 
-/// On top of what a statement may take: the way there and back.
+/// Added to the statement timeout for the network round trip.
 const MARGIN: Duration = Duration::from_secs(2);
 
-/// Postgres ends a transaction that its process has forgotten, so that it cannot hold locks for
-/// ever.
+/// Postgres ends a transaction that is idle for this long, so that it cannot hold locks forever.
 pub(super) const FORGOTTEN_TRANSACTION_TIMEOUT: &str = "60s";
 
-/// What a pool's statements may take, and whether a pooler shares their connections.
+/// A pool's statement timeout, and whether its connections go through a pooler.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Timeouts {
     statement_timeout: Duration,
@@ -33,8 +31,8 @@ impl Timeouts {
         }
     }
 
-    /// How long to wait for an answer: Postgres ends what takes longer, so whoever is still silent
-    /// then is gone. A network that was cut says nothing.
+    /// How long to wait for a response. Postgres cancels slower statements, so after this time the
+    /// connection is dead. A network partition produces no error of its own.
     pub fn limit(self) -> Duration {
         self.statement_timeout.saturating_add(MARGIN)
     }
@@ -44,8 +42,8 @@ impl Timeouts {
         self.is_pooled
     }
 
-    /// What opens a transaction. Behind a pooler the connection has been somebody else's: it lacks
-    /// our limits and may have statements prepared under the names of ours.
+    /// The SQL that opens a transaction. Behind a pooler, another client may have used the
+    /// connection: it lacks our timeouts and may have prepared statements with conflicting names.
     pub fn begin(self) -> String {
         if !self.is_pooled {
             return "begin".to_owned();
@@ -59,13 +57,13 @@ impl Timeouts {
     }
 }
 
-/// What waiting in vain is called.
+/// The error for a client-side timeout.
 pub(super) fn silence() -> sqlx::Error {
     let text = "the database did not respond in time";
     sqlx::Error::Io(std::io::Error::new(std::io::ErrorKind::TimedOut, text))
 }
 
-/// Whether it was silence, and not an error of the operating system.
+/// Whether the error is a client-side timeout rather than an operating system error.
 pub(super) fn is_silence(error: &sqlx::Error) -> bool {
     matches!(error, sqlx::Error::Io(error)
         if error.kind() == std::io::ErrorKind::TimedOut && error.raw_os_error().is_none())

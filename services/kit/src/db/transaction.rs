@@ -1,4 +1,4 @@
-//! Transactions whose connection never comes back to the pool with anything left of them.
+//! Transactions that never return a connection to the pool with leftover state.
 
 use std::ops::{Deref, DerefMut};
 
@@ -10,16 +10,16 @@ use super::pool::{Borrowed, Pool};
 use super::retrying;
 use super::timeouts::{Timeouts, silence};
 
-/// After a statement that failed, a bare COMMIT would roll back and say nothing; the empty SELECT
-/// before it fails then.
+/// After a failed statement, a bare COMMIT would roll back silently. The empty SELECT raises an
+/// error instead.
 const COMMIT: &str = "select; commit";
 
-/// An open transaction. Dropped without [`commit`](Self::commit), it is rolled back before the
+/// An open transaction. If dropped without [`commit`](Self::commit), it is rolled back before the
 /// connection's next use.
 ///
-/// Unlike sqlx's own (0.9.0), which forgets a BEGIN whose answer was not waited for: there the
-/// next user of the connection would find itself in a stranger's transaction, with the stranger's
-/// role. Here a connection is closed unless its transaction is known to have ended.
+/// sqlx's own transaction (0.9.0) loses track of a BEGIN whose response was not awaited, so the
+/// connection's next user would run in another caller's transaction and role. Here a connection is
+/// closed unless its transaction is known to have ended.
 pub struct Transaction {
     /// None once the transaction has ended.
     connection: Option<Borrowed>,
@@ -27,11 +27,11 @@ pub struct Transaction {
 }
 
 impl Transaction {
-    /// Commits, and waits for it. Nothing is committed if this fails, unless the connection broke
-    /// meanwhile.
+    /// Commits the transaction. On an error nothing is committed, unless the connection broke
+    /// during the commit.
     ///
     /// # Errors
-    /// A deferred constraint's, or that the database is gone.
+    /// When a deferred constraint fails, or the database is unavailable.
     pub async fn commit(mut self) -> Result<(), sqlx::Error> {
         let mut connection = self.connection.take().ok_or(sqlx::Error::PoolClosed)?;
         let committed = timeout(
@@ -68,8 +68,8 @@ impl Drop for Transaction {
     }
 }
 
-/// A statement that is still under way is waited for; its error, too, closes the connection. So
-/// does a demoted primary, which may be why the transaction failed.
+/// Waits for any running statement, then rolls back. Closes the connection if that statement fails,
+/// or if the server is a demoted primary, which may be why the transaction failed.
 async fn roll_back(mut connection: Borrowed, patience: Timeouts) {
     let rollback = "rollback; select where pg_catalog.pg_is_in_recovery()";
     let rolled_back = connection.fetch_all(sqlx::raw_sql(rollback));
@@ -88,8 +88,7 @@ pub async fn begin(pool: &Pool) -> Result<Transaction, sqlx::Error> {
     retrying(pool, || open(pool, patience, patience.begin())).await
 }
 
-/// Opens a transaction and takes on the caller's role and claims for its duration, in one round
-/// trip.
+/// Opens a transaction with the caller's role and claims, in one round trip.
 ///
 /// # Errors
 /// When no transaction can be opened; 28000 when the caller's session has ended.
@@ -98,9 +97,9 @@ pub async fn begin_as(pool: &Pool, caller: &Caller) -> Result<Transaction, sqlx:
     retrying(pool, || open(pool, patience, opening(patience, caller))).await
 }
 
-/// Two statements in one message take no parameters. The claims go in as hexadecimal digits, among
-/// which there is no quote to escape, whatever the server's settings. Whose session has ended is
-/// told here: policies are asked nothing about an empty table, and an empty list would be an answer.
+/// A multi-statement query cannot take parameters, so the claims are hex-encoded, which needs no
+/// escaping under any server setting. The session is checked here because policies are not
+/// evaluated on an empty table: an ended session would get an empty list instead of an error.
 fn opening(patience: Timeouts, caller: &Caller) -> String {
     let (role, claims) = (caller.role(), hex::encode(caller.claims()));
     let begin = patience.begin();
@@ -122,11 +121,11 @@ async fn open(
 ) -> Result<Transaction, sqlx::Error> {
     let mut connection = pool.acquire().await?;
     let opening = connection.execute(sqlx::raw_sql(AssertSqlSafe(statements)));
-    // Not tried again: whoever waits has waited long enough.
+    // A timeout is not retried: the caller has waited long enough.
     let opened = timeout(patience.limit(), opening).await;
     let opened = opened.map_err(|_| sqlx::Error::PoolTimedOut)?;
     if let Err(refusal @ sqlx::Error::Database(_)) = opened {
-        // Whoever comes with an old token closes no connections.
+        // Keep the connection, so that requests with stale tokens cannot drain the pool.
         tokio::spawn(roll_back(connection, patience));
         return Err(refusal);
     }

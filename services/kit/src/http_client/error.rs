@@ -1,31 +1,31 @@
-//! Why an exchange failed, in words that do not name the URL.
+//! HTTP request errors, with messages that omit the URL.
 
 use std::error::Error;
 use std::time::Duration;
 
 use anyhow::Chain;
 
-/// Why an exchange failed. Each reads as the end of a sentence that begins with the server's name.
+/// Why a request failed. Each message completes a sentence that starts with the server's name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum HttpError {
-    /// Nobody there, or nobody to trust: it does not have the request.
+    /// The connection or TLS handshake failed. The server did not receive the request.
     #[error("cannot be reached: {0}")]
     Unreachable(String),
-    /// It may have the request.
+    /// The server may have received the request.
     #[error("closed the connection: {0}")]
     HungUp(String),
-    /// It may have the request, and do what was asked.
+    /// The server may have received the request and may still execute it.
     #[error("did not respond within {0:?}")]
     TimedOut(Duration),
-    /// It has the request, but not all of its answer came.
+    /// The server received the request, but its response was incomplete.
     #[error("interrupted its response: {0}")]
     BrokenOff(String),
-    /// It has the request, and answered more bytes than are taken.
+    /// The server received the request, but its response exceeded the size limit.
     #[error("returned more than {0} bytes")]
     TooLarge(usize),
 }
 
-/// What an error of the library says, with its causes but without the URL.
+/// Formats a reqwest error with its causes and without the URL.
 pub(super) fn causes(error: reqwest::Error) -> String {
     let error = error.without_url();
     let words: Vec<String> = Chain::new(&error).map(ToString::to_string).collect();

@@ -19,7 +19,7 @@ pub struct Refused(pub &'static str);
 
 #[derive(Clone)]
 pub struct Guard {
-    /// What the names of its settings begin with.
+    /// The prefix of its environment variables.
     pub prefix: &'static str,
     internet: Vec<Network>,
     allowed: Vec<Network>,

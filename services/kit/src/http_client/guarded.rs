@@ -23,7 +23,7 @@ impl GuardedClients {
     /// own proxy for HTTPS.
     ///
     /// # Errors
-    /// When a setting is invalid, or this machine trusts no authority for HTTPS.
+    /// When a setting is invalid, or this machine has no CA certificates for HTTPS.
     pub fn new(
         prefix: &'static str,
         allowed_networks: &str,

@@ -21,10 +21,10 @@ enum Exception {
 }
 
 impl DefaultProxy {
-    /// None if no proxy is set.
+    /// Reads the settings. Returns `None` if no proxy is set.
     ///
     /// # Errors
-    /// When a setting is invalid. The URL is not repeated.
+    /// When a setting is invalid. The error does not contain the URL.
     pub fn from_environment() -> Result<Option<Self>> {
         let read = |name: &str| env::var_os(name).unwrap_or_default();
         let (url, exceptions) = (read("DEVART_PROXY_URL"), read("DEVART_NO_PROXY"));

@@ -8,13 +8,13 @@ use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use rustls::{ClientConfig, RootCertStore};
 
-/// Makes ring what every library of this process uses that does not choose for itself.
+/// Installs ring as the process's default crypto provider for rustls.
 pub fn install_ring() {
     // An error only says that one is installed already.
     let _ = ring::default_provider().install_default();
 }
 
-/// Trusts the authorities of this machine, or those in SSL_CERT_FILE and SSL_CERT_DIR.
+/// Trusts this machine's CA certificates, or those in SSL_CERT_FILE and SSL_CERT_DIR.
 ///
 /// # Errors
 /// When there are none.
@@ -52,7 +52,7 @@ pub(super) fn certificate_file() -> anyhow::Result<Vec<CertificateDer<'static>>>
     })
 }
 
-/// Takes no certificate.
+/// A configuration that trusts no certificate.
 pub(super) fn trusting_nobody() -> ClientConfig {
     trusting(RootCertStore::empty())
 }

@@ -1,13 +1,12 @@
-//! Addresses that mail can be sent to.
+//! Validates email addresses.
 
 use lettre::Address;
 
-/// As long as SMTP lets an address be.
+/// SMTP's maximum address length.
 const LONGEST: usize = 254;
 
-/// The address in the form in which accounts have it, in lowercase; none for what is no address.
-/// Visible ASCII only, also before it was lowercase: nothing in it can end a header, and none looks
-/// like another.
+/// Returns the address in lowercase, as accounts store it, or `None` if it is invalid. The input
+/// must be visible ASCII, which prevents header injection and lookalike addresses.
 pub fn address(text: &str) -> Option<String> {
     let text = text.trim().to_ascii_lowercase();
     let is_plain = text.len() <= LONGEST && text.bytes().all(|byte| byte.is_ascii_graphic());

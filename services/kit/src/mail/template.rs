@@ -1,29 +1,29 @@
-//! What letters say. Each is a file: its subject, then paragraphs, of which one is the link. The
-//! HTML form is made of the same file.
+//! Email templates. Each file has a subject and then paragraphs, one of which is the link. The HTML
+//! version is generated from the same file.
 
 use devart_core::template;
 use serde_json::{Value, json};
 
-/// The occasions for which there is a letter.
+/// The kinds of email.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Letter {
     /// Choose a new password.
     Recovery,
-    /// Somebody was invited.
+    /// A user was invited.
     Invite,
     /// Confirm the address of a new account.
     SignUp,
-    /// Somebody wanted to make a second account.
+    /// A sign-up used the address of an existing account.
     AccountExists,
-    /// To the old address: may the account have another one?
+    /// Asks the old address to approve an address change.
     EmailLeave,
-    /// To the new address: is it yours?
+    /// Asks the new address to confirm an address change.
     EmailChange,
-    /// To the old address: the account has another one.
+    /// Notifies the old address of a completed change.
     EmailChanged,
 }
 
-/// A letter to somebody.
+/// A rendered email.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Mail {
     pub to: String,
@@ -36,7 +36,7 @@ const FRAME: &str = include_str!("letters/frame.html");
 const LINK: &str = "{{ link }}";
 
 impl Letter {
-    /// The letter that the database names so.
+    /// Returns the kind that has this name in the database.
     pub fn named(name: &str) -> Option<Self> {
         Some(match name {
             "recovery" => Self::Recovery,
@@ -62,12 +62,12 @@ impl Letter {
         }
     }
 
-    /// Whether its link lets whoever has it do something.
+    /// Whether the email's link contains a token that authorizes an action.
     pub fn opens_something(self) -> bool {
         !matches!(self, Self::AccountExists | Self::EmailChanged)
     }
 
-    /// Writes it.
+    /// Renders the email.
     pub fn write(self, to: &str, link: &str) -> Mail {
         let (subject, body) = self.source().split_once("\n\n").expect(WELL_FORMED);
         let values = json!({"email": to, "link": link});
@@ -95,7 +95,7 @@ fn render(text: &str, values: &Value) -> String {
     template::render(text, values).expect(WELL_FORMED)
 }
 
-/// For HTML, also within an attribute.
+/// Escapes text for HTML content or attributes.
 fn escape(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for letter in text.chars() {

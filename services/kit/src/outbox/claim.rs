@@ -1,4 +1,4 @@
-//! Leasing rows as long as there is room, and waiting for more when there are none.
+//! Leases rows while the worker has capacity, and waits when none are due.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,8 +29,8 @@ pub(super) async fn run<H: OutboxHandler>(
     while let Some(room) = room(worker).await {
         while deliveries.try_join_next().is_some() {}
         let (asked_at, since) = (Instant::now(), sight.since());
-        // Not raced against shutdown: rows leased by a call whose answer nobody reads would wait
-        // for their leases' end.
+        // Not raced against shutdown: rows leased by a cancelled call would be stuck until their
+        // leases expire.
         let claimed = {
             let _asking = worker.pulse.ask();
             let lease = worker.options.lease();
@@ -57,7 +57,7 @@ pub(super) async fn run<H: OutboxHandler>(
     Ok(())
 }
 
-/// Room for a batch; none at shutdown.
+/// Waits for capacity for one batch. Returns `None` at shutdown.
 async fn room<H>(worker: &Worker<H>) -> Option<OwnedSemaphorePermit> {
     let room = Arc::clone(&worker.room).acquire_many_owned(worker.options.batch_size);
     tokio::select! {

@@ -1,4 +1,4 @@
-//! Handing one row to the handler.
+//! Passes one row to the handler.
 
 use std::any::Any;
 use std::panic::AssertUnwindSafe;
@@ -15,7 +15,7 @@ use super::outcome::Outcome;
 use super::store::Row;
 use super::worker::Worker;
 
-/// Handles one row as soon as a slot is free. Ends before the row's lease does.
+/// Handles one row as soon as a slot is free. Returns before the row's lease expires.
 pub(super) async fn deliver<H: OutboxHandler>(
     worker: &Worker<H>,
     row: Row,
@@ -58,7 +58,7 @@ async fn attempt<H: OutboxHandler>(worker: &Worker<H>, row: Row) -> Outcome {
     }
 }
 
-/// What the payload says, or why it says nothing.
+/// Parses the payload into the handler's message type.
 fn decode<M: serde::de::DeserializeOwned>(row: Row, attempt: u32) -> Result<Delivery<M>, String> {
     let mut json = serde_json::Deserializer::from_str(&row.payload);
     let message = serde_path_to_error::deserialize(&mut json)
@@ -104,7 +104,7 @@ fn failed(error: HandlerError, attempt: u32, backoff: Backoff) -> Outcome {
     }
 }
 
-/// The delay that the outside asked for, each time. Jitter only ever adds to it.
+/// A constant backoff with the delay that the external system requested. Jitter only adds to it.
 fn exactly(after: Duration) -> Backoff {
     let seconds = after.as_secs_f64();
     Backoff {

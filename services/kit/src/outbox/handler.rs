@@ -1,4 +1,4 @@
-//! What a bridge is: something that carries messages of one topic outside.
+//! The trait that a bridge implements to deliver one topic to an external system.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,59 +8,58 @@ use time::OffsetDateTime;
 
 /// Delivers the messages of one topic.
 pub trait OutboxHandler: Send + Sync + 'static {
-    /// The topic, `<bridge>.<what>`. The process logs in as `devart_bridge_<bridge>`; for
-    /// `api.<what>` it is the API.
+    /// The topic, `<bridge>.<name>`. The process logs in as `devart_bridge_<bridge>`. The API
+    /// delivers `api.<name>`.
     const TOPIC: &'static str;
 
-    /// What a payload of the topic says. A payload that is something else is buried.
+    /// The topic's payload type. A payload that does not parse is dead-lettered.
     type Message: DeserializeOwned + Send;
 
-    /// Carries one message outside. Called concurrently, but never for two messages of one key at a
-    /// time.
+    /// Delivers one message. Called concurrently, but never for two messages with the same key.
     ///
-    /// At least once: a message may come again after a crash, so pass its [`Delivery::id`] on as an
-    /// idempotency key where the outside knows such a thing. The future is dropped when the lease
-    /// is lost (the database was away for too long) and when the process has to stop. A panic
-    /// counts as [`HandlerError::Retry`].
+    /// Delivery is at least once: a message may be repeated after a crash, so use its
+    /// [`Delivery::id`] as an idempotency key where the external system supports one. The future is
+    /// dropped when the lease is lost (the database was unavailable for too long) and when the
+    /// process must stop. A panic counts as [`HandlerError::Retry`].
     fn handle(
         &self,
         delivery: Delivery<Self::Message>,
     ) -> impl Future<Output = Result<(), HandlerError>> + Send;
 
-    /// Why messages do not get through at the moment, for `/readyz`; none while they do.
+    /// The reason why deliveries are failing, if they are, for `/readyz`.
     fn trouble(&self) -> impl Future<Output = Option<String>> + Send {
         async { None }
     }
 }
 
-/// One message on its way.
+/// A message being delivered.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Delivery<M> {
     /// The same at each attempt.
     pub id: i64,
-    /// Messages of one key come one after the other, in order.
+    /// Messages with the same key are delivered serially, in order.
     pub key: Option<String>,
     /// 1 for the first attempt; counts failures, not crashes.
     pub attempt: u32,
     /// When the message was written.
     pub created_at: OffsetDateTime,
-    /// What it says.
+    /// The parsed payload.
     pub message: M,
 }
 
 /// Why a message was not delivered.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum HandlerError {
-    /// It may work later: after `after` (plus some jitter) when the outside said so, else after a
+    /// A temporary failure. Retried after `after` plus jitter if that is set, or else after a
     /// backoff.
     #[error("{error}")]
     Retry {
         /// What went wrong.
         error: String,
-        /// When the outside wants to be asked again.
+        /// The delay that the external system requested.
         after: Option<Duration>,
     },
-    /// It will never work. The message is buried, and messages of its key behind it go on.
+    /// A permanent failure. The message is dead-lettered, and later messages with its key proceed.
     #[error("{0}")]
     Permanent(String),
 }

@@ -1,4 +1,4 @@
-//! The rows that this process holds, and until when.
+//! Tracks the rows that this process has leased, and when their leases expire.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -9,8 +9,8 @@ use tokio::time::{Instant, sleep_until};
 
 use super::store::Lease;
 
-/// Every row in hand with the moment at which its lease ends, by our clock. That clock starts
-/// before the database is asked, so it never ends later than the database's.
+/// The rows in flight, with their lease expiry by the local clock. The expiry is measured from
+/// before the query, so it is never later than the database's.
 #[derive(Debug, Default)]
 pub(super) struct InFlight {
     rows: Mutex<HashMap<i64, Held>>,
@@ -19,22 +19,22 @@ pub(super) struct InFlight {
 #[derive(Debug)]
 struct Held {
     lease: Lease,
-    /// None: the lease is lost.
+    /// `None` once the lease is lost.
     until: watch::Sender<Option<Instant>>,
 }
 
-/// Knows when the lease of one row is lost.
+/// Signals when one row's lease is lost.
 #[derive(Debug)]
 pub(super) struct Hold {
     until: watch::Receiver<Option<Instant>>,
 }
 
 impl InFlight {
-    /// Takes a row that was just leased.
+    /// Starts tracking a newly leased row.
     pub fn take(&self, lease: Lease, until: Instant) -> Hold {
         let (sender, receiver) = watch::channel(Some(until));
-        // An earlier hold on the same row has been lost, or we would not have been given it; it
-        // notices by this.
+        // Any earlier lease on this row has expired, or the row could not have been claimed.
+        // Replacing the entry notifies its holder.
         let held = Held {
             lease,
             until: sender,
@@ -53,7 +53,7 @@ impl InFlight {
             .collect()
     }
 
-    /// Of the leases that were to be extended, those of `kept` end at `until`, and the others are
+    /// Records a renewal of `asked`. The leases in `kept` expire at `until`, and the others are
     /// lost.
     pub fn extended(&self, asked: &[Lease], kept: &[i64], until: Instant) {
         let rows = self.rows();
@@ -65,7 +65,7 @@ impl InFlight {
         }
     }
 
-    /// Lets go of a row, unless it has been taken again.
+    /// Stops tracking a row, unless it has been leased again.
     pub fn drop_lease(&self, lease: Lease) {
         let mut rows = self.rows();
         if rows.get(&lease.id).is_some_and(|held| held.lease == lease) {
@@ -73,7 +73,7 @@ impl InFlight {
         }
     }
 
-    /// The map is consistent between any two statements, so a panic elsewhere does not spoil it.
+    /// Ignores poisoning, because the map is consistent between any two statements.
     fn rows(&self) -> MutexGuard<'_, HashMap<i64, Held>> {
         self.rows.lock().unwrap_or_else(PoisonError::into_inner)
     }

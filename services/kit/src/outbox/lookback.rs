@@ -1,10 +1,9 @@
-//! How far back to look for due rows.
+//! Limits how far back a claim scans for due rows.
 //!
-//! While somebody's long transaction is open, Postgres keeps the index entries of all rows that
-//! were delivered meanwhile, and each claim passes over them, about 1,000 in a millisecond. So when
-//! looking at everything is slow, most claims begin shortly before the rows that were found last.
-//! What appears behind (a transaction that committed late, a lease that ended) is found when
-//! everything is looked at again, which happens within one poll interval.
+//! While a long transaction is open, Postgres keeps the index entries of all rows delivered since
+//! it began, and each claim skips them at about 1,000 per millisecond. So when a full scan is slow,
+//! most claims start shortly before the rows found last. Rows that appear earlier (from a late
+//! commit or an expired lease) are found by the next full scan, within one poll interval.
 
 use std::time::Duration;
 
@@ -17,11 +16,11 @@ use super::store::Row;
 /// late.
 const MARGIN: Duration = Duration::from_secs(10);
 
-/// At most this share of the time goes into looking at everything, unless the poll interval asks
-/// for more.
+/// Full scans take at most one part in this many of the time, unless the poll interval requires
+/// more.
 const ONE_IN: u32 = 5;
 
-/// Where one worker found rows last, and when it may look at everything again.
+/// Where a worker last found rows, and when its next full scan is due.
 #[derive(Debug)]
 pub(super) struct Lookback {
     found_last: Option<OffsetDateTime>,
@@ -30,7 +29,7 @@ pub(super) struct Lookback {
 }
 
 impl Lookback {
-    /// Looks at everything at first.
+    /// The first claim is a full scan.
     pub fn new(poll: Duration) -> Self {
         Self {
             found_last: None,
@@ -39,14 +38,14 @@ impl Lookback {
         }
     }
 
-    /// From when on rows must be due to be looked at; none for all.
+    /// The earliest due time to scan, or `None` for a full scan.
     pub fn since(&self) -> Option<OffsetDateTime> {
         let is_time = Instant::now() >= self.look_at_all_from;
         let found_last = self.found_last.filter(|_| !is_time)?;
         Some(found_last - MARGIN)
     }
 
-    /// Notes what a look gave that began at `asked_at`.
+    /// Records the result of a claim that started at `asked_at`.
     pub fn looked(&mut self, since: Option<OffsetDateTime>, asked_at: Instant, rows: &[Row]) {
         if since.is_none() {
             let pause = (asked_at.elapsed() * ONE_IN).min(self.poll);

@@ -1,13 +1,10 @@
-//! The outbox worker: carries the rows of one topic from the database to the outside, at least once
-//! each.
+//! The outbox worker, which delivers the rows of one topic to an external system at least once.
 //!
-//! ```text
-//! claim ──► hands ──► deliver (one task per row) ──► settle ──► acknowledged, retried, buried or returned
-//!             └─ keep: extends the leases of what is in hand
-//! ```
+//! `claim` leases rows, `deliver` handles each in its own task, and `settle` acknowledges, retries,
+//! dead-letters or requeues them. Meanwhile `renew` extends the leases of the rows in flight.
 //!
-//! Rows of one key are leased one after the other, so whoever delivers them need not care for their
-//! order. A row whose lease cannot be extended in time is dropped before anybody else can lease it.
+//! Rows with the same key are leased one at a time, so handlers need not order them. If a lease
+//! cannot be extended in time, its delivery is cancelled before another worker can lease the row.
 //! Any number of workers may run.
 
 mod claim;
@@ -43,13 +40,13 @@ pub use register::register_topic;
 use store::Store;
 use worker::Worker;
 
-/// How long the last outcomes may take to reach the database at the end. What does not comes back
-/// when its lease expires.
+/// How long shutdown waits to record the last outcomes. Unrecorded rows are redelivered when their
+/// leases expire.
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Delivers the handler's topic until `shutdown`, then finishes what is being handled, or returns
-/// it after [`OutboxOptions::shutdown_grace_ms`]. Waits out a database that is away. Dropping the
-/// future is like a crash: what was in hand comes back when its leases expire.
+/// Delivers the handler's topic until `shutdown`. Running deliveries then finish, or are requeued
+/// after [`OutboxOptions::shutdown_grace_ms`]. Waits out database outages. Dropping the future is
+/// like a crash: rows in flight are redelivered when their leases expire.
 ///
 /// # Errors
 /// When the login role may not deliver the topic, or an option is out of bounds.
@@ -69,7 +66,7 @@ pub async fn run<H: OutboxHandler>(
         room: Arc::new(Semaphore::new(options.room())),
         look: Notify::new(),
         abandon: CancellationToken::new(),
-        // A child: stopping for a reason of our own is nobody else's business.
+        // A child token, so that this worker can stop without cancelling the caller's token.
         shutdown: shutdown.child_token(),
         handler,
         options,
@@ -81,7 +78,7 @@ pub async fn run<H: OutboxHandler>(
     let mut deliveries = JoinSet::new();
     let claimed = claim::run(&worker, wakeups, &settled, &mut deliveries).await;
     let told = finish(&worker, deliveries, settled, settler).await;
-    // It goes on until here, unless it was refused.
+    // The renewal task is still running, unless it got a permission error.
     let kept = match keeper.now_or_never() {
         Some(Ok(refusal)) => Err(refusal),
         _ => Ok(()),
@@ -90,7 +87,7 @@ pub async fn run<H: OutboxHandler>(
     outcome.with_context(|| format!("delivering the topic {}", H::TOPIC))
 }
 
-/// The parts end with the worker, also when it is dropped.
+/// Spawns a task that is aborted when the worker ends or is dropped.
 fn spawn<T: Send + 'static>(
     part: impl Future<Output = T> + Send + 'static,
 ) -> AbortOnDropHandle<T> {
@@ -117,7 +114,7 @@ async fn finish<H: OutboxHandler>(
     }
     drop(settled);
     match tokio::time::timeout(SETTLE_TIMEOUT, settler).await {
-        // Err: it panicked, which is in the log.
+        // `Err` means that the task panicked, which is already logged.
         Ok(told) => told.unwrap_or(Ok(())),
         Err(_) => {
             tracing::warn!(

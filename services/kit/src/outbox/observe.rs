@@ -1,4 +1,4 @@
-//! What monitors see of an outbox worker, and what its log says of failures.
+//! The metrics and failure logs of an outbox worker.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use tokio::time::sleep;
 
 use super::store::{Failure, Store};
 
-/// Counting a long queue takes the database a while, so it is not asked at each scrape.
+/// Counting a long queue is slow, so it runs at this interval instead of on each scrape.
 const DEPTH_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Keeps the gauges of a topic current. Never ends.
@@ -35,22 +35,22 @@ pub(super) async fn run(store: Store) {
     }
 }
 
-/// The handler came back.
+/// Records the duration of a handler call.
 pub(super) fn handled(topic: &'static str, took: Duration) {
     histogram!("devart_outbox_handle_duration_seconds", "topic" => topic).record(took);
 }
 
-/// A message is outside, and the database knows.
+/// Records a delivered and acknowledged message.
 pub(super) fn delivered(topic: &'static str, created_at: OffsetDateTime) {
     counter!("devart_outbox_delivered_total", "topic" => topic).increment(1);
-    // Two clocks: the difference may be negative.
+    // The database's clock may be ahead of the local one.
     let age = (OffsetDateTime::now_utc() - created_at)
         .as_seconds_f64()
         .max(0.0);
     histogram!("devart_outbox_delivery_duration_seconds", "topic" => topic).record(age);
 }
 
-/// A message was not delivered.
+/// Records a failed delivery.
 pub(super) fn failed(topic: &'static str, failure: &Failure, buried: bool) {
     let (id, error) = (failure.lease.id, failure.error.as_str());
     if buried {

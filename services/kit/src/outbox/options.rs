@@ -1,11 +1,11 @@
-//! What can be chosen about an outbox worker.
+//! The settings of an outbox worker.
 
 use std::time::Duration;
 
 use clap::Args;
 use devart_core::backoff::Backoff;
 
-/// Delays while the database is away.
+/// The backoff while the database is unavailable.
 pub(super) const DATABASE_BACKOFF: Backoff = Backoff {
     base_seconds: 0.1,
     max_seconds: 5.0,
@@ -49,7 +49,7 @@ pub struct OutboxOptions {
 }
 
 impl Default for OutboxOptions {
-    /// With these a message is retried for about three hours before it is buried.
+    /// With these defaults a message is retried for about three hours before it is dead-lettered.
     fn default() -> Self {
         Self {
             batch_size: 100,
@@ -66,7 +66,7 @@ impl Default for OutboxOptions {
 
 impl OutboxOptions {
     /// # Errors
-    /// When an option is out of bounds; names it.
+    /// When an option is out of bounds. The error names the option.
     pub(crate) fn validate(&self) -> anyhow::Result<()> {
         anyhow::ensure!(
             (1..=1000).contains(&self.batch_size),
@@ -91,7 +91,8 @@ impl OutboxOptions {
         Ok(())
     }
 
-    /// Rows in hand at most: a batch can be under way while every handler is busy.
+    /// The maximum number of rows in flight. One more batch can be claimed while all handlers are
+    /// busy.
     pub(super) fn room(&self) -> usize {
         self.concurrency + self.batch_size as usize
     }

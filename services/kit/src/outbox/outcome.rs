@@ -1,4 +1,4 @@
-//! How handling a row ended: what `deliver` finds out and `settle` tells the database.
+//! The outcome of a delivery, which `deliver` produces and `settle` records in the database.
 
 use std::time::Duration;
 
@@ -10,20 +10,20 @@ use super::store::Lease;
 /// How handling a row ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Outcome {
-    /// The outside has it.
+    /// The external system accepted the message.
     Delivered,
-    /// It is tried again after the delay, or buried when there is none.
+    /// The row is retried after the delay, or dead-lettered if there is none.
     Failed {
         error: String,
         delay: Option<Duration>,
     },
-    /// We stop; somebody else shall deliver it.
+    /// The worker is stopping, so the row is requeued.
     Returned,
-    /// Somebody else may have it already.
+    /// The lease was lost. Another worker may already have the row.
     Lost,
 }
 
-/// A row that was handled. Its place is free when this is dropped.
+/// A handled row. Dropping this frees its share of the worker's capacity.
 #[derive(Debug)]
 pub(super) struct Settled {
     pub lease: Lease,

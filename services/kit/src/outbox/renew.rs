@@ -1,4 +1,4 @@
-//! Extending the leases of what is in hand.
+//! Extends the leases of the rows in flight.
 
 use std::sync::Arc;
 
@@ -8,9 +8,9 @@ use super::handler::OutboxHandler;
 use super::store::is_refusal;
 use super::worker::Worker;
 
-/// Extends leases of which a third has passed, so that two attempts may fail before one is lost.
-/// Ends only when the role may not do so, and tells the worker to end then: what takes longer than a
-/// lease would be begun again and again.
+/// Extends each lease after a third of its duration, so that two attempts can fail before it is
+/// lost. Returns only on a permission error, and then stops the worker. Otherwise a delivery that
+/// outlasts its lease would restart forever.
 pub(super) async fn run<H: OutboxHandler>(worker: Arc<Worker<H>>) -> sqlx::Error {
     let lease = worker.options.lease();
     loop {
@@ -24,7 +24,7 @@ pub(super) async fn run<H: OutboxHandler>(worker: Arc<Worker<H>>) -> sqlx::Error
     }
 }
 
-/// Whether the database answered.
+/// Extends the leases that are due. Returns false if the query failed or timed out.
 ///
 /// # Errors
 /// When the role may not extend leases.

@@ -1,4 +1,4 @@
-//! Telling the database how deliveries ended, as many at once as have ended meanwhile.
+//! Records delivery outcomes in the database, in batches.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,11 +13,11 @@ use super::outcome::{Outcome, Settled};
 use super::store::{Failure, Lease, is_refusal};
 use super::worker::Worker;
 
-/// Outcomes told at once.
+/// The maximum batch size.
 const MOST_AT_ONCE: usize = 1000;
 
-/// Settles until every sender is gone. Tries again for as long as the database is away. Should the
-/// role not be allowed to, the worker is told to end.
+/// Records outcomes until every sender is dropped. Retries while the database is unavailable, and
+/// stops the worker on a permission error.
 pub(super) async fn run<H: OutboxHandler>(
     worker: Arc<Worker<H>>,
     outcomes: mpsc::UnboundedReceiver<Settled>,
@@ -81,7 +81,7 @@ async fn acknowledge<H: OutboxHandler>(
     })
     .await?;
     if gone.len() < delivered.len() {
-        // Also when the answer to an earlier, successful attempt was lost.
+        // This also happens when the response to an earlier, successful attempt was lost.
         let count = delivered.len() - gone.len();
         tracing::info!(
             topic = H::TOPIC,
@@ -118,7 +118,7 @@ fn failure(settled: &Settled) -> Option<Failure> {
     match &settled.outcome {
         Outcome::Failed { error, delay } => Some(Failure {
             lease: settled.lease,
-            // Postgres' text has no place for it.
+            // Postgres text cannot contain NUL.
             error: error.replace('\0', "\u{fffd}"),
             delay: *delay,
         }),
@@ -126,8 +126,8 @@ fn failure(settled: &Settled) -> Option<Failure> {
     }
 }
 
-/// Repeating is harmless: what has been done already is refused, its lease being gone. What the role
-/// may not do is not repeated.
+/// Retries until success or a permission error. Repeating a call is safe, because rows that were
+/// already settled have lost their leases and are skipped.
 async fn until_done<T, F>(
     topic: &str,
     what: &str,

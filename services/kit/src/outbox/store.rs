@@ -1,4 +1,4 @@
-//! The database's side of the outbox, one function per call.
+//! The outbox worker's database calls, one method per SQL function.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ pub(super) struct Row {
     pub key: Option<String>,
     /// JSON text.
     pub payload: String,
-    /// How often delivering it has failed.
+    /// The number of failed attempts.
     pub attempt: i32,
     pub created_at: OffsetDateTime,
     pub due_at: OffsetDateTime,
@@ -31,7 +31,7 @@ pub(super) struct Lease {
     pub token: Uuid,
 }
 
-/// A failed attempt: `delay` is none for a row to be buried.
+/// A failed attempt. The row is dead-lettered if `delay` is `None`.
 #[derive(Debug)]
 pub(super) struct Failure {
     pub lease: Lease,
@@ -39,7 +39,7 @@ pub(super) struct Failure {
     pub delay: Option<Duration>,
 }
 
-/// How much of a topic there is.
+/// A topic's queue depth.
 #[derive(Debug, sqlx::FromRow)]
 pub(super) struct Depth {
     pub waiting: i64,
@@ -66,7 +66,8 @@ impl Store {
         self.topic
     }
 
-    /// Leases up to `limit` rows that are due since then, or at all; fewer mean that no more are.
+    /// Leases up to `limit` due rows. If `since` is set, skips rows that were due before it. Fewer
+    /// than `limit` rows means that no more are due.
     pub async fn claim(
         &self,
         limit: u32,
@@ -85,7 +86,7 @@ impl Store {
         .await
     }
 
-    /// Deletes delivered rows; gives the ids of those that were still ours.
+    /// Deletes delivered rows. Returns the IDs of those whose leases were still held.
     pub async fn acknowledge(&self, leases: &[Lease]) -> Result<Vec<i64>> {
         let (ids, tokens) = columns(leases);
         sqlx::query_scalar("select devart_private.acknowledge_outbox($1, $2, $3)")
@@ -96,7 +97,8 @@ impl Store {
             .await
     }
 
-    /// Records failures; gives the rows that were still ours, and whether they are buried now.
+    /// Records failures. Returns the rows whose leases were still held, and whether each was
+    /// dead-lettered.
     pub async fn fail(&self, failures: &[Failure], max_attempts: u32) -> Result<Vec<(i64, bool)>> {
         let (ids, tokens) = columns(failures.iter().map(|failure| &failure.lease));
         let errors: Vec<&str> = failures.iter().map(|it| it.error.as_str()).collect();
@@ -115,7 +117,7 @@ impl Store {
             .await
     }
 
-    /// Extends leases; gives the ids of those that were still ours.
+    /// Extends leases. Returns the IDs of the rows whose leases were still held.
     pub async fn extend(&self, leases: &[Lease], lease: Duration) -> Result<Vec<i64>> {
         let (ids, tokens) = columns(leases);
         sqlx::query_scalar("select devart_private.extend_outbox($1, $2, $3, $4)")
@@ -127,7 +129,7 @@ impl Store {
             .await
     }
 
-    /// Gives leases back unused.
+    /// Releases leases without counting an attempt.
     pub async fn give_back(&self, leases: &[Lease]) -> Result<()> {
         let (ids, tokens) = columns(leases);
         sqlx::query("select devart_private.return_outbox($1, $2, $3)")
@@ -147,7 +149,7 @@ impl Store {
     }
 }
 
-/// Whether the database says that the role may not do this, which waiting does not change.
+/// Whether the error is a permission error, which retrying cannot fix.
 pub(super) fn is_refusal(error: &sqlx::Error) -> bool {
     matches!(error, sqlx::Error::Database(error) if error.code().as_deref() == Some(NOT_ALLOWED))
 }

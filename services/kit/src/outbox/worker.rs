@@ -1,4 +1,4 @@
-//! What the parts of one worker share.
+//! The shared state of an outbox worker.
 
 use std::sync::Arc;
 
@@ -10,22 +10,22 @@ use super::options::OutboxOptions;
 use super::store::Store;
 use crate::db::Pulse;
 
-/// What the parts of one worker share.
+/// State shared by the claim, deliver, renew and settle tasks.
 pub(super) struct Worker<H> {
     pub handler: H,
     pub options: OutboxOptions,
     pub store: Store,
     pub pulse: Pulse,
     pub hands: InFlight,
-    /// How many handlers may run.
+    /// Limits the number of concurrent handlers.
     pub slots: Semaphore,
-    /// How many rows may be in hand: those being handled, and a batch that waits or is being
+    /// Limits the rows in flight: those being handled, plus one batch that is waiting or being
     /// settled.
     pub room: Arc<Semaphore>,
-    /// Says that rows may have become due by what this worker did.
+    /// Signals that settling a row may have made other rows due.
     pub look: Notify,
-    /// Nothing new is begun.
+    /// When cancelled, no new work starts.
     pub shutdown: CancellationToken,
-    /// Handlers still running are dropped.
+    /// When cancelled, running handlers are dropped.
     pub abandon: CancellationToken,
 }

@@ -1,38 +1,36 @@
-//! A command that somebody wants run in a sandbox, and what came of it.
+//! A command to run in a sandbox, and its result.
 
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-/// What to run, as the API passes it on.
+/// A command as forwarded by the API.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Command {
-    /// A program and its arguments. No shell reads them.
+    /// A program and its arguments. No shell interprets them.
     pub command: Vec<String>,
-    /// What it reads; none for nothing.
+    /// The standard input, if any.
     #[serde(default)]
     pub stdin: Option<String>,
-    /// How long it may take.
     pub timeout_seconds: u32,
-    /// What it writes is an archive, and nothing for a log.
+    /// Whether standard output is an archive, which must not be logged.
     #[serde(skip)]
     pub writes_archive: bool,
 }
 
 impl Command {
-    /// How long it may take.
     pub fn timeout(&self) -> Duration {
         Duration::from_secs(self.timeout_seconds.into())
     }
 }
 
-/// What came of a command.
+/// The result of a command.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Output {
-    /// 128 and the signal for one that a signal ended; none when its time was up.
+    /// 128 plus the signal number if a signal ended the command. `None` if it timed out.
     pub exit_code: Option<i32>,
     pub stdout: String,
     pub stderr: String,
-    /// It wrote more than is kept.
+    /// Whether the output exceeded the size limit.
     pub is_truncated: bool,
 }

@@ -1,4 +1,4 @@
-//! What the database wants of a sandbox.
+//! The desired state of a sandbox, as read from the database.
 
 use std::time::Duration;
 
@@ -6,54 +6,55 @@ use serde::Deserialize;
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-/// A sandbox that has not come to its end.
+/// A sandbox that has not ended.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 pub struct Desired {
     pub id: Uuid,
     pub agent_id: Uuid,
     pub task_id: Option<Uuid>,
     pub status: Status,
-    /// Once it has run: by the digest that its image had then.
+    /// Pinned to the image's digest once the sandbox has run.
     pub image: String,
     pub resources: Resources,
-    /// `host:port` or networks that it may reach. Nobody when there are none.
+    /// The `host:port` pairs and networks that it may reach. Empty means no egress.
     #[serde(default)]
     pub egress: Vec<String>,
     pub runtime_class: Option<String>,
-    /// Grows with each wish: what was made of an older one is to be recreated.
+    /// Increases with each change. A sandbox created from an older generation is recreated.
     pub generation: i32,
-    /// Since when it is wanted to run, or not to: what ended before that was an earlier life.
+    /// The generation at which it was last started or stopped. An exit in an older generation
+    /// belongs to an earlier run.
     #[serde(default)]
     pub begun_generation: i32,
-    /// What was last reported of it.
+    /// The generation that was last reported.
     pub observed_generation: Option<i32>,
     pub phase_reason: Option<String>,
     #[serde(with = "time::serde::rfc3339::option")]
     pub started_at: Option<OffsetDateTime>,
-    /// It ends then, even if nobody says so.
+    /// It ends at this time even if the database does not request that.
     #[serde(with = "time::serde::rfc3339")]
     pub expires_at: OffsetDateTime,
-    /// How long its processes have once they are asked to end.
+    /// The grace period between asking its processes to stop and killing them.
     #[serde(default)]
     pub grace_seconds: u32,
-    /// The database was told that nothing of it is there. If it is after all, it must hear that.
+    /// Whether it was reported as missing. If it exists after all, that must be reported.
     #[serde(default)]
     pub is_missed: bool,
 }
 
-/// How the database calls its state.
+/// A sandbox's status in the database.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Status {
     Requested,
     Provisioning,
     Running,
-    /// Its money is spent: nothing runs, and what it has on its volume stays.
+    /// Over budget. Nothing runs, but its volume is kept.
     Suspended,
     Terminating,
 }
 
-/// What it may use.
+/// A sandbox's resource limits.
 #[derive(Debug, Clone, Copy, PartialEq, Deserialize)]
 pub struct Resources {
     /// Cores.
@@ -63,12 +64,12 @@ pub struct Resources {
 }
 
 impl Desired {
-    /// How long its processes have once they are asked to end.
+    /// The grace period between asking its processes to stop and killing them.
     pub fn grace(&self) -> Duration {
         Duration::from_secs(self.grace_seconds.into())
     }
 
-    /// How much of its life is left.
+    /// The time until it expires.
     pub fn remaining(&self, now: OffsetDateTime) -> Duration {
         Duration::try_from(self.expires_at - now).unwrap_or_default()
     }

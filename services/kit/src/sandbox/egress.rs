@@ -1,8 +1,8 @@
-//! Whom a sandbox may reach, as its row lists it.
+//! A sandbox's egress allowlist.
 //!
-//! People allow a name as they read it, and whoever owns it can have it lead elsewhere at any moment.
-//! So a name is looked up each time it counts, and opens nothing but the internet: what is around
-//! the runner is reached only if it is listed itself, by its address.
+//! Users allow a host by name, but its owner can change the DNS records at any time. So a name is
+//! resolved on each use and grants access only to public addresses. A private address near the
+//! runner is reachable only if it is listed by address.
 
 use std::net::IpAddr;
 
@@ -11,7 +11,7 @@ use tokio::net::lookup_host;
 use super::network::{is_own, is_private, plain};
 use super::{Network, RunnerError};
 
-/// One of those that are listed.
+/// An entry of the allowlist.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Target {
     /// A name in lower case, and a port.
@@ -20,15 +20,15 @@ pub enum Target {
     Network(Network),
 }
 
-/// The list.
+/// The allowlist.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Egress(Vec<Target>);
 
 impl Egress {
-    /// Reads it as the database has it.
+    /// Parses the list as stored in the database.
     ///
     /// # Errors
-    /// When something in it is none of them.
+    /// When an entry is neither `host:port` nor a network.
     pub fn read(listed: &[String]) -> Result<Self, RunnerError> {
         let targets = listed.iter().map(|it| {
             let words = || RunnerError::Refused(format!("{it} is neither host:port nor a network"));
@@ -37,7 +37,7 @@ impl Egress {
         targets.collect::<Result<_, _>>().map(Self)
     }
 
-    /// All of them.
+    /// The entries of the list.
     pub fn targets(&self) -> &[Target] {
         &self.0
     }
@@ -48,8 +48,8 @@ impl Egress {
         self.0.iter().any(is_it)
     }
 
-    /// Whether an address is listed, or is meant by a network that is. `is_inner`: it belongs to the
-    /// machine or cluster that sandboxes run on, which nobody means who lists what is around it.
+    /// Whether an address is listed, directly or through a network. `is_inner` identifies addresses
+    /// of the machine or cluster that runs the sandboxes. A listed network does not cover those.
     pub fn has_address(
         &self,
         address: IpAddr,
@@ -64,11 +64,11 @@ impl Egress {
         !is_own(address) && self.0.iter().any(has_it)
     }
 
-    /// Where a name leads now, as far as it may. Only names that are listed are looked up: a question
-    /// for any other would carry news outside.
+    /// Resolves a name to its permitted addresses. Call this only for listed names, because a DNS
+    /// query for any other name could leak data.
     ///
     /// # Errors
-    /// When it cannot be looked up, or leads to nobody who may be reached.
+    /// When the lookup fails, or no address is permitted.
     pub async fn look_up(
         &self,
         name: &str,
@@ -84,7 +84,7 @@ impl Egress {
         self.sift(name, port, found, is_inner)
     }
 
-    /// Those of a name's addresses that may be reached by it.
+    /// Keeps the addresses of a name that the sandbox may reach.
     fn sift(
         &self,
         name: &str,
@@ -92,7 +92,7 @@ impl Egress {
         found: Vec<IpAddr>,
         is_inner: impl Fn(IpAddr) -> bool,
     ) -> Result<Vec<IpAddr>, RunnerError> {
-        // Whoever owns the name chooses also how its address is written.
+        // The name's owner can also choose an IPv6 form of an IPv4 address.
         let is_inner = |it| is_inner(it) || is_inner(plain(it));
         let found = found.into_iter().map(|it| it.to_canonical());
         let (open, closed): (Vec<_>, Vec<_>) = found.partition(|it| {

@@ -1,5 +1,5 @@
-//! What the API asks of a runner: to run a command in a sandbox, and for its logs and files. The
-//! database has said yes before, so nothing is decided here.
+//! The runner's HTTP endpoint, which the API calls to run commands and to access logs and files.
+//! The database has already authorized each request.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -25,13 +25,13 @@ use super::output::output_of;
 use super::problem::Problem;
 use super::{Command, LogsWanted, Output, Runner, RunnerError, files};
 
-/// Who waits for a command hears that it still runs, as do the proxies in between.
+/// The keep-alive interval while a command runs, for the client and any proxies.
 const SIGN_OF_LIFE: Duration = Duration::from_secs(10);
 
-/// A command and what it reads, in bytes.
+/// The maximum size of a command and its input, in bytes.
 const LARGEST_COMMAND: usize = 16 * 1024 * 1024;
 
-/// What the API may ask of `runner` with the secret that both know.
+/// The routes that the API calls, authenticated with the shared secret.
 pub(super) fn routes<R: Runner>(runner: Arc<R>, secret: SecretString) -> Router {
     Router::new()
         .route("/sandboxes/{id}/exec", post(exec::<R>))
@@ -49,7 +49,7 @@ async fn admit(State(secret): State<SecretString>, request: Request, next: Next)
     let shown = request.headers().get(header::AUTHORIZATION);
     let shown = shown.and_then(|it| it.as_bytes().strip_prefix(b"Bearer "));
     let secret = secret.expose_secret().as_bytes();
-    // Whoever set no secret lets nobody in.
+    // An empty secret rejects every request.
     if !secret.is_empty() && shown.is_some_and(|it| it.ct_eq(secret).into()) {
         return next.run(request).await;
     }
@@ -72,7 +72,7 @@ async fn exec<R: Runner>(
     Ok((StatusCode::OK, headers, patient(output)).into_response())
 }
 
-/// Blanks, and then the output. Who hangs up drops the command with it.
+/// Streams spaces as keep-alives, then the output. A client disconnect cancels the command.
 fn patient(output: BoxFuture<'static, Result<Output, RunnerError>>) -> Body {
     Body::from_stream(stream::unfold(Some(output), async |output| {
         let mut output = output?;
@@ -83,7 +83,7 @@ fn patient(output: BoxFuture<'static, Result<Output, RunnerError>>) -> Body {
     }))
 }
 
-/// The head has been sent: that the runner lost sight of a command is told as its output.
+/// Serializes the result. The headers are already sent, so a runner error is reported as stderr.
 fn document(ended: Result<Output, RunnerError>) -> Bytes {
     let output = ended.unwrap_or_else(|error| Output {
         exit_code: None,
@@ -91,11 +91,11 @@ fn document(ended: Result<Output, RunnerError>) -> Bytes {
         stderr: error.to_string(),
         is_truncated: false,
     });
-    // Numbers and text are always JSON.
+    // Serializing numbers and strings cannot fail.
     serde_json::to_vec(&output).unwrap_or_default().into()
 }
 
-/// Which part of the logs.
+/// The query parameters of a logs request.
 #[derive(Debug, Deserialize)]
 struct LogsQuery {
     #[serde(default)]
@@ -117,7 +117,7 @@ async fn logs<R: Runner>(
     Ok((headers, Body::from_stream(logs)).into_response())
 }
 
-/// Where files are, or will be.
+/// The path to read files from or write them to.
 #[derive(Debug, Deserialize)]
 struct FilesQuery {
     path: String,

@@ -1,7 +1,7 @@
-//! Files of a sandbox, out and in, as tar.
+//! Copies files into and out of a sandbox as tar archives.
 //!
-//! It is the sandbox that packs and unpacks them, so a link in an archive, or a path with `..`, leads
-//! to nothing that its own programs could not reach.
+//! tar runs inside the sandbox, so a link or a `..` path in an archive reaches nothing that the
+//! sandbox's own programs could not.
 
 use std::io;
 
@@ -16,28 +16,28 @@ use super::output::{Written, first_piece};
 use super::problem::Problem;
 use super::{Command, Runner, Running};
 
-/// Gets a folder and a name in it.
+/// Takes a directory and the name of an entry in it.
 const PACK: &str = r#"
 cd -- "$1" 2>/dev/null && { [ -e "$2" ] || [ -L "$2" ]; } || exit 66
 exec tar -cf - -- "$2"
 "#;
 
-/// Gets a folder.
+/// Takes the target directory.
 const UNPACK: &str = r#"mkdir -p -- "$1" && exec tar -xof - -C "$1""#;
 
 /// The exit code of [`PACK`] when there is nothing to pack.
 const NOTHING_THERE: i32 = 66;
 
-/// The exit code of tar when a file changed while it was read: it has everything in it.
+/// The exit code of tar when a file changed during reading. The archive is still complete.
 const CHANGED: i32 = 1;
 
-/// Of what tar says when it fails, in characters.
+/// The maximum length of tar's error message, in characters.
 const LONGEST_COMPLAINT: usize = 1000;
 
-/// How long files may travel.
+/// The timeout for a transfer.
 const TIMEOUT_SECONDS: u32 = 3600;
 
-/// A file or folder and all that is in it, named by the last segment of its path.
+/// Streams an archive of a file or directory, named by the last segment of its path.
 pub(super) async fn read(runner: &impl Runner, id: Uuid, path: &str) -> Result<Body, Problem> {
     let segments = segments(path)?;
     let Some((name, folder)) = segments.split_last() else {
@@ -52,7 +52,7 @@ pub(super) async fn read(runner: &impl Runner, id: Uuid, path: &str) -> Result<B
     Ok(Body::from_stream(pieces(first, running)))
 }
 
-/// Unpacks an archive into a folder, which is made if need be.
+/// Unpacks an archive into a directory, which is created if necessary.
 pub(super) async fn write(
     runner: &impl Runner,
     id: Uuid,
@@ -78,7 +78,7 @@ pub(super) async fn write(
     }
 }
 
-/// Sends an archive to whoever unpacks it. One who stops reading has reasons, and says them.
+/// Writes an archive to tar's input. Write errors are ignored, because tar reports why it stopped.
 async fn send(
     mut archive: BodyDataStream,
     mut stdin: Box<dyn AsyncWrite + Send + Unpin>,
@@ -92,7 +92,7 @@ async fn send(
     Ok(())
 }
 
-/// An archive as it comes. It breaks off when not all of it can be read.
+/// Streams the archive. The stream ends with an error if some files could not be read.
 fn pieces(first: Vec<u8>, running: Running) -> impl Stream<Item = io::Result<Bytes>> {
     let Running {
         stdout,
@@ -100,7 +100,7 @@ fn pieces(first: Vec<u8>, running: Running) -> impl Stream<Item = io::Result<Byt
         exit,
         ..
     } = running;
-    // A command whose complaints nobody reads would stop.
+    // The command would block if its stderr were not drained.
     let complaints = AbortOnDropHandle::new(tokio::spawn(async move {
         Written::default().read(stderr).await;
     }));
@@ -146,7 +146,7 @@ fn shell(script: &str, arguments: &[&str]) -> Command {
     }
 }
 
-/// The folders on the way of an absolute path.
+/// Splits an absolute path into segments, and rejects `..`.
 fn segments(path: &str) -> Result<Vec<&str>, Problem> {
     let is_usable = path.starts_with('/') && !path.contains('\0');
     let segments: Vec<&str> = path

@@ -1,21 +1,21 @@
-//! What every sandbox has inside, whoever makes it: a program does not notice where it runs.
+//! The paths and environment inside a sandbox, which are the same for every runner.
 
 use uuid::Uuid;
 
-/// Where programs work, and their home.
+/// The working directory and home directory.
 pub const WORK: &str = "/work";
 
-/// Where a sandbox keeps what is its own: in memory.
+/// An in-memory directory for the sandbox's credentials.
 pub const IDENTITY: &str = "/run/devart";
 
-/// Where the program in a sandbox finds out who it is.
+/// The token that the program in the sandbox authenticates with.
 pub const TOKEN_FILE: &str = "/run/devart/token";
 
-/// A script of the shell that puts what it reads into the file `$1`: whole, or not at all, since
-/// whoever waits for the token may read it at any moment.
+/// A shell script that writes its input to the file `$1`. The write is atomic, because a program
+/// that waits for the token may read it at any time.
 pub const DELIVER: &str = r#"umask 077; cat >"$1.new" && mv -f "$1.new" "$1""#;
 
-/// What all programs are told.
+/// The environment variables of every program in a sandbox.
 pub fn environment(id: Uuid) -> [(&'static str, String); 5] {
     [
         ("DEVART_SANDBOX_ID", id.to_string()),

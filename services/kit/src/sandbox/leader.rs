@@ -1,8 +1,8 @@
-//! Which of the processes that run the same acts, as far as this one knows.
+//! Tracks whether this process is the leader among the replicas of a runner.
 //!
-//! Whoever takes over is given a lease token of its own, and the database believes nobody who shows
-//! another. What the database does not see, pods and processes, is left alone by a process that was
-//! away for so long that another one may be at it.
+//! Each new leader gets its own lease token, and the database rejects any other token. The database
+//! cannot fence pods and processes, so a process that has not renewed its lease recently leaves
+//! them alone: another one may have taken over.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -10,21 +10,22 @@ use std::time::Duration;
 use nix::time::{ClockId, clock_gettime};
 use uuid::Uuid;
 
-/// How often the database hears that this process lives. After 15 s of silence another one acts.
+/// How often the lease is renewed. Another process takes over after 15 s without a renewal.
 const HEARTBEAT: Duration = Duration::from_secs(4);
 
-/// Nothing is begun when the database was last asked so long ago.
+/// No operation starts if the last renewal is older than this.
 const TRUST: Duration = Duration::from_secs(10);
 
-/// What the database said last. All that this process has begun look at the same.
+/// The result of the last lease renewal, shared by all of this process's operations.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Leadership(Arc<Mutex<Answer>>);
 
 #[derive(Debug, Default)]
 struct Answer {
-    /// Of this process; none when another one acts.
+    /// This process's token. `None` if another process is the leader.
     lease_token: Option<Uuid>,
-    /// By [`now`]; none when it must be asked again before anything else.
+    /// The time of the renewal, from [`now`]. `None` if the lease must be checked before any other
+    /// work.
     asked_at: Option<Duration>,
 }
 
@@ -35,7 +36,7 @@ impl Answer {
 }
 
 impl Leadership {
-    /// The database has said who acts; it was asked at this time ([`now`]).
+    /// Records the result of a renewal that was requested at `asked_at` ([`now`]).
     pub fn hear(&self, lease_token: Option<Uuid>, asked_at: Duration) {
         *self.answer() = Answer {
             lease_token,
@@ -43,40 +44,39 @@ impl Leadership {
         };
     }
 
-    /// The database says that another one acts by now.
+    /// Records that the database rejected the lease token.
     pub fn doubt(&self) {
         self.answer().asked_at = None;
     }
 
-    /// What this process shows while it acts.
+    /// The lease token, while this process is the leader.
     pub fn lease_token(&self) -> Option<Uuid> {
         self.answer().lease_token
     }
 
-    /// Whether the database is to be asked now.
+    /// Whether a renewal is due.
     pub fn is_due(&self) -> bool {
         !self.answer().is_younger_than(HEARTBEAT)
     }
 
-    /// Whether it must be asked before anything else.
+    /// Whether the lease must be checked before any other work.
     pub fn is_in_doubt(&self) -> bool {
         self.answer().asked_at.is_none()
     }
 
-    /// Whether nobody else can be at work on what this process is about to begin.
+    /// Whether the lease is recent enough that no other process can be the leader.
     pub fn holds(&self) -> bool {
         let answer = self.answer();
         answer.lease_token.is_some() && answer.is_younger_than(TRUST)
     }
 
     fn answer(&self) -> MutexGuard<'_, Answer> {
-        // Nothing is left half written.
+        // Poisoning is harmless, because no update can be left incomplete.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-/// The time since this machine was started. It goes on while the machine is suspended, which
-/// [`std::time::Instant`] does not see.
+/// The time since boot. Unlike [`std::time::Instant`], it advances while the machine is suspended.
 pub(super) fn now() -> Duration {
     // Every Linux has this clock.
     clock_gettime(ClockId::CLOCK_BOOTTIME).map_or(Duration::ZERO, Duration::from)

@@ -1,16 +1,10 @@
-//! Sandboxes, for those who make them: a cluster (`devart-kubernetes`) or this machine
-//! (`devart-sandbox`).
+//! The framework for sandbox runners: `devart-kubernetes` for a cluster, and `devart-sandbox` for
+//! the local machine.
 //!
-//! ```text
-//! desired (rows) ──► rounds ──► Runner: apply, remove ──► cluster or machine
-//!       ▲              │                                        │
-//!       └── report ◄───┴──────────── Runner: observe ◄──────────┘
-//! API ──► endpoint ──► Runner: exec, logs
-//! ```
-//!
-//! The database decides (quota, money, fencing, life). A runner makes it so and says what it sees:
-//! a round looks at all that is desired and at all that is there, so whatever was missed, done
-//! twice or broken off is put right by the next one.
+//! The database decides quotas, budgets, fencing and lifetimes. Each reconcile round compares all
+//! desired rows with all sandboxes that the [`Runner`] observes, applies or removes sandboxes, and
+//! reports their state. The next round therefore repairs any missed, repeated or interrupted work.
+//! The API calls `endpoint` to run commands and read logs.
 
 mod command;
 mod desired;
@@ -48,17 +42,17 @@ use crate::db::Database;
 use crate::endpoint::ReadyCheck;
 use crate::sidecar::Sidecar;
 
-/// What `devart_private.wake` calls the news that something else is desired.
+/// The channel on which `devart_private.wake` announces changes to the desired state.
 const CHANNEL: &str = "devart_sandboxes";
 
-/// Connections: each command, and each log that somebody follows, has one, and all are the API's.
+/// The connection limits. Each command and each followed log uses one, and all come from the API.
 const PLACES: (usize, usize) = (4096, 4096);
 
-/// Has `runner` make what the database desires, and answers the API, which shows `secret`, until the
-/// process is asked to stop. Needs neither the database nor a cluster to be up.
+/// Reconciles sandboxes with `runner` and serves the API, which authenticates with `secret`, until
+/// shutdown. Needs neither the database nor a cluster to be up.
 ///
 /// # Errors
-/// When the address of the endpoint is taken.
+/// When the endpoint's address is in use.
 pub async fn run<R: Runner>(
     mut sidecar: Sidecar,
     runner: R,
@@ -78,8 +72,8 @@ pub async fn run<R: Runner>(
     Ok(())
 }
 
-/// Has `runner` make what the database desires until `shutdown`. `trouble` hears why that came to
-/// nothing, and when it did not.
+/// Reconciles sandboxes with `runner` until `shutdown`. After each round, `trouble` receives its
+/// error, or `None` if it succeeded.
 pub async fn keep<R: Runner>(
     database: &Database,
     runner: Arc<R>,

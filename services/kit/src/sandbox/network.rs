@@ -1,20 +1,20 @@
-//! Networks of addresses, and what in any of them is a machine's own.
+//! IP networks, and the classification of host-local and private addresses.
 
 use std::fmt::{self, Display, Formatter};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use ipnet::{IpNet, Ipv4Net, Ipv6Net};
 
-/// How each address of IPv4 begins as a gateway from IPv6 has it.
+/// The 96-bit NAT64 prefix, 64:ff9b::/96.
 const GATEWAY: u128 = 0x0064_ff9b_0000_0000_0000_0000;
 
-/// All addresses that begin with the same bits.
+/// An IP network in CIDR form.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Network(IpNet);
 
-/// What is a machine's own wherever it is: itself, its link, and where clouds (Azure, Alibaba,
-/// Amazon and Google) tell it who it is and what it may. No sandbox reaches it. The database refuses
-/// most of it when it is asked for (`is_beyond_machine`).
+/// Host-local addresses: loopback, link-local, and the metadata services of Azure, Alibaba, Amazon
+/// and Google. No sandbox may reach them. The database already rejects most of them in a request
+/// (`is_beyond_machine`).
 pub const OWN: [Network; 10] = [
     v4([0, 0, 0, 0], 8),
     v4([127, 0, 0, 0], 8),
@@ -28,9 +28,8 @@ pub const OWN: [Network; 10] = [
     v6([0xfd20, 0xce, 0, 0, 0, 0, 0, 0x254], 128),
 ];
 
-/// What is not the internet: what is around machines and clusters, and what leads there by another
-/// name. Some clusters give their pods what was reserved (240.0.0.0/4) or meant for measuring
-/// (198.18.0.0/15).
+/// Non-public networks, and translation prefixes that can lead to them. Some clusters assign pod
+/// addresses from the reserved (240.0.0.0/4) or benchmarking (198.18.0.0/15) range.
 pub const PRIVATE: [Network; 12] = [
     v4([10, 0, 0, 0], 8),
     v4([100, 64, 0, 0], 10),
@@ -46,7 +45,7 @@ pub const PRIVATE: [Network; 12] = [
     v6([0xff00, 0, 0, 0, 0, 0, 0, 0], 8),
 ];
 
-/// Whoever lists a network with fewer bits means the internet.
+/// A listed network with a shorter prefix than this is taken to mean the public internet.
 const INTERNET: u8 = 7;
 
 const fn v4([a, b, c, d]: [u8; 4], bits: u8) -> Network {
@@ -62,18 +61,18 @@ const fn v6([a, b, c, d, e, f, g, h]: [u16; 8], bits: u8) -> Network {
 }
 
 impl Network {
-    /// As in 10.0.0.0/8; none for what is no network.
+    /// Parses CIDR notation, such as 10.0.0.0/8.
     pub fn read(text: &str) -> Option<Self> {
         text.parse().ok().map(Self)
     }
 
-    /// Whether it is so wide that whoever lists it means the internet.
+    /// Whether the network is so wide that listing it means the public internet.
     pub fn is_internet(self) -> bool {
         self.0.prefix_len() < INTERNET
     }
 
-    /// Whether whoever lists it means this address: not what is a machine's own, and nothing private
-    /// when they mean the internet.
+    /// Whether listing this network allows the address. Host-local addresses are never allowed, and
+    /// private ones are not allowed by a network that means the internet.
     pub fn means(self, address: IpAddr) -> bool {
         self.contains(address) && !is_own(address) && !(self.is_internet() && is_private(address))
     }
@@ -83,7 +82,7 @@ impl Network {
         self.0.contains(&address)
     }
 
-    /// The same network as a gateway from IPv6 to IPv4 has it; none for one of IPv6.
+    /// The NAT64 form of an IPv4 network. `None` for an IPv6 network.
     pub fn behind_gateway(self) -> Option<Self> {
         let IpAddr::V4(address) = self.0.addr() else {
             return None;
@@ -95,13 +94,13 @@ impl Network {
         ))
     }
 
-    /// Whether another one is a part of it.
+    /// Whether this network strictly contains the other.
     pub fn is_around(self, other: Self) -> bool {
         self.0.prefix_len() < other.0.prefix_len() && self.0.contains(&other.0)
     }
 }
 
-/// That address alone.
+/// A network with a single address.
 impl From<IpAddr> for Network {
     fn from(address: IpAddr) -> Self {
         Self(address.into())
@@ -114,19 +113,19 @@ impl Display for Network {
     }
 }
 
-/// Whether an address is a machine's own ([`OWN`]), however it is written.
+/// Whether an address is host-local ([`OWN`]), in any notation.
 pub fn is_own(address: IpAddr) -> bool {
     let address = plain(address);
     OWN.iter().any(|it| it.contains(address))
 }
 
-/// Whether an address is none of the internet ([`PRIVATE`]), however it is written.
+/// Whether an address is private ([`PRIVATE`]), in any notation.
 pub fn is_private(address: IpAddr) -> bool {
     let address = plain(address);
     PRIVATE.iter().any(|it| it.contains(address))
 }
 
-/// Whom an address reaches, in the one form in which it is compared.
+/// Converts IPv4-mapped and NAT64 addresses to IPv4, for comparison.
 pub(super) fn plain(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V6(address) => translated(address).map_or(IpAddr::V6(address), IpAddr::V4),
@@ -134,7 +133,7 @@ pub(super) fn plain(address: IpAddr) -> IpAddr {
     }
 }
 
-/// Whom a gateway from IPv6 to IPv4 reaches for this address.
+/// The IPv4 address embedded in a NAT64 address.
 fn translated(address: Ipv6Addr) -> Option<Ipv4Addr> {
     let bits = address.to_bits();
     (bits >> 32 == GATEWAY).then(|| Ipv4Addr::from_bits(bits as u32))

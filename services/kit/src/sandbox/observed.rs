@@ -1,4 +1,4 @@
-//! What a runner sees of a sandbox.
+//! The state of a sandbox as observed by a runner.
 
 use serde::Serialize;
 use time::OffsetDateTime;
@@ -7,12 +7,13 @@ use uuid::Uuid;
 /// In characters.
 const LONGEST_REASON: usize = 1000;
 
-/// Words for people. They may come from outside: what the database cannot keep is left out.
+/// A message for users. It may be untrusted input, so it is truncated and stripped of control
+/// characters other than newlines.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Words(String);
 
 impl Words {
-    /// As they are kept.
+    /// The sanitized text.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -25,15 +26,15 @@ impl From<&str> for Words {
     }
 }
 
-/// A sandbox that is there, or was to be.
+/// A sandbox that exists or was expected to.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Observed {
     pub id: Uuid,
     pub phase: Phase,
-    /// Why it is so.
+    /// The reason for the phase.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<Words>,
-    /// The wish that it was made of.
+    /// The generation of the desired state that it was created from.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub generation: Option<i32>,
     #[serde(
@@ -49,28 +50,28 @@ pub struct Observed {
     pub pod_name: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
-    /// Of its image, as in `sha256:...`, if that has one and it is known.
+    /// The image's digest (`sha256:...`), if known.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub image_digest: Option<String>,
 }
 
-/// How far it is.
+/// The lifecycle phase of a sandbox.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Phase {
     Provisioning,
     Running,
     Suspended,
-    /// It was asked to end, and some of it is still there.
+    /// Its removal has started but is not complete.
     Terminating,
     Terminated,
     Failed,
-    /// It ran, and nothing of it is there.
+    /// It ran, but has disappeared.
     Missing,
 }
 
 impl Observed {
-    /// One of which nothing is known but its phase.
+    /// An observation with only a phase.
     pub fn new(id: Uuid, phase: Phase) -> Self {
         Self {
             id,
@@ -86,14 +87,14 @@ impl Observed {
         }
     }
 
-    /// The same for a reason.
+    /// Sets the reason.
     #[must_use]
     pub fn because(mut self, reason: &str) -> Self {
         self.reason = Some(reason.into());
         self
     }
 
-    /// Whether nothing runs in it any more, or will.
+    /// Whether the sandbox has stopped or is stopping permanently.
     pub fn has_ended(&self) -> bool {
         matches!(
             self.phase,

@@ -1,5 +1,5 @@
-//! What is done about single sandboxes, beside the rounds: a few at the same time, and one thing at
-//! a time about each.
+//! Runs operations on individual sandboxes in the background of the reconcile rounds, with bounded
+//! concurrency and at most one per sandbox.
 
 use std::collections::HashSet;
 use std::panic::AssertUnwindSafe;
@@ -15,20 +15,20 @@ use uuid::Uuid;
 use super::leader::Leadership;
 use super::{Observed, RunnerError};
 
-/// So many are under way at the same time; most of them wait for processes to end.
+/// The maximum number of concurrent operations. Most of them wait for processes to exit.
 const HANDS: usize = 64;
 
-/// One that takes longer is given up. A later round begins it again.
+/// A slower operation is cancelled, and a later round retries it.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// What there is to tell of a sandbox, if anything.
+/// The result of an operation: the state to report, if any.
 pub(super) type Told = Result<Option<Observed>, Failure>;
 
-/// Why an errand came to nothing.
+/// A failed operation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Failure {
     pub error: RunnerError,
-    /// Somebody waits for the sandbox to run, and hears it.
+    /// Whether the sandbox is waiting to start, in which case the error is reported.
     pub is_awaited: bool,
 }
 
@@ -39,7 +39,7 @@ impl From<RunnerError> for Failure {
     }
 }
 
-/// All that is under way.
+/// The operations in progress.
 pub(super) struct Operations {
     under_way: JoinSet<Done>,
     busy: HashSet<Uuid>,
@@ -47,7 +47,7 @@ pub(super) struct Operations {
     lead: Leadership,
 }
 
-/// An errand that is over.
+/// A finished operation.
 pub(super) struct Done {
     pub id: Uuid,
     pub told: Told,
@@ -63,12 +63,12 @@ impl Operations {
         }
     }
 
-    /// Whether something is being done about a sandbox.
+    /// Whether the sandbox has an operation in progress.
     pub fn is_busy(&self, id: Uuid) -> bool {
         self.busy.contains(&id)
     }
 
-    /// Does something about a sandbox, unless something is being done about it.
+    /// Starts an operation, unless the sandbox already has one.
     pub fn begin(&mut self, id: Uuid, errand: impl Future<Output = Told> + Send + 'static) {
         if !self.busy.insert(id) {
             return;
@@ -77,7 +77,7 @@ impl Operations {
         self.under_way.spawn(async move {
             let _hand = hands.acquire_owned().await;
             if !lead.holds() {
-                // Another process may be at it. If none is, the next round begins it again.
+                // Another process may be the leader. If not, the next round retries.
                 return Done { id, told: Ok(None) };
             }
             let told = match timeout(PATIENCE, AssertUnwindSafe(errand).catch_unwind()).await {
@@ -89,8 +89,8 @@ impl Operations {
         });
     }
 
-    /// Waits until something is done, and gives all that is. Never returns while nothing is under
-    /// way; may be dropped while it waits.
+    /// Waits for an operation to finish, and returns all finished ones. Never returns while none is
+    /// in progress. Cancel-safe.
     pub async fn done(&mut self) -> Vec<Done> {
         let Some(first) = self.under_way.join_next().await else {
             return std::future::pending().await;
@@ -105,7 +105,7 @@ impl Operations {
         done
     }
 
-    /// Gives everything up.
+    /// Cancels all operations.
     pub async fn give_up(&mut self) {
         self.under_way.shutdown().await;
         self.busy.clear();

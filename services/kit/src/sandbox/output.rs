@@ -1,4 +1,4 @@
-//! What a command writes, up to a limit and for a limited time.
+//! Collects a command's output, within size and time limits.
 
 use std::io;
 use std::time::Duration;
@@ -8,31 +8,31 @@ use tokio::time::{sleep, timeout};
 
 use super::{Command, Output, RunnerError, Running};
 
-/// So much is kept of standard output, and of standard error.
+/// The number of bytes kept of each of standard output and standard error.
 const LARGEST: usize = 1024 * 1024;
 
-/// As much as a pipe holds.
+/// The capacity of a pipe.
 const PIECE: usize = 64 * 1024;
 
-/// Who writes more than is kept is held up for so long with each piece: reading it for nobody would
-/// keep a processor busy that is not the sandbox's.
+/// The delay after each chunk beyond the size limit. Draining at full speed would use CPU outside
+/// the sandbox's limits.
 const HOLD_UP: Duration = Duration::from_millis(1);
 
-/// What a command has left behind in the background may hold its output open for ever. This is how
-/// long it is read after the command itself has ended.
+/// How long output is read after the command exits. A background process may keep the pipes open
+/// forever.
 const REST: Duration = Duration::from_millis(500);
 
-/// What somebody wrote, as much of it as is kept.
+/// Captured output, up to the size limit.
 #[derive(Debug, Default)]
 pub(super) struct Written {
     bytes: Vec<u8>,
     is_truncated: bool,
 }
 
-/// Lets a command run to its end, or until its time is up, and gives what came of it.
+/// Runs a command until it exits or times out, and returns its output.
 ///
 /// # Errors
-/// When the runner cannot say how it ended.
+/// When the runner cannot determine the exit status.
 pub(super) async fn output_of(running: Running, command: Command) -> Result<Output, RunnerError> {
     let time = command.timeout();
     let (mut stdout, mut stderr) = (Written::default(), Written::default());
@@ -61,7 +61,7 @@ async fn run(
         mut exit,
     } = running;
     let feeding = async move {
-        // Who does not want to read it has reasons.
+        // The command is not required to read its input.
         let _ = stdin.write_all(input.unwrap_or_default().as_bytes()).await;
         let _ = stdin.shutdown().await;
     };
@@ -83,10 +83,10 @@ async fn run(
 }
 
 impl Written {
-    /// Reads to the end, also what is not kept: a command that nobody reads would stop.
+    /// Reads to the end and discards any excess, because the command would block on a full pipe.
     pub async fn read(&mut self, mut source: impl AsyncRead + Unpin) {
         let mut piece = vec![0; PIECE];
-        // An error ends it as well.
+        // A read error also ends the loop.
         while let Ok(length @ 1..) = source.read(&mut piece).await {
             let room = LARGEST - self.bytes.len();
             self.bytes.extend_from_slice(&piece[..length.min(room)]);
@@ -97,13 +97,13 @@ impl Written {
         }
     }
 
-    /// As text, whatever it was.
+    /// The output as text, with invalid UTF-8 replaced.
     pub fn text(&self) -> String {
         String::from_utf8_lossy(&self.bytes).into_owned()
     }
 }
 
-/// The first piece of what somebody writes; empty when they write nothing.
+/// Reads one chunk. The result is empty at the end of the stream.
 pub(super) async fn first_piece(source: &mut (impl AsyncRead + Unpin)) -> io::Result<Vec<u8>> {
     let mut piece = vec![0; PIECE];
     let length = source.read(&mut piece).await?;

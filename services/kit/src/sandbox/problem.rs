@@ -1,4 +1,4 @@
-//! What the endpoint answers when it does not do something: RFC 9457, as the API does.
+//! The endpoint's error responses, which follow RFC 9457 like those of the API.
 
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::RunnerError;
 
-/// A refusal. Its words are shown to people.
+/// An error response. Its detail is shown to users.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Problem {
     status: StatusCode,
@@ -25,7 +25,7 @@ impl Problem {
         }
     }
 
-    /// 401: it is not the API that asks.
+    /// 401: the caller is not the API.
     pub fn stranger() -> Self {
         let status = StatusCode::UNAUTHORIZED;
         Self::new(
@@ -35,17 +35,17 @@ impl Problem {
         )
     }
 
-    /// 400: what is sent cannot be read.
+    /// 400: the request cannot be parsed.
     pub fn malformed(detail: impl Into<String>) -> Self {
         Self::new(StatusCode::BAD_REQUEST, "malformed_request", detail)
     }
 
-    /// 404: it is not there.
+    /// 404: the resource does not exist.
     pub fn not_found(detail: impl Into<String>) -> Self {
         Self::new(StatusCode::NOT_FOUND, "not_found", detail)
     }
 
-    /// 422: this cannot be asked.
+    /// 422: a field is invalid.
     pub fn invalid(field: &'static str, detail: impl Into<String>) -> Self {
         let status = StatusCode::UNPROCESSABLE_ENTITY;
         Self {

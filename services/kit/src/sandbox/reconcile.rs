@@ -1,7 +1,8 @@
-//! Rounds: what is desired is compared with what is there, and put right.
+//! The reconcile loop. Each round compares the desired state with the observed state and corrects
+//! the differences.
 //!
-//! What takes long (a slow cluster, a sandbox that does not start) is done beside the rounds, so
-//! that it keeps no other sandbox waiting.
+//! Slow operations (a slow cluster, a sandbox that does not start) run in the background, so that
+//! they delay no other sandbox.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -24,29 +25,29 @@ use crate::listener::Wakeups;
 /// There is a round at least this often.
 const INTERVAL: Duration = Duration::from_secs(5);
 
-/// A round rests for so many times as long as it took: thousands of sandboxes that change all the
-/// time do not keep a processor busy.
+/// After a round, the loop pauses for this multiple of its duration, so that thousands of changing
+/// sandboxes do not saturate a CPU.
 const REST: u32 = 2;
 
-/// A sandbox with which something went wrong is left alone for so long.
+/// The delay before retrying a sandbox whose operation failed.
 const PAUSE: Duration = Duration::from_secs(5);
 
-/// The rounds of one process.
+/// The reconcile loop of one process.
 pub(super) struct Reconciler<R> {
     runner: Arc<R>,
     store: Store,
     errands: Operations,
-    /// Until when those are left alone with which something went wrong.
+    /// The earliest retry time of each sandbox whose operation failed.
     pauses: HashMap<Uuid, Instant>,
-    /// Which sandboxes have a token: when they had started.
+    /// The sandboxes that have been sent a token, with the start time that it was sent for.
     introduced: HashMap<Uuid, Option<OffsetDateTime>>,
-    /// Whether this process acts.
+    /// Whether this process is the leader.
     lead: Leadership,
-    /// Why the last round came to nothing, for who asks whether this process is well.
+    /// The last round's error, for the readiness check.
     trouble: watch::Sender<Option<String>>,
 }
 
-/// Why a round came to nothing.
+/// Why a round failed.
 #[derive(Debug, thiserror::Error)]
 enum RoundError {
     #[error("the database returned an error or is unreachable: {0}")]
@@ -69,8 +70,7 @@ impl<R: Runner> Reconciler<R> {
         }
     }
 
-    /// Makes rounds until the process is asked to stop. Waits out a database or a cluster that is
-    /// away.
+    /// Runs rounds until shutdown. Waits out outages of the database or cluster.
     pub async fn run(mut self, mut wakeups: Wakeups, shutdown: CancellationToken) {
         let runner = Arc::clone(&self.runner);
         let mut rested = Instant::now();
@@ -113,7 +113,7 @@ impl<R: Runner> Reconciler<R> {
         }
         let outcome = self.put_right().await;
         if self.lead.is_in_doubt() {
-            // Another one has taken over meanwhile: that is no trouble of this one.
+            // Another process took over during the round, which is not an error.
             self.acts().await?;
             return Ok(());
         }
@@ -121,11 +121,11 @@ impl<R: Runner> Reconciler<R> {
     }
 
     async fn put_right(&mut self) -> Result<(), RoundError> {
-        // In this order: what is there and was not desired is either an orphan or newer, and the
-        // database knows which.
+        // Read the desired state first. An observed sandbox that is not in it is either an orphan
+        // or newer, and the database knows which.
         let wishes = self.store.wishes().await?;
         let observed = self.runner.observe().await?;
-        // That may have taken long.
+        // Observing may have been slow, so check the lease again.
         if !self.acts().await? {
             return Ok(());
         }
@@ -146,7 +146,7 @@ impl<R: Runner> Reconciler<R> {
         Ok(())
     }
 
-    /// Whether this process is the one that acts.
+    /// Renews the lease if it is due, and returns whether this process is the leader.
     async fn acts(&mut self) -> sqlx::Result<bool> {
         if self.lead.is_due() {
             let trouble = self.runner.trouble().await;
@@ -155,19 +155,19 @@ impl<R: Runner> Reconciler<R> {
             let asked = self.store.ask_for_lead(trouble.as_deref(), &enforced);
             asked.await?;
             if self.lead.lease_token() != before {
-                // Another process may have drawn tokens meanwhile, and ended before it gave them out.
+                // Another leader may have issued new tokens and exited before delivering them.
                 self.introduced.clear();
             }
             if self.lead.lease_token().is_none() {
                 self.errands.give_up().await;
-                // Another process tells of them what there is to tell.
+                // The new leader reports the state of the stopped sandboxes.
                 let _ = self.runner.stop().await;
             }
         }
         Ok(self.lead.lease_token().is_some())
     }
 
-    /// What was remembered of sandboxes that nobody wants any more.
+    /// Drops expired retry delays, and the token records of sandboxes that are not desired.
     fn forget(&mut self, desired: &[Desired]) {
         let now = Instant::now();
         self.pauses.retain(|_, until| *until > now);
@@ -175,7 +175,7 @@ impl<R: Runner> Reconciler<R> {
         self.introduced.retain(|id, _| desired.contains(id));
     }
 
-    /// Does about a sandbox what there is to do; gives what its row does not say yet.
+    /// Starts the operation that a sandbox needs. Returns its observed state if the row differs.
     fn tend(&mut self, desired: Desired, seen: Option<Observed>) -> Option<Observed> {
         let id = desired.id;
         if self.errands.is_busy(id) {
@@ -201,8 +201,7 @@ impl<R: Runner> Reconciler<R> {
         news
     }
 
-    /// Gives a sandbox that has just started the means to say who it is. One that reaches nobody
-    /// needs none.
+    /// Delivers a token to a sandbox that has just started. A sandbox without egress needs none.
     fn introduce(&mut self, desired: &Desired, seen: Option<Observed>) {
         let Some(seen) = seen.filter(|it| it.phase == Phase::Running) else {
             return;
@@ -223,11 +222,11 @@ impl<R: Runner> Reconciler<R> {
         });
     }
 
-    /// Tells what came of errands. True when there must be a round soon: a sandbox began to run, which
-    /// may need a token, or another process acts.
+    /// Reports the results of operations. Returns true if a round is needed soon: a sandbox has
+    /// started and may need a token, or another process has become the leader.
     async fn settle(&mut self, done: Vec<Done>) -> bool {
         if self.lead.is_in_doubt() {
-            // What it says of sandboxes counts no more.
+            // The database would reject this process's reports.
             return true;
         }
         let mut news = Vec::new();
@@ -243,13 +242,13 @@ impl<R: Runner> Reconciler<R> {
             }
         }
         if let Err(error) = self.tell(&news).await {
-            // The next round sees it again.
+            // The next round observes the same state again.
             tracing::warn!(%error, "cannot record the status of sandboxes: {error}");
         }
         self.lead.is_in_doubt() || news.iter().any(|it| it.phase == Phase::Running)
     }
 
-    /// Tells the database, and ends what it does not want.
+    /// Reports to the database, and removes the orphans that it returns.
     async fn tell(&mut self, news: &[Observed]) -> sqlx::Result<()> {
         for orphan in self.store.report(news).await? {
             let runner = Arc::clone(&self.runner);
@@ -270,7 +269,7 @@ impl<R: Runner> Reconciler<R> {
     }
 }
 
-/// Makes a sandbox as it is desired.
+/// Brings a sandbox to its desired state.
 async fn apply(runner: Arc<impl Runner>, desired: Desired) -> Told {
     let observed = runner.apply(&desired).await.map_err(|error| Failure {
         error,
@@ -285,8 +284,8 @@ async fn remove(runner: Arc<impl Runner>, desired: Desired) -> Told {
     Ok(Some(observed))
 }
 
-/// Looks for a sandbox of which nothing was seen, and does about it what there is to do. One that is
-/// not there is as `missing` says.
+/// Looks up a sandbox that was not observed, and reconciles it. If it does not exist, reports the
+/// phase `missing`.
 async fn look(runner: Arc<impl Runner>, desired: Desired, missing: Phase) -> Told {
     let Some(seen) = runner.look(desired.id).await? else {
         return Ok(Some(Observed {
@@ -301,7 +300,7 @@ async fn look(runner: Arc<impl Runner>, desired: Desired, missing: Phase) -> Tol
     }
 }
 
-/// What is refused will never run; everything else is tried again.
+/// The state to report for a failed start. `Refused` is permanent, and other errors are retried.
 fn why_it_does_not_run(id: Uuid, error: &RunnerError) -> Observed {
     let phase = match error {
         RunnerError::Refused(_) => Phase::Failed,

@@ -1,4 +1,4 @@
-//! What a runner is: whoever makes sandboxes out of what the database wants.
+//! The trait that a sandbox runner implements.
 
 use std::io::{self, Cursor};
 use std::time::Duration;
@@ -12,23 +12,24 @@ use uuid::Uuid;
 
 use super::{Command, Desired, Observed};
 
-/// Makes sandboxes. Everything may be asked twice, and after a crash of this process.
+/// Creates and manages sandboxes. Any call may be repeated, including after a crash of this
+/// process.
 pub trait Runner: Send + Sync + 'static {
     /// Its name in the database.
     const NAME: &'static str;
 
-    /// Why it can make no sandbox at this moment, in words for people; none when it can.
+    /// A user-facing reason why no sandbox can be created at the moment, or `None`.
     fn trouble(&self) -> impl Future<Output = Option<String>> + Send;
 
-    /// What it enforces and what it does not, in words for people.
+    /// A user-facing description of the isolation that the runner does and does not enforce.
     fn enforced(&self) -> String;
 
-    /// All sandboxes that are there, those included that are suspended, and those that ended and
-    /// were not removed.
+    /// Lists all existing sandboxes, including suspended ones and those that ended but were not
+    /// removed.
     fn observe(&self) -> impl Future<Output = Result<Vec<Observed>, RunnerError>> + Send;
 
-    /// What there is of a sandbox of which [`observe`](Self::observe) saw nothing: it is about to be
-    /// given up. Whoever observes by what was told before asks again.
+    /// Looks up a sandbox that [`observe`](Self::observe) did not list, before it is reported as
+    /// missing. A runner that observes from a cache must query the source here.
     fn look(
         &self,
         _id: Uuid,
@@ -36,49 +37,49 @@ pub trait Runner: Send + Sync + 'static {
         async { Ok(None) }
     }
 
-    /// Makes it as it is desired, running or suspended, and says how far it is. What is so already
-    /// stays as it is.
+    /// Brings a sandbox to its desired state, running or suspended, and returns its observed state.
+    /// Idempotent.
     fn apply(
         &self,
         sandbox: &Desired,
     ) -> impl Future<Output = Result<Observed, RunnerError>> + Send;
 
-    /// Ends it, within the grace, and leaves nothing of it. One of which some is left is
-    /// [`Phase::Terminating`](super::Phase): this is asked again as long as it is observed. One that
-    /// is not there is [`Phase::Terminated`](super::Phase).
+    /// Stops a sandbox within the grace period and deletes all its resources. Returns
+    /// [`Phase::Terminating`](super::Phase) if some remain, and is called again while the sandbox
+    /// is observed. Returns [`Phase::Terminated`](super::Phase) if none remain.
     fn remove(
         &self,
         id: Uuid,
         grace: Duration,
     ) -> impl Future<Output = Result<Observed, RunnerError>> + Send;
 
-    /// Returns when something may have changed since it last returned. Need not be relied on, and
-    /// may be dropped while it waits.
+    /// Returns when a sandbox may have changed since the last call. This is only a hint. Must be
+    /// cancel-safe.
     fn changed(&self) -> impl Future<Output = ()> + Send {
         std::future::pending()
     }
 
-    /// This process stops, or another one acts instead: ends what cannot live without it, and says
-    /// what that was.
+    /// Called at shutdown or on losing leadership. Ends the sandboxes that depend on this process,
+    /// and returns them.
     fn stop(&self) -> impl Future<Output = Vec<Observed>> + Send {
         async { Vec::new() }
     }
 
-    /// Gives it the token by which the program in it shows who it is.
+    /// Delivers the token that the program in the sandbox authenticates with.
     fn deliver(
         &self,
         id: Uuid,
         token: &SecretString,
     ) -> impl Future<Output = Result<(), RunnerError>> + Send;
 
-    /// Begins a command in it. What the command reads is written by the caller, not here.
+    /// Starts a command in a sandbox. The caller writes the command's input.
     fn exec(
         &self,
         id: Uuid,
         command: &Command,
     ) -> impl Future<Output = Result<Running, RunnerError>> + Send;
 
-    /// What it has written.
+    /// Streams a sandbox's log.
     fn logs(
         &self,
         id: Uuid,
@@ -86,20 +87,19 @@ pub trait Runner: Send + Sync + 'static {
     ) -> impl Future<Output = Result<Logs, RunnerError>> + Send;
 }
 
-/// A command that has begun.
+/// A started command.
 pub struct Running {
-    /// Dropped, the command reads its end.
+    /// Dropping this closes the command's input.
     pub stdin: Box<dyn AsyncWrite + Send + Unpin>,
     pub stdout: Box<dyn AsyncRead + Send + Unpin>,
     pub stderr: Box<dyn AsyncRead + Send + Unpin>,
-    /// Its exit code; 128 and the signal for one that a signal ended. Dropped before that, the
-    /// command is ended.
+    /// The exit code, or 128 plus the signal number. Dropping this future early ends the command.
     pub exit: BoxFuture<'static, Result<i32, RunnerError>>,
 }
 
 impl Running {
-    /// One that never began, as a shell tells of it: 127 for a program that is not there, 126 for
-    /// one that cannot be run.
+    /// A command that failed to start. As in a shell, the exit code is 127 if the program was not
+    /// found, and 126 if it is not executable.
     pub fn not_begun(exit_code: i32, reason: String) -> Self {
         Self {
             stdin: Box::new(tokio::io::sink()),
@@ -110,31 +110,31 @@ impl Running {
     }
 }
 
-/// Which lines of a log.
+/// Selects the lines of a log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LogsWanted {
-    /// Those to come, too, until the sandbox ends.
+    /// Also stream new lines until the sandbox ends.
     pub follow: bool,
-    /// So many of the last ones; none for all that are kept.
+    /// The number of most recent lines, or `None` for all retained lines.
     pub tail_lines: Option<u32>,
 }
 
-/// Text as it comes.
+/// A stream of log text.
 pub type Logs = BoxStream<'static, io::Result<Bytes>>;
 
-/// Why a runner did not do something. All words are shown to people.
+/// A runner's error. All messages are shown to users.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RunnerError {
-    /// It can never be done, as it was asked.
+    /// The request can never succeed.
     #[error("{0}")]
     Refused(String),
-    /// It may work later.
+    /// A retry may succeed.
     #[error("{0}")]
     Later(String),
     /// There is no such sandbox.
     #[error("there is no such sandbox here")]
     NotFound,
-    /// It is in a state in which this cannot be.
+    /// The sandbox's state does not allow the operation.
     #[error("{0}")]
     WrongState(String),
 }

@@ -1,22 +1,22 @@
-//! What a round does about one sandbox.
+//! Decides a reconcile round's action for one sandbox.
 
 use super::{Desired, Observed, Phase, Status, Words};
 
-/// What a round does about one sandbox.
+/// The action for one sandbox.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Step {
-    /// It is as it should be, or on its way.
+    /// It is in the desired state, or will reach it without help.
     Leave,
-    /// It is made, or changed.
+    /// Create or update it.
     Apply,
-    /// It is ended.
+    /// Remove it.
     Remove,
-    /// Nothing of it is seen any more. If that is so when it is looked for, it is this. Of one that
-    /// ran, people must hear it: it is never made again behind their back, without what was in it.
+    /// It was not observed. If a direct lookup confirms that, report this phase. A sandbox that ran
+    /// is never silently recreated without its data.
     Miss(Phase),
 }
 
-/// What to do about a sandbox of which this is there.
+/// Chooses the action from the desired and observed states.
 pub(super) fn step(desired: &Desired, observed: Option<&Observed>) -> Step {
     let is_as_wished = |generation| generation == Some(desired.generation);
     match (desired.status, observed) {
@@ -36,14 +36,14 @@ pub(super) fn step(desired: &Desired, observed: Option<&Observed>) -> Step {
     }
 }
 
-/// Whether the row says something else than this.
+/// Whether the observed state differs from the row and must be reported.
 pub(super) fn is_news(desired: &Desired, observed: &Observed) -> bool {
     if observed.phase == Phase::Suspended && desired.status != Status::Suspended {
-        // What is left of an earlier life or attempt. Whoever tries tells why none runs.
+        // Left over from an earlier run or attempt. The start operation reports any failure.
         return false;
     }
     let phase = match desired.status {
-        // What it still does is nobody's business.
+        // Only the end of a terminating sandbox matters.
         Status::Terminating => return matches!(observed.phase, Phase::Terminated),
         Status::Requested => None,
         Status::Provisioning => Some(Phase::Provisioning),

@@ -1,4 +1,4 @@
-//! The database's side of sandboxes, one function per call.
+//! A runner's database calls, one method per SQL function.
 
 use serde_json::Value;
 use uuid::Uuid;
@@ -7,10 +7,10 @@ use super::leader::{Leadership, now};
 use super::{Desired, Observed, Phase};
 use crate::db::{OneTrip, Pool, is_connection_error};
 
-/// So many rows come at once; fewer mean that there are no more.
+/// The page size. A shorter page is the last one.
 const PAGE: usize = 1000;
 
-/// What the database says to a process that acts no more.
+/// The SQLSTATE raised for a process that has lost the leadership.
 const LEASE_IS_OVER: &str = "55P03";
 
 /// The sandboxes of one runner.
@@ -18,17 +18,17 @@ const LEASE_IS_OVER: &str = "55P03";
 pub(super) struct Store {
     pool: Pool,
     runner: &'static str,
-    /// This process, among those that run the same.
+    /// Identifies this process among the runner's replicas.
     holder: Uuid,
-    /// Whether it acts.
+    /// Whether this process is the leader.
     pub lead: Leadership,
 }
 
-/// What the database wants.
+/// The desired state of all sandboxes.
 #[derive(Debug, Default)]
 pub(super) struct Wishes {
     pub desired: Vec<Desired>,
-    /// Those that this program cannot read, with the reason.
+    /// Rows that could not be parsed, as failed sandboxes with the reason.
     pub unreadable: Vec<Observed>,
 }
 
@@ -45,7 +45,7 @@ impl Store {
         }
     }
 
-    /// Says that this process lives and whether it can make sandboxes, and hears whether it acts.
+    /// Sends a heartbeat with the runner's health, and acquires or renews the leader lease.
     pub async fn ask_for_lead(&self, trouble: Option<&str>, enforced: &str) -> Result<()> {
         let asked_at = now();
         let lease_token =
@@ -60,7 +60,7 @@ impl Store {
         Ok(())
     }
 
-    /// An answer to what only the process that acts may ask.
+    /// Checks the result of a leader-only call for a lost lease.
     fn heard<T>(&self, answer: Result<T>) -> Result<T> {
         answer.inspect_err(|error| {
             if is_over(error) {
@@ -69,7 +69,7 @@ impl Store {
         })
     }
 
-    /// All that have not come to their end.
+    /// Reads all sandboxes that have not ended.
     pub async fn wishes(&self) -> Result<Wishes> {
         let mut wishes = Wishes::default();
         let mut last = None;
@@ -98,8 +98,8 @@ impl Store {
         serde_json::from_str(&rows).map_err(|error| sqlx::Error::Decode(error.into()))
     }
 
-    /// Says what is seen; gives those of them that nobody wants. What the database cannot take of
-    /// one keeps no other from being told.
+    /// Reports observed states, and returns the IDs of orphans. If the database rejects a batch,
+    /// reports its entries one by one, so that a bad entry does not block the others.
     pub async fn report(&self, observed: &[Observed]) -> Result<Vec<Uuid>> {
         let mut orphans = Vec::new();
         for some in observed.chunks(PAGE) {
@@ -139,7 +139,7 @@ impl Store {
         self.heard(orphans)
     }
 
-    /// A token for the program in a sandbox, for one use; none for one that needs none.
+    /// Issues a single-use token for the program in a sandbox. `None` if it needs no token.
     pub async fn token(&self, id: Uuid) -> Result<Option<String>> {
         let token = sqlx::query_scalar("select devart_private.sandbox_token($1, $2)")
             .bind(id)
@@ -151,7 +151,7 @@ impl Store {
 }
 
 impl Wishes {
-    /// A row that cannot be read harms only itself.
+    /// Adds a row. A row that cannot be parsed fails only its own sandbox.
     fn take(&mut self, row: Value) {
         let id = id(&row);
         match (serde_json::from_value(row), id) {
@@ -166,7 +166,7 @@ impl Wishes {
     }
 }
 
-/// Whether the database read what was sent, and said no.
+/// Whether the database rejected the data, as opposed to a lost connection or lease.
 fn is_refusal(error: &sqlx::Error) -> bool {
     matches!(error, sqlx::Error::Database(_)) && !is_connection_error(error) && !is_over(error)
 }

@@ -1,4 +1,4 @@
-//! The few operations on rows of numbers that the model is made of.
+//! The matrix operations that the model needs.
 
 /// Weights and bias of a layer: `outputs` rows of `inputs` numbers.
 pub struct Dense {
@@ -28,7 +28,7 @@ impl Dense {
     }
 }
 
-/// Numbers as a matrix: how far it is to the next row, and to the next column.
+/// A strided matrix view. `row` and `column` are the distances to the next row and column.
 #[derive(Clone, Copy)]
 pub struct Matrix<'a> {
     pub numbers: &'a [f32],
@@ -53,7 +53,7 @@ pub fn multiply(
     assert!(rows > 0 && inner > 0 && columns > 0, "an empty matrix");
     assert!(one.holds(rows, inner) && other.holds(inner, columns) && to.len() == rows * columns);
     let step = |it: usize| isize::try_from(it).expect("memory is smaller");
-    // SAFETY: the matrices are as large as is said, which is asserted above.
+    // SAFETY: the assertions above ensure that the slices cover the given dimensions.
     unsafe {
         matrixmultiply::sgemm(
             rows,
@@ -95,12 +95,12 @@ impl Norm {
     }
 }
 
-/// Adds one to the other.
+/// Adds `more` to `to`, element by element.
 pub fn add(to: &mut [f32], more: &[f32]) {
     to.iter_mut().zip(more).for_each(|(it, more)| *it += more);
 }
 
-/// Makes shares of each row, which add up to 1.
+/// Applies softmax to each row of `size` numbers.
 pub fn softmax(rows: &mut [f32], size: usize) {
     for row in rows.chunks_exact_mut(size) {
         let most = row.iter().copied().fold(f32::MIN, f32::max);
@@ -110,7 +110,7 @@ pub fn softmax(rows: &mut [f32], size: usize) {
     }
 }
 
-/// The activation of BERT.
+/// BERT's activation function.
 pub fn gelu(numbers: &mut [f32]) {
     for it in numbers {
         *it = *it * 0.5 * (1.0 + erf(*it * std::f32::consts::FRAC_1_SQRT_2));

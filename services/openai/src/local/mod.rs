@@ -1,7 +1,7 @@
-//! all-MiniLM-L6-v2 in this process: a small model of sentences that needs no key and no network,
-//! from the files that its makers publish.
+//! Runs all-MiniLM-L6-v2 in this process, from its published files. This small sentence embedding
+//! model needs no key and no network.
 //!
-//! Texts longer than the model reads are read in parts, whose vectors are averaged.
+//! A text that exceeds the model's input length is split into parts, whose vectors are averaged.
 
 mod matrix;
 mod model;
@@ -16,17 +16,17 @@ pub use model::Model;
 use weights::Weights;
 use word_pieces::WordPieces;
 
-/// What vectors of it are known by.
+/// The model name that is stored with its vectors.
 pub const NAME: &str = "all-MiniLM-L6-v2";
 
-/// Where its files are.
+/// The paths of the model's files.
 pub struct Files {
     weights: PathBuf,
     vocabulary: PathBuf,
 }
 
 impl Files {
-    /// Those of a folder, as the makers name them.
+    /// The files in a directory, under their published names.
     pub fn within(folder: &Path) -> Self {
         Self {
             weights: folder.join("model.safetensors"),
@@ -34,10 +34,10 @@ impl Files {
         }
     }
 
-    /// Reads the model, which takes a moment and 90 MB.
+    /// Loads the model, which uses 90 MB of memory.
     ///
     /// # Errors
-    /// When a file is missing, or is another one.
+    /// When a file is missing or belongs to another model.
     pub fn read(&self) -> Result<Model> {
         let vocabulary = std::fs::read_to_string(&self.vocabulary)
             .with_context(|| format!("reading {}", self.vocabulary.display()))?;

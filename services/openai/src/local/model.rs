@@ -1,4 +1,4 @@
-//! BERT with six layers, and the mean of what it says of each word.
+//! A six-layer BERT encoder with mean pooling.
 
 use anyhow::Result;
 use devart_core::feature_hashing::normalise;
@@ -8,7 +8,7 @@ use super::weights::Weights;
 use super::word_pieces::WordPieces;
 
 const LAYERS: usize = 6;
-/// Numbers for each word.
+/// The hidden size per token.
 const SIZE: usize = 384;
 const HEADS: usize = 12;
 const OF_HEAD: usize = SIZE / HEADS;
@@ -16,7 +16,7 @@ const INNER: usize = 1536;
 const VOCABULARY: usize = 30522;
 const POSITIONS: usize = 512;
 
-/// Words that the model was trained to read at once, without the first and the last.
+/// The input length that the model was trained on, without the start and end tokens.
 const MOST_PIECES: usize = 254;
 
 /// A model that is ready to embed.
@@ -57,7 +57,7 @@ impl Model {
         })
     }
 
-    /// The vector of a text, of length 1.
+    /// Embeds a text as a unit vector.
     pub fn embed(&self, text: &str) -> Vec<f32> {
         let pieces = self.pieces.split(text);
         let mut sum = vec![0.0; SIZE];
@@ -125,7 +125,7 @@ impl Layer {
         self.after_all.apply(rows);
     }
 
-    /// What each word takes from the others, head by head.
+    /// Multi-head self-attention.
     fn attend(&self, rows: &[f32]) -> Vec<f32> {
         let count = rows.len() / SIZE;
         let (query, key, value) = (
@@ -162,7 +162,7 @@ impl Layer {
     }
 }
 
-/// The columns of a matrix from this one on.
+/// A view of a matrix's columns, starting at `from`.
 fn by_rows(numbers: &[f32], from: usize) -> Matrix<'_> {
     Matrix {
         numbers: &numbers[from..],

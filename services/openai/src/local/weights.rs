@@ -18,7 +18,7 @@ struct Tensor {
 
 impl Weights {
     /// # Errors
-    /// When it is another format, or cut off.
+    /// When the file has another format or is truncated.
     pub fn parse(file: &[u8]) -> Result<Self> {
         let (length, rest) = file.split_first_chunk().context("the file is empty")?;
         let length = usize::try_from(u64::from_le_bytes(*length))?;
@@ -35,10 +35,10 @@ impl Weights {
         Ok(Self(tensors))
     }
 
-    /// Takes a tensor of so many numbers.
+    /// Removes and returns a tensor with `size` elements.
     ///
     /// # Errors
-    /// When there is none.
+    /// When it is missing or has another size.
     pub fn take(&mut self, name: &str, size: usize) -> Result<Vec<f32>> {
         let tensor = self.0.remove(name);
         let tensor = tensor.with_context(|| format!("there is no {name}"))?;

@@ -1,5 +1,5 @@
-//! WordPiece as BERT has it: lowercase words without accents, cut into the longest pieces that the
-//! vocabulary knows.
+//! BERT's WordPiece tokenizer. It lowercases words, strips accents, and splits each word into the
+//! longest pieces in the vocabulary.
 
 use std::collections::HashMap;
 
@@ -7,23 +7,23 @@ use anyhow::{Context, Result};
 use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;
 
-/// Longer words are unknown ones.
+/// Longer words become the unknown token.
 const LONGEST_WORD: usize = 100;
 
 /// A vocabulary.
 pub struct WordPieces {
     pieces: HashMap<String, u32>,
     unknown: u32,
-    /// What stands before and behind each text.
+    /// The tokens that start and end each text.
     pub first: u32,
     pub last: u32,
 }
 
 impl WordPieces {
-    /// One piece in each line.
+    /// Parses a vocabulary with one piece per line.
     ///
     /// # Errors
-    /// When it is another model's.
+    /// When one of BERT's special tokens is missing.
     pub fn parse(vocabulary: &str) -> Result<Self> {
         let numbered = vocabulary.lines().zip(0..);
         let pieces: HashMap<String, u32> = numbered
@@ -41,7 +41,7 @@ impl WordPieces {
         })
     }
 
-    /// The numbers of a text's pieces.
+    /// Tokenizes a text into piece IDs.
     pub fn split(&self, text: &str) -> Vec<u32> {
         let mut numbers = Vec::new();
         for word in words(text) {
@@ -71,13 +71,13 @@ impl WordPieces {
     }
 }
 
-/// Where a text can end, the longest first.
+/// The end offsets of a text's prefixes, longest first.
 fn ends(text: &str) -> impl Iterator<Item = usize> {
     let starts = text.char_indices().rev();
     starts.map(|(at, letter)| at + letter.len_utf8())
 }
 
-/// Words, and signs, which are words by themselves.
+/// Splits a normalized text into words. Each punctuation mark is a separate word.
 fn words(text: &str) -> Vec<String> {
     let mut words = vec![String::new()];
     let plain = text.to_lowercase();
@@ -95,7 +95,7 @@ fn words(text: &str) -> Vec<String> {
     words
 }
 
-/// Punctuation, and Chinese characters.
+/// Whether a character is a word by itself: punctuation or a Chinese character.
 fn is_alone(letter: char) -> bool {
     letter.is_ascii_punctuation()
         || matches!(
