@@ -1,5 +1,5 @@
-//! Keeps what pgrx wrote into the library for `make extension-sql`: nothing refers to that section,
-//! so the linker would drop it.
+//! Keeps the section that pgrx writes into the library for `make extension-sql`. Nothing refers to
+//! that section, so the linker would drop it.
 
 fn main() {
     println!("cargo::rerun-if-changed=build.rs");

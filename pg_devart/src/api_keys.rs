@@ -3,13 +3,13 @@
 use devart_core::api_key::{self, Holder};
 use pgrx::prelude::*;
 
-/// Makes a new API key for an agent: `dva_<key id>_<secret>_<checksum>`. Nothing is stored.
+/// Generates an API key for an agent: `dva_<key id>_<secret>_<checksum>`. Nothing is stored.
 #[pg_extern(volatile, parallel_safe)]
 fn generate_api_key() -> String {
     api_key::generate()
 }
 
-/// The same for a service account: `dvs_<key id>_<secret>_<checksum>`.
+/// Generates a key for a service account: `dvs_<key id>_<secret>_<checksum>`.
 #[pg_extern(volatile, parallel_safe)]
 fn generate_service_key() -> String {
     api_key::generate_for(Holder::ServiceAccount)

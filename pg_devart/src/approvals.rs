@@ -1,4 +1,4 @@
-//! What approvals ask of native code: their preconditions, and whether the work is stopped.
+//! Native support for approvals: evaluates preconditions and checks for stops.
 
 use devart_core::workflow::Work;
 use devart_core::workflow::expression::{self, ExpressionError};
@@ -11,15 +11,15 @@ use crate::json;
 use crate::pg::raw_json::RawJsonb;
 use crate::stops;
 
-/// What preconditions can name (sql/idempotent/approvals/approval_use.sql).
+/// The root names that a precondition may read (sql/idempotent/approvals/approval_use.sql).
 const FACTS: [&str; 3] = ["task", "services", "now"];
 
 #[pg_schema]
 mod devart_private {
     use super::*;
 
-    /// Refuses a precondition that is no expression, can never hold, or is about something else than
-    /// facts.
+    /// Rejects a precondition that is not a valid expression, can never be true, or reads a name
+    /// outside `FACTS`.
     ///
     /// Errors: 22023.
     #[pg_extern(immutable, parallel_safe)]
@@ -47,8 +47,8 @@ mod devart_private {
         })
     }
 
-    /// Something begins outside for this task, which no row of devart's own says. Refuses it where
-    /// the work is stopped or paused, also if that comes before this transaction's end.
+    /// Registers the start of an external action that changes no devart row. Raises if the work is
+    /// stopped or paused, either now or before this transaction commits.
     ///
     /// Errors: 55000 with the code stopped or paused.
     #[pg_extern(volatile, parallel_unsafe)]

@@ -1,9 +1,26 @@
-//! Who calls: the role that was taken, and the person, service account or agent that the request's
-//! claims name.
+//! Identifies the caller from the current role and the request's JWT claims.
 //!
 //! The API, PostgREST and Supabase set both for each transaction (docs/operations/access.md).
-//! Functions that run with their owner's rights still see the caller here, since the outer user is
-//! the one that SET ROLE chose.
+//! Security definer functions still see the caller here, because the outer user is the role that
+//! SET ROLE chose.
+//!
+//! Read `acting` first. Functions that work on tasks call it, and then `Acting::on` for each task.
+//! It uses the files in `caller/`:
+//!
+//! - `kind.rs` classifies the role, and `claims.rs` parses the claims.
+//! - `agent_status.rs` checks `devart.agents` and the tables of agent and service account keys.
+//! - `task_token.rs` checks the lease in `devart.tasks`, and `sandbox_token.rs` checks
+//!   `devart.agent_sandboxes`.
+//!
+//! `session.rs` checks a user's session in `devart_private.sessions`. `as_person.rs` and
+//! `as_devart.rs` let trusted functions run a statement as a user or as the owner.
+//!
+//! Invariants:
+//!
+//! - The role decides the kind of caller. Claims only say which agent or user it is.
+//! - Credential checks read the latest committed state, so a revocation also applies to an open
+//!   REPEATABLE READ transaction.
+//! - A task token is valid only for its own task, and only during its lease.
 
 pub mod agent_status;
 mod as_devart;
@@ -26,12 +43,12 @@ use crate::pg::spi::{self, statement};
 
 statement!(MANAGES_MONEY, "select devart.may_write('money')", []);
 
-/// Who works on tasks: an agent, or an operator in its place.
+/// A caller that may work on tasks: an agent or an operator.
 #[derive(Debug, Clone, Copy)]
 pub struct Acting {
-    /// `None` for an operator, who may do what any agent may.
+    /// `None` for an operator, who has the privileges of every agent.
     agent: Option<Uuid>,
-    /// The one task that the agent's token is for, if it is for one.
+    /// The only task that the caller may work on, if it has a task token.
     only_task: Option<Uuid>,
 }
 
@@ -41,8 +58,8 @@ impl Acting {
         only_task: None,
     };
 
-    /// The agent, for what it does for this task (`None`: for none in particular); `None` for an
-    /// operator.
+    /// Authorizes work on this task, or on no particular task if `task_id` is `None`. Returns the
+    /// agent, or `None` for an operator.
     ///
     /// # Errors
     /// [`Error::Forbidden`] when its token is for another task.
@@ -55,7 +72,7 @@ impl Acting {
         }
     }
 
-    /// The same for what it does for each of these tasks.
+    /// Authorizes work on each of these tasks.
     ///
     /// # Errors
     /// As [`Acting::on`].
@@ -66,18 +83,18 @@ impl Acting {
         Ok(self.agent)
     }
 
-    /// The agent, if it calls with all that it may.
+    /// Returns the agent, unless it calls with a task token.
     pub fn whole_agent(self) -> Option<Uuid> {
         self.agent.filter(|_| self.only_task.is_none())
     }
 
-    /// Whose idempotency keys the caller uses: with a token for one task the task's, so that it takes
-    /// none of its agent's; `None` for an operator.
+    /// Returns the owner of the caller's idempotency keys, or `None` for an operator. A task token
+    /// uses the task's namespace, so that it cannot occupy its agent's keys.
     pub fn key_owner(self) -> Option<Uuid> {
         self.only_task.or(self.agent)
     }
 
-    /// The agent with all that it may; `None` for an operator.
+    /// Requires the agent's full privileges. Returns the agent, or `None` for an operator.
     ///
     /// # Errors
     /// [`Error::Forbidden`] when its token is for one task.
@@ -86,12 +103,12 @@ impl Acting {
     }
 }
 
-/// Who works on tasks by this call. What is done for a task, [`Acting::on`] has to be asked about.
+/// Authenticates a caller that works on tasks. Call [`Acting::on`] before acting on a specific
+/// task.
 ///
 /// # Errors
-/// [`Error::Forbidden`] for people and strangers, when the role is the agents' and the claims name
-/// none, and for an agent that may not act now, or whose token is for a lease or sandbox that is
-/// over.
+/// [`Error::Forbidden`] if the caller is neither an agent nor an operator, the claims identify no
+/// agent, the agent may not act, or the token's lease or sandbox has ended.
 pub fn acting() -> Result<Acting, Error> {
     let Some(claims) = agents_claims()? else {
         return Ok(Acting::ANYBODY);
@@ -110,20 +127,20 @@ pub fn acting() -> Result<Acting, Error> {
     })
 }
 
-/// The agent that the caller acts for.
+/// Returns the agent that the caller acts for.
 ///
-/// An agent acts for itself: `requested` may be left out and must not name another. Operators
-/// act for whom they name.
+/// An agent acts for itself, so `requested` is optional and must not name another agent. An
+/// operator acts for the agent in `requested`.
 ///
 /// # Errors
-/// [`Error::Forbidden`] for an agent that names another, may not act now, has no valid claims or
-/// a token for one task, [`Error::InvalidArgument`] for an operator that names nobody.
+/// [`Error::Forbidden`] for an agent that names another, may not act, has invalid claims or has a
+/// task token. [`Error::InvalidArgument`] for an operator without `requested`.
 pub fn acting_agent(requested: Option<Uuid>) -> Result<Uuid, Error> {
     itself_or(acting()?.on_all()?, requested)
 }
 
-/// The agent that the caller tells of: as [`acting_agent`], and also one that is deactivated, which
-/// is how it learns of that.
+/// Like [`acting_agent`], but also accepts a deactivated agent, which learns of its deactivation
+/// from the heartbeat response.
 ///
 /// # Errors
 /// As [`acting_agent`].
@@ -138,9 +155,9 @@ pub fn reporting_agent(requested: Option<Uuid>) -> Result<Uuid, Error> {
     itself_or(Some(claims.subject), requested)
 }
 
-/// Who says what was spent: as [`acting`], and also an agent that is deactivated by now, since the
-/// money is gone all the same. That holds for the agent itself: its token for one task says nothing
-/// once the lease is over.
+/// Authenticates a caller that reports a cost. Like [`acting`], but also accepts a deactivated
+/// agent, because the money was spent regardless. A task token is still rejected once its lease has
+/// ended.
 ///
 /// # Errors
 /// As [`acting`].
@@ -172,7 +189,8 @@ fn itself_or(own: Option<Uuid>, requested: Option<Uuid>) -> Result<Uuid, Error> 
     }
 }
 
-/// Who gives money back: as [`acting`], and also who manages money, who may do so with anybody's.
+/// Authenticates a caller that releases a hold. Like [`acting`], but also accepts a user with write
+/// access to money, who may release any hold.
 ///
 /// # Errors
 /// As [`acting`].
@@ -192,7 +210,7 @@ fn manages_money() -> bool {
     })
 }
 
-/// The claims of the agent that calls; `None` for an operator.
+/// Returns the calling agent's claims, or `None` for an operator.
 fn agents_claims() -> Result<Option<Claims>, Error> {
     match kind() {
         Kind::Operator => Ok(None),
@@ -208,16 +226,16 @@ fn agents_claims() -> Result<Option<Claims>, Error> {
     }
 }
 
-/// The person, service account or agent that the claims name; `None` for anonymous callers and
-/// operators. In whose name something is done, not whether it may.
+/// Returns the user, service account or agent in the claims, or `None` for other callers. Use it
+/// for attribution, not authorization.
 pub fn id() -> Option<Uuid> {
     let is_somebody = matches!(kind(), Kind::Person | Kind::Agent);
     let claims = is_somebody.then(Claims::of_request)?;
     claims.map(|claims| claims.subject)
 }
 
-/// The agent that calls with all that it may; `None` for everybody else, also for its token for one
-/// task.
+/// Returns the calling agent if it has its full privileges. `None` for a task token and for all
+/// other callers.
 pub fn whole_agent() -> Option<Uuid> {
     if kind() != Kind::Agent {
         return None;
@@ -225,7 +243,7 @@ pub fn whole_agent() -> Option<Uuid> {
     acting().ok()?.on_all().ok()?
 }
 
-/// Whether an agent's token for one task is shown.
+/// Whether the caller has a valid task token.
 pub fn is_on_one_task() -> bool {
     acting().is_ok_and(|caller| caller.only_task.is_some())
 }
@@ -235,8 +253,8 @@ pub fn is_operator() -> bool {
     kind() == Kind::Operator
 }
 
-/// How history and the audit log name the caller: `agent:<uuid>`, `user:<uuid>`, `service:<uuid>` or
-/// `role:<name>`.
+/// Returns the caller's name for the history and the audit log: `agent:<uuid>`, `user:<uuid>`,
+/// `service:<uuid>` or `role:<name>`.
 pub fn actor() -> String {
     let kind = match kind() {
         Kind::Agent => "agent",
@@ -255,21 +273,20 @@ pub fn actor() -> String {
     }
 }
 
-/// The person, service account or agent that calls, in whose name things are written down; null for
-/// anybody else.
+/// Returns the calling user, service account or agent, for attribution. Null for other callers.
 #[pg_extern(stable, parallel_safe)]
 fn my_id() -> Option<Uuid> {
     id()
 }
 
-/// The agent that calls, or null; null also for one that may not act now, and for a token that is
-/// for one task (`my_task_id`).
+/// Returns the calling agent, or null. Also null for an agent that may not act, and for a task
+/// token (see `my_task_id`).
 #[pg_extern(stable, parallel_restricted)]
 fn my_agent_id() -> Option<Uuid> {
     whole_agent()
 }
 
-/// The task that the agent's token is for, as long as the token counts; null for everybody else.
+/// Returns the task of a valid task token, or null for other callers.
 #[pg_extern(stable, parallel_restricted)]
 fn my_task_id() -> Option<Uuid> {
     if kind() != Kind::Agent {
@@ -278,8 +295,8 @@ fn my_task_id() -> Option<Uuid> {
     acting().ok()?.only_task
 }
 
-/// The person who calls, or null. Everything that people may do asks this, so a token whose session
-/// has ended is refused at every door.
+/// Returns the calling user, or null. Every permission check for users calls this, so a token whose
+/// session has ended is rejected on every interface.
 #[pg_extern(stable, parallel_restricted)]
 fn my_user_id() -> Result<Option<Uuid>, ErrorReport> {
     let claims = (kind() == Kind::Person).then(Claims::of_request).flatten();
@@ -290,7 +307,7 @@ fn my_user_id() -> Result<Option<Uuid>, ErrorReport> {
     Ok(Some(claims.subject))
 }
 
-/// The service account that calls, or null; null also when its key does not count any more.
+/// Returns the calling service account, or null. Also null if its key is revoked or expired.
 #[pg_extern(stable, parallel_restricted)]
 fn my_account_id() -> Option<Uuid> {
     let claims = (kind() == Kind::Person).then(Claims::of_request)??;
@@ -302,13 +319,13 @@ fn my_account_id() -> Option<Uuid> {
 mod devart_private {
     use super::*;
 
-    /// How history and the audit log name the caller.
+    /// Returns the caller's name for the history and the audit log.
     #[pg_extern(stable, parallel_safe)]
     fn actor() -> String {
         super::actor()
     }
 
-    /// Whether the caller is anybody but one of the operators of the database.
+    /// Whether the caller is not a database operator.
     #[pg_extern(stable, parallel_safe)]
     fn is_api_caller() -> bool {
         !is_operator()

@@ -1,5 +1,6 @@
-//! Rows that somebody writes past devart's functions, as operators may: their times and their JSON
-//! are such as every part of devart can read. Columns whose domain says so already are left to it.
+//! Validates rows that operators write directly, without devart's functions. Their timestamps and
+//! JSON must be readable by every part of devart. Columns with a domain rely on the domain's own
+//! check.
 
 use devart_core::argument_error::ArgumentError;
 use devart_core::moment;
@@ -13,7 +14,7 @@ use crate::error::Error;
 use crate::json;
 use crate::pg::new_row::{Column, NewRow};
 
-/// Infinity there says that a limit on money has no period.
+/// This column may be infinity, which means that the budget never resets.
 const MAY_BE_ENDLESS: &str = "window_end";
 
 const DAY_US: i64 = 86_400_000_000;
@@ -34,8 +35,8 @@ mod devart_private {
     }
 }
 
-/// Raises 22023 for a value that this insert or update brings in. One that was there before does not
-/// keep its row from being changed.
+/// Raises 22023 for an invalid value that this insert or update introduces. A column that was
+/// already invalid does not block an update.
 pub fn check(trigger: &PgTrigger) {
     let row = NewRow::of(trigger);
     if row.is_written_by_owner() {

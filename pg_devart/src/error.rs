@@ -1,7 +1,7 @@
-//! One error enum, and the standard SQLSTATE that each case gives to the caller.
+//! The extension's error type, and the standard SQLSTATE of each variant.
 //!
-//! An error that is about an argument has two readers: users read the message (see
-//! [`ArgumentError`]), and programs the DETAIL, which is JSON: `{"field": "<name>"}`.
+//! An error about an argument has a message for users (see [`ArgumentError`]) and a JSON DETAIL for
+//! programs: `{"field": "<name>"}`.
 
 use std::borrow::Cow;
 
@@ -9,26 +9,26 @@ use devart_core::argument_error::ArgumentError;
 use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
 
-/// Why a native function refuses.
+/// An error raised by a native function.
 #[derive(Debug)]
 pub enum Error {
-    /// P0002: the argument names nothing that exists.
+    /// P0002: the argument refers to an object that does not exist.
     NotFound(ArgumentError),
     /// 42501: the caller may not do this.
     Forbidden(&'static str),
-    /// 55P03: the lease is not, or no longer, the caller's.
+    /// 55P03: the caller does not hold the current lease.
     LeaseLost(ArgumentError),
-    /// 55000: what the argument names is not in a state in which this can be done.
+    /// 55000: the object is in the wrong state for this operation.
     WrongState(ArgumentError),
-    /// 22023: the argument makes no sense.
+    /// 22023: the argument is invalid.
     InvalidArgument(ArgumentError),
     /// 23505: the idempotency key was used for another request.
     Duplicate(ArgumentError),
-    /// 23514: a row would break a rule of its table, as if it broke a constraint.
+    /// 23514: a row would violate a rule of its table, reported like a check constraint.
     BrokenRule(ArgumentError),
     /// 28000: the session that the caller's token belongs to has ended.
     SessionEnded(ArgumentError),
-    /// 55000, as DETAIL `{"code": "stopped" or "paused"}`: people have stopped or paused it.
+    /// 55000 with DETAIL `{"code": "stopped" or "paused"}`: a user stopped or paused the work.
     Stopped { text: String, code: &'static str },
 }
 
@@ -92,15 +92,16 @@ impl Error {
         }
     }
 
-    /// Raises it. Triggers must: pgrx gives XX000 to an error that a trigger returns.
+    /// Raises the error. Triggers must use this, because pgrx reports a trigger's returned error as
+    /// XX000.
     pub fn raise(self) -> ! {
         ErrorReport::from(self).report(PgLogLevel::ERROR);
         unreachable!("an error ends the function")
     }
 }
 
-/// The argument `field`, which must not be null. What is not strict takes every argument as an
-/// option: pgrx answers XX000 to a null where none is declared.
+/// Requires the argument `field` to be non-null. Non-strict functions take every argument as an
+/// `Option`, because pgrx raises XX000 for a null in any other type.
 ///
 /// # Errors
 /// [`Error::InvalidArgument`].

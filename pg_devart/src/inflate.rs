@@ -8,14 +8,14 @@ use pgrx::prelude::*;
 
 use crate::error::Error;
 
-/// In bytes. The gateway stores a quarter of this at most.
+/// The maximum decompressed size in bytes. The gateway stores at most a quarter of this.
 const LONGEST: u64 = 64 << 20;
 
 #[pg_schema]
 mod devart_private {
     use super::*;
 
-    /// The text in raw DEFLATE data.
+    /// Decompresses raw DEFLATE data to text.
     #[pg_extern(immutable, parallel_safe)]
     fn inflate_text(deflated: &[u8]) -> Result<String, ErrorReport> {
         let (mut decoder, mut text) = (DeflateDecoder::new(deflated).take(LONGEST), String::new());

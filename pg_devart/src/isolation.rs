@@ -1,6 +1,6 @@
-//! A transaction that sees the past (REPEATABLE READ, SERIALIZABLE) must not act on what others have
-//! forbidden since. Where it locks or changes the row that says so, Postgres refuses it; where it only
-//! reads, this does.
+//! Keeps a REPEATABLE READ or SERIALIZABLE transaction from using a permission that was revoked
+//! after its snapshot. Postgres detects this if the transaction locks or updates the row. This
+//! module covers rows that are only read.
 
 use std::cell::Cell;
 
@@ -14,12 +14,12 @@ thread_local! {
     static IS_COMPARING: Cell<bool> = const { Cell::new(false) };
 }
 
-/// While it lives, what a question calls compares nothing: so a function may ask about itself.
+/// A guard that disables nested comparisons, so that a function can compare its own result.
 struct Comparing;
 
 impl Comparing {
     fn begin() -> Option<Self> {
-        // Not `then_some`: dropping one ends the comparison.
+        // `then_some` would create and drop a guard, which would end the outer comparison.
         (!IS_COMPARING.replace(true)).then(|| Comparing)
     }
 }
@@ -30,8 +30,9 @@ impl Drop for Comparing {
     }
 }
 
-/// Raises 40001 if `question` has by now another answer than this transaction sees. It gives a text,
-/// of the ids `$1` and `$2`, and calls nothing volatile. Without cost under READ COMMITTED.
+/// Raises 40001 if the query `question` returns different results under the transaction's snapshot
+/// and the latest one. The query takes the ids `$1` and `$2`, returns text, and must call nothing
+/// volatile. Does nothing under READ COMMITTED.
 pub fn require_same_by_now(question: &str, ids: [Option<Uuid>; 2]) {
     if !snapshot::may_look_past_its_own() {
         return;
@@ -49,8 +50,8 @@ pub fn require_same_by_now(question: &str, ids: [Option<Uuid>; 2]) {
 mod devart_private {
     use super::*;
 
-    /// Raises 40001 if `question`, a query that gives a text of `$1` and `$2`, has by now another
-    /// answer than this transaction sees. Does nothing under READ COMMITTED.
+    /// Raises 40001 if the query `question` returns different text under the transaction's snapshot
+    /// and the latest one. Its parameters are `$1` and `$2`. Does nothing under READ COMMITTED.
     #[pg_extern(stable, parallel_unsafe)]
     fn require_same_by_now(
         question: Option<&str>,

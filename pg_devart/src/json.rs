@@ -1,5 +1,5 @@
-//! JSON that somebody gives: refused where it enters when some part of devart could not read it, and
-//! told of where it is already (docs/design/api.md).
+//! Rejects incoming JSON that some part of devart could not read, and masks such values if they are
+//! already stored (docs/design/api.md).
 
 use devart_core::argument_error::ArgumentError;
 use devart_core::json::{JsonProblem, MAX_READABLE_BYTES};
@@ -20,7 +20,7 @@ pub fn check(field: &'static str, value: &RawJsonb, most: usize) -> Result<(), E
         .map_err(|problem| Error::invalid(field, problem.to_string()))
 }
 
-/// The argument `field` as Rust has it.
+/// Checks and parses the argument `field`.
 ///
 /// # Errors
 /// As [`check`].
@@ -31,13 +31,13 @@ pub fn read(field: &'static str, value: &RawJsonb, most: usize) -> Result<Value,
         .map_err(|error| Error::invalid(field, format!("cannot be read: {error}")))
 }
 
-/// Why a reader cannot be given this, if so.
+/// Returns the reason why clients could not read this value, if there is one.
 pub fn unreadable(value: &RawJsonb) -> Option<JsonProblem> {
     value.check(MAX_READABLE_BYTES).err()
 }
 
-/// The value; or, where a reader could not read it, {"unreadable": "<why>"}. For lists: one bad row
-/// must not hide the others.
+/// Returns the value, or {"unreadable": "<why>"} if clients could not read it. Lists use this so
+/// that one bad row does not hide the others.
 #[pg_extern(immutable, parallel_safe)]
 fn readable_json(value: RawJsonb) -> RawJsonb {
     match unreadable(&value) {
@@ -50,10 +50,10 @@ fn readable_json(value: RawJsonb) -> RawJsonb {
 mod devart_private {
     use super::*;
 
-    /// For domains over jsonb: true for what everybody can read and takes at most `most` bytes as
-    /// text.
+    /// The check for domains over jsonb. Returns true if the value is readable and its text is at
+    /// most `most` bytes.
     ///
-    /// Errors: 22023 naming `field`, and what is wrong.
+    /// Errors: 22023, naming `field` and the problem.
     #[pg_extern(immutable, parallel_safe)]
     fn check_json(value: RawJsonb, field: &str, most: i32) -> Result<bool, ErrorReport> {
         match value.check(usize::try_from(most).unwrap_or(0)) {

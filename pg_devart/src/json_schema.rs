@@ -1,4 +1,4 @@
-//! JSON Schema: whether a value fits one, and what of it does not.
+//! JSON Schema validation.
 
 use std::cell::RefCell;
 
@@ -14,7 +14,7 @@ use crate::pg::raw_json::RawJsonb;
 
 /// How long a schema may be.
 pub const MAX_BYTES: usize = 32 * 1024;
-/// Schemas that a session keeps compiled: that takes a millisecond each.
+/// The number of compiled schemas that a session caches. Compiling one takes about a millisecond.
 const KEPT: usize = 64;
 const PROBLEM_MOST_CHARS: usize = 300;
 
@@ -22,13 +22,13 @@ thread_local! {
     static VALIDATORS: RefCell<Vec<(Value, Validator)>> = const { RefCell::new(Vec::new()) };
 }
 
-/// The first thing of a value that does not fit.
+/// The first validation error in a value.
 pub struct Misfit {
-    /// Where in the value, to be put behind its name: `.pr.number`, or nothing.
+    /// The path to append to the value's name, such as `.pr.number`. Empty for the root.
     pub path: String,
     /// The rest of the sentence: `does not match the schema: ...`.
     pub problem: String,
-    /// The same without what was given, for what may be a secret: errors are logged.
+    /// `problem` without the invalid value. Use it for possible secrets, because errors are logged.
     pub rule: String,
 }
 
@@ -36,8 +36,8 @@ pub struct Misfit {
 mod devart_private {
     use super::*;
 
-    /// What of a value does not fit a JSON Schema: {"path": ".2", "problem": "does not ..."}; null
-    /// when all does.
+    /// Returns the first validation error as {"path": ".2", "problem": "does not ..."}, or null if
+    /// the value is valid.
     #[pg_extern(immutable, parallel_safe)]
     fn misfit(schema: RawJsonb, value: RawJsonb) -> Option<RawJsonb> {
         let misfit = found(&schema, &value)?;
@@ -66,8 +66,8 @@ fn found(schema: &RawJsonb, value: &RawJsonb) -> Option<Misfit> {
     }
 }
 
-/// Whose patterns take linear time, whatever they are. So they cannot look around or back, which
-/// takes some minutes of others, and nothing ends a match that is under way.
+/// Compiles a schema with linear-time regular expressions. Lookaround and backreferences are
+/// unsupported, because they can take minutes and a running match cannot be interrupted.
 fn linear(schema: &Value) -> Result<Validator, ValidationError<'static>> {
     let patterns = PatternOptions::regex();
     jsonschema::options()
@@ -75,16 +75,16 @@ fn linear(schema: &Value) -> Result<Validator, ValidationError<'static>> {
         .build(schema)
 }
 
-/// Whether the value fits.
+/// Validates a value.
 ///
 /// # Errors
-/// The first [`Misfit`]; of the whole value, when the schema is none.
+/// The first [`Misfit`], which may be about the schema itself if that is invalid.
 pub fn validate(schema: &Value, value: &Value) -> Result<(), Misfit> {
     VALIDATORS.with_borrow_mut(|kept| {
         let place = match kept.iter().position(|(known, _)| known == schema) {
             Some(place) => place,
             None => {
-                // Some were declared before their patterns had to be linear.
+                // Schemas stored by older versions may have non-linear patterns.
                 let validator = linear(schema).or_else(|_| jsonschema::validator_for(schema));
                 let validator = validator.map_err(|it| misfit_of(&it))?;
                 kept.truncate(KEPT - 1);
@@ -96,8 +96,8 @@ pub fn validate(schema: &Value, value: &Value) -> Result<(), Misfit> {
     })
 }
 
-/// The first misfit of a part of the value. What the whole breaks, such as a member that is missing,
-/// is none.
+/// Returns the first validation error below the root. Errors at the root, such as a missing member,
+/// are ignored.
 pub fn misfit_within(schema: &Value, value: &Value) -> Option<Misfit> {
     let validator = linear(schema).ok()?;
     let mut errors = validator.iter_errors(value);
@@ -105,7 +105,8 @@ pub fn misfit_within(schema: &Value, value: &Value) -> Option<Misfit> {
     Some(misfit_of(&error))
 }
 
-/// Refuses what is no JSON Schema of an object. `applied`: the schema as it will be used.
+/// Checks that `schema` is a valid JSON Schema for an object. `applied` is the schema as it will be
+/// used.
 ///
 /// # Errors
 /// [`Error::InvalidArgument`].

@@ -1,9 +1,9 @@
-//! Lease tokens are sealed in rows: who sees a task does not learn the token of its agent
+//! Lease tokens are stored encrypted (sealed), so reading a task does not reveal its agent's token
 //! (docs/design/claiming.md).
 //!
-//! A token has 128 bits, as a block of AES has (FIPS 197), and what a row holds is that block,
-//! encrypted with a key of the installation's. Statements compare
-//! `t.lease_token = devart_private.seal_lease_token($n)`.
+//! A token is 128 bits, exactly one AES block (FIPS 197). The row stores that block encrypted with
+//! the installation's key. Statements compare `t.lease_token =
+//! devart_private.seal_lease_token($n)`.
 
 use std::rc::Rc;
 
@@ -22,14 +22,14 @@ const KEY: Index = Index {
     name: c"lease_key_pkey",
 };
 
-/// What a task's row holds while this is the token of its lease.
+/// Encrypts a token to the value stored in the task's row.
 pub fn seal(token: Uuid) -> Uuid {
     let mut block = (*token.as_bytes()).into();
     cipher().encrypt_block(&mut block);
     Uuid::from_bytes(block.into())
 }
 
-/// The token of the lease whose task's row holds this.
+/// Decrypts a stored value to the lease token.
 pub fn unseal(sealed: Uuid) -> Uuid {
     let mut block = (*sealed.as_bytes()).into();
     cipher().decrypt_block(&mut block);
@@ -40,7 +40,7 @@ fn cipher() -> Rc<Aes256> {
     cached::get_by(&KEY, "cipher", || spi::connect(read))
 }
 
-/// Raises 55000 when somebody has deleted the key.
+/// Loads the key. Raises 55000 if it was deleted.
 fn read(session: &Session) -> Aes256 {
     let secret = |key: &Found| key.required::<Vec<u8>>(c"secret");
     let Some(secret) = KEY.first(session, &[Key::equals(true)], secret) else {
@@ -58,13 +58,13 @@ fn read(session: &Session) -> Aes256 {
 mod devart_private {
     use super::*;
 
-    /// What `devart.tasks.lease_token` holds while `token` is the token of the task's lease.
+    /// Encrypts `token` to the value stored in `devart.tasks.lease_token`.
     #[pg_extern(stable, parallel_unsafe)]
     fn seal_lease_token(token: Uuid) -> Uuid {
         seal(token)
     }
 
-    /// The token that an agent was given, for what `devart.tasks.lease_token` holds.
+    /// Decrypts a value of `devart.tasks.lease_token` to the token that the agent received.
     #[pg_extern(stable, parallel_unsafe)]
     fn unseal_lease_token(sealed: Uuid) -> Uuid {
         unseal(sealed)

@@ -1,8 +1,26 @@
-//! pg_devart: the native functions of devart.
+//! pg_devart: the native functions of devart. They assign tasks, check leases and charge budgets.
 //!
-//! They decide: who gets which task, whether a lease still holds, what is charged. The tables they
-//! work on are ordinary objects made by `sql/`, so signatures use built-in types only and the
-//! extension restores before any table exists.
+//! The tables are ordinary objects that `sql/` creates. So signatures use only built-in types, and
+//! the extension can be restored before any table exists. Decisions that need no database are in
+//! `devart_core`.
+//!
+//! A typical function authenticates with `caller`, validates its arguments (`error`, `json`), and
+//! then runs prepared statements or index lookups through `pg`. Start with `tasks/claim.rs`.
+//!
+//! - `tasks`, `steps`, `agents`: claims, leases, durable steps and heartbeats, on `devart.tasks`
+//!   and related tables.
+//! - `money`: holds, settlements and the ledger, `devart.charges`.
+//! - `stops`: enforces `devart.stops` wherever work starts.
+//! - `wake`: batches notifications to waiting processes.
+//! - `workflows`, `approvals`, `knowledge`, `marketplace`: parsing and evaluation for SQL
+//!   functions.
+//!
+//! Invariants:
+//!
+//! - Only `pg` contains unsafe or version-dependent code.
+//! - Native code bypasses row-level security, so it must check the caller and the project itself.
+//! - Rows are locked in the order listed in ARCHITECTURE.md.
+//! - The extension is upgraded before the schema, so it must tolerate an older schema.
 
 mod agents;
 mod api_keys;

@@ -1,4 +1,5 @@
-//! The marketplace: what needs a parser. Its rules are in sql/idempotent/marketplace/marketplace.sql.
+//! The parts of the marketplace that need a parser. Its rules are in
+//! sql/idempotent/marketplace/marketplace.sql.
 
 use std::sync::LazyLock;
 
@@ -21,15 +22,15 @@ static SCHEMA: LazyLock<Value> =
 mod devart_private {
     use super::*;
 
-    /// Bytes that compare as semantic versions do; null for what is none.
+    /// Returns a bytewise sort key for a semantic version, or null if the version is invalid.
     #[pg_extern(immutable, parallel_safe)]
     fn version_precedence(version: &str) -> Option<Vec<u8>> {
         marketplace::precedence(version)
     }
 
-    /// Refuses what is no manifest of an agent (devart_core::marketplace).
+    /// Validates an agent's manifest (devart_core::marketplace).
     ///
-    /// Errors: 22023 naming the place of the first mistake: `repository.digest`.
+    /// Errors: 22023 with the path of the first error, such as `repository.digest`.
     #[pg_extern(immutable, parallel_safe)]
     fn check_agent_manifest(manifest: RawJsonb) -> Result<(), ErrorReport> {
         let manifest = json::read("manifest", &manifest, MAX_TASK_BYTES)?;
@@ -41,22 +42,22 @@ mod devart_private {
         Ok(())
     }
 
-    /// What an agent is configured with, and the defaults of its schema.
+    /// Validates an agent's configuration and fills in the schema's defaults.
     ///
-    /// Errors: 22023 naming the member that breaks the schema: `configuration.model`.
+    /// Errors: 22023 with the path of the invalid member, such as `configuration.model`.
     #[pg_extern(immutable, parallel_safe)]
     fn fill_configuration(
         schema: RawJsonb,
         configuration: RawJsonb,
     ) -> Result<RawJsonb, ErrorReport> {
-        // It may hold secrets, which no log of errors is to tell.
+        // The configuration may contain secrets, which must not reach the error log.
         let problem = |it: json_schema::Misfit| it.rule;
         let filled = variables::fill("configuration", &schema, &configuration, problem)?;
         Ok(filled)
     }
 }
 
-/// Within the manifest, as for workflows: `repository.digest`.
+/// Names the error by its path within the manifest, as for workflows: `repository.digest`.
 fn place_of(misfit: json_schema::Misfit) -> ArgumentError {
     match misfit.path.strip_prefix('.') {
         Some(place) => ArgumentError::new(place.to_owned(), misfit.problem),

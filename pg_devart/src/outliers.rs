@@ -1,4 +1,4 @@
-//! What tasks of a kind usually cost.
+//! The cost baseline for detecting unusually expensive tasks.
 
 use devart_core::outlier::Method;
 use pgrx::pg_sys::panic::ErrorReport;
@@ -10,11 +10,11 @@ use crate::error::Error;
 mod devart_private {
     use super::*;
 
-    /// What is usual among these costs, by the setting `outlier_method` (`mean` or `mad`): the
-    /// centre, the spread around it, and the most that is no outlier, which is so many
-    /// `deviations` above the centre. No row when there are fewer than 20.
+    /// Computes the baseline of these costs with the method from the setting `outlier_method`
+    /// (`mean` or `mad`). Returns the center, the spread, and the outlier threshold at `deviations`
+    /// spreads above the center. Returns no row for fewer than 20 costs.
     ///
-    /// Errors: 22023 `method`.
+    /// Errors: 22023 for an invalid `method`.
     #[pg_extern(immutable, parallel_safe)]
     fn usual_costs(
         costs: Vec<f64>,

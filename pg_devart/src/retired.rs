@@ -1,5 +1,6 @@
-//! Symbols that the SQL of earlier versions names. A new library serves databases that are not yet
-//! migrated, and `create extension ... version` of an earlier one looks all of them up.
+//! Symbols that the SQL of earlier versions still references. A new library must serve databases
+//! that are not migrated yet, and `create extension ... version` resolves all symbols of that
+//! version.
 
 use pgrx::AllocatedByPostgres;
 use pgrx::heap_tuple::PgHeapTuple;
@@ -8,7 +9,7 @@ use pgrx::prelude::*;
 
 use crate::pg::new_row::NewRow;
 
-/// 0.1.0's trigger on the payload of devart.tasks; a domain checks what is in it since.
+/// The trigger that validated task payloads in 0.1.0. Later versions use a domain.
 #[pg_trigger(sql = false)]
 fn tasks_before_payload_update<'a>(
     trigger: &'a PgTrigger<'a>,

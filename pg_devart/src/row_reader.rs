@@ -1,4 +1,4 @@
-//! Reads the columns of a row one after the other, in the order in which its statement gives them.
+//! Reads the columns of a result row in order.
 
 use std::fmt::Debug;
 use std::str::FromStr;
@@ -7,15 +7,15 @@ use pgrx::prelude::*;
 
 use crate::pg::spi::Row;
 
-/// A row, and how far it is read. Costs nothing per column, as looking names up would.
+/// A row and a position in it. This avoids the cost of looking up columns by name.
 pub struct RowReader<'r> {
     row: &'r Row<'r>,
-    /// From 1 on; 0 before the first.
+    /// The 1-based number of the last column read, or 0 before the first.
     column: i32,
 }
 
 impl<'r> RowReader<'r> {
-    /// Before the first column.
+    /// Starts before the first column.
     pub fn of(row: &'r Row<'r>) -> Self {
         RowReader { row, column: 0 }
     }

@@ -1,6 +1,6 @@
-//! What operators set, as far as native functions ask for it: the one reader for Rust, as
-//! `devart_private.setting` is for SQL. Both read a setting's row in devart.system_settings, or its
-//! default in devart_private.setting_defaults where that row was deleted.
+//! Reads the settings that native functions need. This is the Rust counterpart of
+//! `devart_private.setting`. Both read a row of devart.system_settings, or its default in
+//! devart_private.setting_defaults if that row was deleted.
 
 use std::ffi::CStr;
 use std::rc::Rc;
@@ -28,38 +28,38 @@ const DEFAULTS: Index = Index {
 
 /// The settings.
 pub struct Settings {
-    /// How long a claim lasts, in seconds.
+    /// The duration of a lease, in seconds.
     pub lease_seconds: f64,
-    /// After waiting so long a task counts one priority higher, in microseconds.
+    /// The waiting time that raises a task by one priority level, in microseconds.
     pub aging_us: i64,
-    /// How many tasks an agent may have in hand.
+    /// The maximum number of tasks that an agent may run at once.
     pub max_tasks_in_hand: usize,
     /// How long a failed task waits before it is tried again.
     pub retry: Backoff,
-    /// How long money may be set aside at once, in seconds.
+    /// The maximum lifetime of a hold, in seconds.
     pub max_hold_seconds: f64,
-    /// Whether it is limited what an agent may have set aside over all services.
+    /// Whether an agent's total holds across all services are limited.
     pub limits_held_usd: bool,
-    /// The share of a service's limit that one agent may have set aside while others are in
-    /// service, as a fraction; `None`: all of it.
+    /// The fraction of a service's limit that one agent may hold while other agents are active.
+    /// `None` means all of it.
     pub max_held_share: Option<Decimal>,
-    /// Whether messages about tasks are written, for agents that are pushed to.
+    /// Whether task messages are written for agents that receive tasks by push.
     pub task_messages: bool,
-    /// Whether pull requests are told how the work on them stands.
+    /// Whether progress is reported to pull requests as check runs.
     pub check_runs: bool,
     /// Whether webhooks or traces are written for finished tasks.
     pub announces_finished_tasks: bool,
 }
 
-/// Longer times, in seconds, are taken for mistakes: they would overflow what is reckoned in
-/// microseconds. No other number is larger, either.
+/// The upper bound of every numeric setting. A larger number of seconds could overflow in
+/// microsecond arithmetic.
 const LONGEST_SECONDS: f64 = 1e9;
 
-/// The settings as they are now. Sessions keep them until a row of either table changes; a change
-/// of the defaults is told as one of the settings.
+/// Returns the current settings. A session caches them until a row of either table changes. A
+/// change to the defaults invalidates the settings table.
 ///
-/// A value that makes no sense counts as its default, with a warning. Raises 55000 when there is no
-/// default either.
+/// An invalid value falls back to its default, with a warning. Raises 55000 if there is no default
+/// either.
 pub fn current(session: &Session) -> Rc<Settings> {
     cached::get(session, &SETTINGS, "settings", |session| Settings {
         lease_seconds: number(session, "lease_seconds"),
@@ -70,7 +70,7 @@ pub fn current(session: &Session) -> Rc<Settings> {
             max_seconds: number(session, "retry_max_seconds"),
         },
         max_hold_seconds: number_or(session, "max_hold_seconds", LONGEST_SECONDS),
-        // The most that can be set means that there is no limit.
+        // The maximum value means that there is no limit.
         limits_held_usd: number_or(session, "max_held_usd_per_agent", LONGEST_SECONDS)
             < LONGEST_SECONDS,
         max_held_share: max_held_share(session),
@@ -81,7 +81,7 @@ pub fn current(session: &Session) -> Rc<Settings> {
     })
 }
 
-/// A setting that a database does not know whose last `devart migrate` was an older one's.
+/// Reads a numeric setting, or returns `unknown` if the schema is too old to have it.
 fn number_or(session: &Session, key: &str, unknown: f64) -> f64 {
     let is_set = SETTINGS.any(session, &[Key::equals(key)]);
     match is_set || default_of::<RawJsonb>(session, key, c"value").is_some() {
@@ -112,7 +112,7 @@ fn topics(session: &Session) -> RawJsonb {
     })
 }
 
-/// What `read` makes of the setting, or of its default where it makes nothing of the setting.
+/// Parses a setting with `read`, falling back to its default if it is missing or invalid.
 fn sensible<T>(session: &Session, key: &str, read: impl Fn(&RawJsonb) -> Option<T>) -> T {
     let set = SETTINGS.first(session, &[Key::equals(key)], |found| {
         found.required::<RawJsonb>(c"value")
@@ -128,7 +128,7 @@ fn sensible<T>(session: &Session, key: &str, read: impl Fn(&RawJsonb) -> Option<
     default.unwrap_or_else(|| no_default(key))
 }
 
-/// `None` before `devart migrate` has made the defaults.
+/// Reads a column of a setting's default. Returns `None` before `devart migrate` has created it.
 fn default_of<T>(session: &Session, key: &str, column: &'static CStr) -> Option<T>
 where
     T: FromDatum + IntoDatum,

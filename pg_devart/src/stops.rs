@@ -1,8 +1,17 @@
-//! Stop and pause: the one gate that everything asks which begins work or sets money aside.
+//! Enforces stops and pauses. Every function that starts work or reserves money checks here.
 //!
-//! What is in force is kept in memory (`in_force`), so asking costs next to nothing. What was let
-//! pass is looked at again when its transaction commits (`begun`), so that nothing begins after the
-//! commit of a stop (docs/design/claiming.md).
+//! Table: `devart.stops`. Read `refusal` first. It matches a `Work` against the session's cache of
+//! that table (`stops/in_force.rs`), so a check is cheap. Admitted work is recorded, and checked
+//! again at commit (`stops/begun.rs`).
+//!
+//! Invariants (docs/design/claiming.md):
+//!
+//! - No work starts after a stop has committed, at any isolation level. A transaction that loses
+//!   this race fails with 40001.
+//! - A transaction that stops work locks `devart.stops` first. One that starts work locks it last,
+//!   at commit.
+//! - A stop on a task or run also applies to its descendants.
+//! - A transaction that starts work cannot be prepared, because the check at commit would not run.
 
 mod begun;
 mod in_force;
@@ -26,18 +35,18 @@ statement!(
     [UUIDOID]
 );
 
-/// What is about to begin, as far as it is known.
+/// The work that is about to start. Unknown parts are `None`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Work {
-    /// `None`: that of the agent, the task or the run.
+    /// If `None`, the project of the agent, the task or the run is used.
     pub project: Option<Uuid>,
     pub agent: Option<Uuid>,
-    /// Whose money is asked for, or that the task names. An agent with a service and no task spends
-    /// for all tasks that it has in hand.
+    /// The service that is billed, or that the task names. An agent that spends without naming a
+    /// task spends for all of its running tasks.
     pub service: Option<Uuid>,
     pub run: Option<Uuid>,
     pub task: Option<Uuid>,
-    /// People set money aside for later: nothing is begun with it yet.
+    /// The money is approved for a later claim, so no work starts yet.
     pub is_promise: bool,
 }
 
@@ -54,7 +63,8 @@ impl Work {
     }
 }
 
-/// Why this may not begin. `None`: it may, unless a stop commits before this transaction does.
+/// Returns the stop that blocks this work. If there is none, records the work to be checked again
+/// at commit.
 pub fn refusal(work: Work) -> Option<Stop> {
     let in_force = current();
     let stop = in_force.refuses(&work).cloned();
@@ -64,7 +74,7 @@ pub fn refusal(work: Work) -> Option<Stop> {
     stop
 }
 
-/// The same as an error, for what answers with no row that could say so.
+/// Like `refusal`, but returns an error, for functions whose result cannot report a refusal.
 ///
 /// # Errors
 /// [`Error::Stopped`].
@@ -77,8 +87,9 @@ pub fn require_none(work: Work) -> Result<(), Error> {
     })
 }
 
-/// The same for what nobody can take back, done for a task: nor may a service be paused that the
-/// task is about, as its agent is told (stops_of_agent in tasks/stops.sql).
+/// Like `require_none`, for an irreversible action of a task. Also fails if the task's service, or
+/// a service on which it has a hold, is paused. This matches what the agent's heartbeat reports
+/// (stops_of_agent in tasks/stops.sql).
 ///
 /// # Errors
 /// [`Error::Stopped`].
@@ -106,12 +117,12 @@ fn services_of(task: Option<Uuid>) -> Vec<Uuid> {
     })
 }
 
-/// This begins in the transaction; `in_force` did not refuse it.
+/// Records work that this transaction starts, and that `in_force` allowed.
 pub fn began(work: Work, in_force: &Rc<InForce>) {
     begun::remember(work, Some(in_force));
 }
 
-/// This begins in the transaction, and nobody has asked yet whether it may.
+/// Records work that this transaction starts, and that has not been checked yet.
 pub fn began_unasked(work: Work) {
     begun::remember(work, None);
 }
@@ -120,7 +131,7 @@ pub fn began_unasked(work: Work) {
 mod devart_private {
     use super::*;
 
-    /// What this transaction has let begin so far, for `begin_work` in a later one.
+    /// Returns the work that this transaction has started, to pass to `begin_work` in a later one.
     #[expect(clippy::type_complexity, reason = "one name for each column")]
     #[pg_extern(volatile, parallel_unsafe)]
     fn begun_work() -> TableIterator<
@@ -136,8 +147,8 @@ mod devart_private {
         TableIterator::new(begun.map(|it| (it.agent, it.service, it.run, it.task)))
     }
 
-    /// Somebody is told again that this may begin. Refuses it where it is stopped or paused by now,
-    /// also if that comes before this transaction's end.
+    /// Checks work again before a stored response tells a caller to start it. Raises if it is
+    /// stopped or paused, either now or before this transaction commits.
     ///
     /// Errors: 55000 with the code stopped or paused.
     #[pg_extern(volatile, parallel_unsafe)]

@@ -9,10 +9,10 @@ use crate::error::Error;
 use crate::json;
 use crate::pg::raw_json::RawJsonb;
 
-/// Replaces each `{{ path }}` in `template` by the value at that path of `variables`. Template,
-/// variables and what comes of them are at most 256 KiB each.
+/// Replaces each `{{ path }}` in `template` with the value at that path of `variables`. The
+/// template, the variables and the output are each limited to 256 KiB.
 ///
-/// Errors: 22023 naming an unknown variable or an unclosed placeholder, or what is too long.
+/// Errors: 22023 an unknown variable, an unclosed placeholder, or a size limit exceeded.
 #[pg_extern(immutable, parallel_safe)]
 fn render_template(template: &str, variables: RawJsonb) -> Result<String, ErrorReport> {
     let variables = json::read("variables", &variables, MAX_TASK_BYTES)?;

@@ -1,4 +1,4 @@
-//! Signatures of what comes in from outside.
+//! Verifies the signatures of incoming webhooks.
 
 use pgrx::prelude::*;
 

@@ -1,21 +1,21 @@
-//! Which queue is looked into first: the one whose oldest task is the most urgent.
+//! Priority aging: orders queues by the urgency of their oldest task.
 //!
-//! A task counts one priority higher for each aging period that it has waited, so that nothing starves
-//! below a stream of more important work. Among equals the older one goes first.
+//! A task gains one priority level for each aging period that it has waited, so a steady stream of
+//! higher-priority work cannot starve it. At equal priority, the older task goes first.
 
 use crate::cursor::{Position, Queue};
 
 const HIGHEST_PRIORITY: i64 = 1;
 
-/// A queue and its oldest task, by the time at which that became ready.
+/// A queue and the time at which its oldest task became ready.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Head {
     pub queue: Queue,
     pub ready_at: Position,
 }
 
-/// Puts the most urgent first. `aging_us`: after waiting so long, in microseconds, a task counts one
-/// priority higher; taken as at least one microsecond.
+/// Sorts the most urgent queue first. `aging_us` is the aging period in microseconds, and is
+/// treated as at least 1.
 pub fn sort(heads: &mut [Head], now_us: Position, aging_us: i64) {
     heads.sort_by_key(|head| (priority_now(head, now_us, aging_us), head.ready_at));
 }

@@ -1,28 +1,28 @@
-//! How much may be handed out before it is counted again what somebody has.
+//! Tracks how many tasks an agent may claim before its running tasks must be counted again.
 
-/// A count is good for so long, in microseconds: the limit may be changed.
+/// How long a count stays valid, in microseconds. It expires because the limit may change.
 const GOOD_FOR_US: i64 = 1_000_000;
 
-/// What somebody has asked for, through whomever.
+/// The number of tasks that an agent has requested, across all sessions.
 #[derive(Debug, Clone, Copy)]
 pub struct Asked {
-    /// Begins again at 0 some day.
+    /// The running total. It eventually wraps around to 0.
     pub ever: u64,
-    /// Of that, what is just being handed out, and a count may miss.
+    /// The part of the total that belongs to claims in flight, which a count may miss.
     pub under_way: usize,
 }
 
-/// What may go without another count.
+/// The number of tasks that can be claimed without another count.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Allowance {
     left: usize,
-    /// At the count.
+    /// The value of `Asked::ever` at the time of the count.
     ever: u64,
     until_us: i64,
 }
 
 impl Allowance {
-    /// After a count that found so much `left`, in the limit, at this time in microseconds.
+    /// Creates the allowance after a count at `now_us` found `left` free slots under the limit.
     pub fn of(left: usize, asked: Asked, now_us: i64) -> Self {
         Allowance {
             left: left.saturating_sub(asked.under_way),
@@ -31,7 +31,8 @@ impl Allowance {
         }
     }
 
-    /// How many more fit, even if all that was asked for since the count was had and is kept.
+    /// Returns how many more tasks fit, assuming that every task requested since the count was
+    /// claimed and is still running.
     pub fn room(self, asked: Asked, now_us: i64) -> usize {
         let since = asked.ever.wrapping_sub(self.ever) as usize;
         match now_us < self.until_us {

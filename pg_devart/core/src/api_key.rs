@@ -1,8 +1,8 @@
-//! API keys: `dva_<key id, 12>_<secret, 32>_<checksum, 6>`, all base62, for agents; those of service
-//! accounts begin with `dvs`, so that people and scanners tell them apart.
+//! API keys. An agent's key is `dva_<key id, 12>_<secret, 32>_<checksum, 6>`, all base62. A service
+//! account's key begins with `dvs`, so that users and secret scanners can distinguish them.
 //!
-//! The checksum (CRC-32 of everything before it, as GitHub's tokens carry one) lets scanners and
-//! the API refuse a mistyped key without a query. Only the SHA-256 of a whole key is ever stored.
+//! The checksum is the CRC-32 of everything before it, as in GitHub's tokens. It lets scanners and
+//! the API reject a mistyped key without a query. Only the SHA-256 of a whole key is stored.
 
 use rand::RngExt;
 use sha2::{Digest, Sha256};
@@ -12,18 +12,18 @@ const SECRET_LEN: usize = 32;
 const CHECKSUM_LEN: usize = 6;
 const BASE62: &[u8; 62] = b"0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
-/// Whose a key is.
+/// The kind of principal that owns a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Holder {
     Agent,
-    /// An account of a script's.
+    /// A non-human account for automation.
     ServiceAccount,
 }
 
 impl Holder {
     const ALL: [Self; 2] = [Self::Agent, Self::ServiceAccount];
 
-    /// How its keys begin.
+    /// The prefix of this holder's keys.
     pub const fn prefix(self) -> &'static str {
         match self {
             Self::Agent => "dva",
@@ -32,7 +32,7 @@ impl Holder {
     }
 }
 
-/// Why a text is not an API key. Never contains the text itself.
+/// Why a string is not an API key. The error never contains the string itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum KeyError {
     #[error(
@@ -44,20 +44,21 @@ pub enum KeyError {
     WrongChecksum,
 }
 
-/// The public part of a key whose form and checksum are right. Says nothing about its validity.
+/// The public part of a key with a correct format and checksum. The key may still be unknown or
+/// revoked.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ApiKey {
     pub holder: Holder,
-    /// Names the key in lists and logs; not secret.
+    /// Identifies the key in lists and logs. Not secret.
     pub key_id: String,
 }
 
-/// Makes a new key for an agent.
+/// Generates a key for an agent.
 pub fn generate() -> String {
     generate_for(Holder::Agent)
 }
 
-/// Makes a new key from the operating system's randomness (190 bits of secret).
+/// Generates a key with a 190-bit secret, using a generator seeded by the operating system.
 pub fn generate_for(holder: Holder) -> String {
     let mut rng = rand::rng();
     let body = format!(
@@ -70,7 +71,7 @@ pub fn generate_for(holder: Holder) -> String {
     format!("{body}_{checksum}")
 }
 
-/// Checks form and checksum of a presented key.
+/// Checks the format and checksum of a key.
 ///
 /// # Errors
 /// [`KeyError::Malformed`] or [`KeyError::WrongChecksum`].
@@ -97,7 +98,7 @@ pub fn parse(key: &str) -> Result<ApiKey, KeyError> {
     })
 }
 
-/// SHA-256 of a whole key: what the database stores and compares.
+/// Returns the SHA-256 of a whole key, which the database stores and compares.
 pub fn sha256(key: &str) -> [u8; 32] {
     Sha256::digest(key.as_bytes()).into()
 }

@@ -1,11 +1,11 @@
-//! What is wrong with an argument, with the argument's name apart from the sentence.
+//! The error for an invalid argument. It keeps the argument's name separate from the message.
 
 use std::borrow::Cow;
 use std::fmt;
 
 use serde_json::json;
 
-/// An argument at fault. Its text is `field` followed by `problem`, or `problem` alone if that
+/// An invalid argument. It displays as `field` followed by `problem`, or as `problem` alone if that
 /// starts with a capital letter.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ArgumentError {
@@ -23,7 +23,7 @@ impl ArgumentError {
         }
     }
 
-    /// For programs, as JSON: `{"field": "<name>"}`. The DETAIL of the error in Postgres.
+    /// Returns the machine-readable DETAIL of the Postgres error: `{"field": "<name>"}`.
     pub fn detail(&self) -> String {
         json!({"field": self.field}).to_string()
     }

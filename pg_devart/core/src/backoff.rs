@@ -9,7 +9,8 @@ pub struct Backoff {
     pub max_seconds: f64,
 }
 
-/// The share of the delay that jitter may add: herds spread, and nobody retries early.
+/// The largest fraction of the delay that jitter adds. Jitter spreads out simultaneous retries and
+/// never makes one earlier.
 pub const JITTER: f64 = 0.2;
 
 impl Backoff {

@@ -1,25 +1,25 @@
-//! A service that could be billed, and the budgets that limit who bills it: how they stand.
+//! The current state of a service that could be billed, and of the other budgets that apply.
 
 use rust_decimal::Decimal;
 
 use crate::status::{BudgetScope, ServiceState};
 
-/// How a service stands: the one that was asked for, or one of its substitutes.
+/// The current state of the requested service or of one of its fallbacks.
 #[derive(Debug, Clone)]
 pub struct Candidate<Id> {
     pub id: Id,
     pub status: ServiceState,
     pub spent: Decimal,
     pub held: Decimal,
-    /// The limit, when it is hard.
+    /// The hard limit. `None` if there is no limit or it is soft.
     pub limit: Option<Decimal>,
-    /// What may be spent until people must be told.
+    /// The spend at which the next alert is due.
     pub next_alert: Option<Decimal>,
-    /// The window of this moment is not open yet: nothing is spent of it.
+    /// The stored window has ended and the current one is not open yet, so its spend is zero.
     pub window_ended: bool,
-    /// Calls of it cost something lately, so one that nobody put a price on is not free.
+    /// Recent calls cost money, so a call without an estimate is not treated as free.
     pub costs: bool,
-    /// Its provider does not serve until then, in microseconds since 2000.
+    /// The end of the service's deferral, in microseconds since 2000.
     pub deferred_until: Option<i64>,
 }
 
@@ -28,12 +28,12 @@ impl<Id> Candidate<Id> {
         self.status == ServiceState::Disabled
     }
 
-    /// Suspended in the window of this moment.
+    /// Whether the service is suspended in the current window.
     pub fn is_suspended(&self) -> bool {
         self.status == ServiceState::Suspended && !self.window_ended
     }
 
-    /// Put off until its provider serves again.
+    /// Whether the service is deferred until its provider is available again.
     pub fn is_deferred(&self) -> bool {
         self.deferred_until.is_some()
     }
@@ -43,7 +43,7 @@ impl<Id> Candidate<Id> {
         !self.is_disabled() && !self.is_suspended() && !self.is_deferred()
     }
 
-    /// What is left of a hard limit; `None` without one.
+    /// Returns the amount left under the hard limit, or `None` without one.
     pub fn room(&self) -> Option<Decimal> {
         self.limit.map(|limit| {
             if self.window_ended {
@@ -54,8 +54,8 @@ impl<Id> Candidate<Id> {
         })
     }
 
-    /// Whether all that is held is no more than this share of a hard limit with so much more: then
-    /// no single agent holds more, either.
+    /// Whether the total held, plus `more`, stays within `share` of the hard limit. If so, no
+    /// single agent can exceed its share either.
     pub fn is_held_within(&self, share: Option<Decimal>, more: Decimal) -> bool {
         let held = if self.window_ended {
             Decimal::ZERO
@@ -66,7 +66,7 @@ impl<Id> Candidate<Id> {
         most.is_none_or(|most| held.saturating_add(more) <= most)
     }
 
-    /// Whether spending this much is only a matter of adding: no window to open, nobody to tell.
+    /// Whether `spend` can simply be added: no window must be opened and no alert is due.
     pub fn is_calm(&self, spend: Decimal) -> bool {
         !self.window_ended
             && self
@@ -75,20 +75,20 @@ impl<Id> Candidate<Id> {
     }
 }
 
-/// A limit beside the service's own, in its open window.
+/// A budget other than the service's own, in its open window.
 #[derive(Debug, Clone)]
 pub struct Budget<Id> {
     pub id: Id,
     pub scope: BudgetScope,
-    /// A soft limit refuses nothing.
+    /// A soft limit never refuses a charge.
     pub hard_limit: bool,
     pub limit: Decimal,
-    /// Spent and held.
+    /// The sum of spent and held money.
     pub used: Decimal,
 }
 
 impl<Id> Budget<Id> {
-    /// What is left; `None` for a soft limit.
+    /// Returns the amount left, or `None` for a soft limit.
     fn room(&self) -> Option<Decimal> {
         self.hard_limit.then(|| self.limit - self.used)
     }

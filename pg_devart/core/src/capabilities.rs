@@ -1,6 +1,6 @@
-//! What an agent must be able to do for a task, and whether it can.
+//! Matches an agent's capabilities against a task's required capabilities.
 
-/// Whether an agent with these capabilities can do tasks that require those.
+/// Whether `capabilities` includes all of `required`.
 pub fn serves(capabilities: &[String], required: &[String]) -> bool {
     required.iter().all(|one| capabilities.contains(one))
 }

@@ -1,4 +1,4 @@
-//! Which service of a chain is billed, or why none is.
+//! Chooses the service to bill from a fallback chain, or explains why none can be billed.
 
 use rust_decimal::Decimal;
 
@@ -13,19 +13,19 @@ use crate::usd::LEAST_USD;
 pub enum Reason {
     Suspended,
     Disabled,
-    /// Its provider asked to be left alone for a while.
+    /// The provider asked callers to wait.
     Deferred,
     BudgetExceeded,
-    /// The budget of an agent, task, run or user.
+    /// A budget other than the service's own is exceeded, such as that of an agent, task or run.
     BudgetOfScopeExceeded(BudgetScope),
     PriceUnknown(String),
-    /// More than an agent may have set aside at once: of the scope `Agent` when this one has too
-    /// much already, and `Service` when none could have as much as is asked for.
+    /// The hold exceeds the per-agent share. The scope is `Agent` if this agent already holds too
+    /// much, and `Service` if the amount is too large for any agent.
     TooMuchHeld(BudgetScope),
 }
 
 impl Reason {
-    /// Stable: made for programs.
+    /// Returns a stable, machine-readable code.
     pub fn code(&self) -> &'static str {
         match self {
             Reason::Suspended => "service_suspended",
@@ -37,7 +37,7 @@ impl Reason {
         }
     }
 
-    /// Made for people.
+    /// Returns a human-readable message.
     pub fn text(&self) -> String {
         match self {
             Reason::Suspended => "service is suspended".to_owned(),
@@ -69,13 +69,13 @@ impl From<PriceError> for Reason {
     fn from(error: PriceError) -> Self {
         match error {
             PriceError::UnknownUnit(unit) => Reason::PriceUnknown(unit),
-            // Too much for any budget.
+            // The cost is too large for any budget.
             _ => Reason::BudgetExceeded,
         }
     }
 }
 
-/// How much an agent may have set aside of a service, and how much more it may.
+/// The most that an agent may hold of a service's budget, and how much of that is still free.
 #[derive(Debug, Clone, Copy)]
 pub struct Share {
     pub most: Decimal,
@@ -85,40 +85,42 @@ pub struct Share {
 /// A service that can be billed.
 #[derive(Debug, Clone)]
 pub struct Offer {
-    /// Its place in the chain.
+    /// The service's index in the chain.
     pub index: usize,
     pub amount: Decimal,
     pub prices: Option<Prices>,
-    /// Why the service that was asked for is not billed itself.
+    /// Why the requested service is not billed, if this is a fallback.
     pub instead_because: Option<Reason>,
 }
 
-/// Nobody in the chain can be billed.
+/// The result when no service in the chain can be billed.
 #[derive(Debug, Clone)]
 pub struct Refusal<Id> {
-    /// Of the service that was asked for; or what keeps only this agent from a substitute's money.
+    /// The requested service's reason, or the agent's own limit if that is what blocks a fallback.
     pub reason: Reason,
     /// The budget that refused, when it was not the service's own.
     pub budget_id: Option<Id>,
     pub scope: BudgetScope,
-    /// What it would have cost with the service that was asked for.
+    /// The cost with the requested service.
     pub needed: Decimal,
     /// The most that any service of the chain could be charged now.
     pub remaining: Decimal,
-    /// How much usage that would be.
+    /// The usage that `remaining` would buy.
     pub affordable: Option<Usage>,
 }
 
-/// What a chain can be asked.
+/// The result of [`choose`].
 #[derive(Debug)]
 pub enum Choice<Id> {
     Bill(Offer),
     Refuse(Refusal<Id>),
 }
 
-/// Goes through the chain and takes the first service that is in service and can pay. A price that
-/// the service that was asked for does not have refuses at once; a substitute without that price is
-/// passed over. `share_of`: what limits who asks for so much of a service, if anything does.
+/// Returns the first service in the chain that is available and has enough budget.
+///
+/// A missing price refuses the call immediately for the requested service. A fallback without the
+/// price is skipped. `share_of` returns the caller's per-agent share for a service and an amount,
+/// if one applies.
 pub fn choose<Id: Copy>(
     candidates: &[Candidate<Id>],
     cost: &Cost,
@@ -127,7 +129,7 @@ pub fn choose<Id: Copy>(
     share_of: &dyn Fn(&Candidate<Id>, Decimal) -> Option<Share>,
 ) -> Choice<Id> {
     let mut refusal: Option<Refusal<Id>> = None;
-    // Why this agent is refused where another would be served.
+    // A refusal that applies only to this agent, and not to others.
     let mut of_the_agent = None;
     for (index, candidate) in candidates.iter().enumerate() {
         let prices = prices_of(candidate.id);
@@ -172,7 +174,7 @@ pub fn choose<Id: Copy>(
     })
 }
 
-/// One look at one service.
+/// The evaluation of one service in the chain.
 struct Look<'a, Id> {
     candidate: &'a Candidate<Id>,
     cost: &'a Cost,
@@ -182,21 +184,21 @@ struct Look<'a, Id> {
 }
 
 impl<Id: Copy> Look<'_, Id> {
-    /// What is asked for. Who says nothing of a service whose calls cost something has only
-    /// guessed, and a limit that is spent must refuse it.
+    /// Returns the amount to hold. A zero estimate for a service whose calls cost money is only a
+    /// guess. It becomes the smallest amount, so that an exhausted limit refuses it.
     fn amount(&self) -> Result<Decimal, PriceError> {
         let amount = self.cost.estimate(self.prices)?;
         let is_guess = amount.is_zero() && self.candidate.costs && !self.cost.is_free(self.prices);
         Ok(if is_guess { LEAST_USD } else { amount })
     }
 
-    /// What would be charged, or why it cannot be.
+    /// Returns the amount to charge, or the reason for refusing it.
     fn judge(&self) -> Result<Decimal, Reason> {
         let amount = self.amount()?;
         if self.candidate.is_disabled() {
             return Err(Reason::Disabled);
         }
-        // What is free stays free at a spent limit.
+        // A free call is allowed even when the limit is exhausted.
         if self.candidate.is_suspended() && !amount.is_zero() {
             return Err(Reason::Suspended);
         }
@@ -230,8 +232,8 @@ impl<Id: Copy> Look<'_, Id> {
         }
     }
 
-    /// Adds this service's refusal to that of the ones before it: theirs is the reason, the best of
-    /// all is what remains.
+    /// Merges this service's refusal into that of the earlier services. Keeps the earliest reason
+    /// and the largest remaining amount.
     fn refusal(&self, reason: Reason, before: Option<Refusal<Id>>) -> Refusal<Id> {
         let (remaining, affordable) = self.remaining(&reason, before.is_none());
         match before {
@@ -252,9 +254,11 @@ impl<Id: Copy> Look<'_, Id> {
         }
     }
 
-    /// Nothing where no amount would be admitted; else what is left, and the usage that it buys.
+    /// Returns the remaining amount and the usage that it buys, or zero if no amount would be
+    /// admitted.
     fn remaining(&self, reason: &Reason, was_asked_for: bool) -> (Decimal, Option<Usage>) {
-        // Who names dollars instead needs no price, but would not be passed on to a substitute.
+        // The caller could pass dollars instead, which needs no price. That helps only with the
+        // requested service, because such a call would not reach a fallback.
         let is_for_want_of_a_price =
             was_asked_for && matches!(reason, Reason::PriceUnknown(_)) && self.candidate.serves();
         if !reason.is_for_want_of_money() && !is_for_want_of_a_price {
@@ -278,7 +282,7 @@ impl<Id: Copy> Look<'_, Id> {
     }
 }
 
-/// What costs nothing is never too much, also for a limit that is overdrawn.
+/// Whether `amount` exceeds `room`. Zero always fits, even if the limit is overdrawn.
 fn is_over(amount: Decimal, room: Decimal) -> bool {
     amount > room.max(Decimal::ZERO)
 }

@@ -1,42 +1,42 @@
-//! When a claim looks for more tasks, and when it has looked often enough.
+//! Decides whether a claim scans for more tasks or stops.
 
-/// One claim lets at most so many tasks wait for budget; what is left of their kind is passed over
-/// then.
+/// After a claim has made this many tasks wait for budget, it skips the remaining costly tasks of
+/// their service.
 const MAX_PARKED: usize = 20;
-/// A claim that others are always faster than gives up after so many looks.
+/// A claim stops after this many scans in which other transactions took every task first.
 const MAX_OVERTAKEN: usize = 10;
-/// One claim sets at most so many tasks aside that cannot be handed out: the next one goes on.
+/// The most unclaimable tasks that one claim fails. The next claim continues with the rest.
 const MAX_SET_ASIDE: usize = 100;
 
-/// What became of a picked task that costs money.
+/// The outcome of trying to start a task that costs money.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Start {
-    /// Handed out, with its money set aside.
+    /// Claimed, with its money reserved.
     Started,
-    /// Waits for money or for a person, outside of the queue.
+    /// Removed from the queue to wait for budget or approval.
     Parked,
-    /// Back in the queue as it was, for another agent or moment.
+    /// Left in the queue unchanged, for another agent or a later claim.
     GivenBack,
 }
 
-/// What a claim has come to so far.
+/// The progress of one claim.
 #[derive(Debug)]
 pub struct Tally<Service> {
     wanted: usize,
     claimed: usize,
     holds_money: bool,
     parked: usize,
-    /// Whether this look left anything that it found without handing it out.
+    /// Whether the current scan found a task that it could not claim.
     refused: bool,
     set_aside: usize,
-    /// Looks at which everything found had just been changed by others.
+    /// The number of scans in which other transactions had just changed every task found.
     overtaken: usize,
-    /// Whose tasks are not worth another try in this claim.
+    /// Services whose costly tasks this claim does not try again.
     unwanted: Vec<Service>,
 }
 
 impl<Service> Tally<Service> {
-    /// Of a claim that asks for so many tasks.
+    /// Starts the tally of a claim for `wanted` tasks.
     pub fn new(wanted: usize) -> Self {
         Tally {
             wanted,
@@ -50,28 +50,29 @@ impl<Service> Tally<Service> {
         }
     }
 
-    /// How many tasks are missing.
+    /// Returns how many more tasks the claim wants.
     pub fn missing(&self) -> usize {
         self.wanted - self.claimed
     }
 
-    /// Services whose costly tasks are to be passed over.
+    /// Returns the services whose costly tasks must be skipped.
     pub fn unwanted(&self) -> &[Service] {
         &self.unwanted
     }
 
-    /// Whether the claim may wait for the locks of money: not once it holds some, lest two claims
-    /// wait for each other.
+    /// Whether the claim may wait for locks on budgets and services. Once it holds some it must
+    /// not, because two claims could deadlock.
     pub fn may_wait(&self) -> bool {
         !self.holds_money
     }
 
-    /// A task was handed out.
+    /// Records a claimed task.
     pub fn claimed(&mut self) {
         self.claimed += 1;
     }
 
-    /// A costly task of `service` was tried. One that started is [`Tally::claimed`] besides.
+    /// Records an attempt to start a costly task of `service`. If it started, also call
+    /// [`Tally::claimed`].
     pub fn tried(&mut self, service: Service, start: Start) {
         match start {
             Start::Started => self.holds_money = true,
@@ -89,20 +90,21 @@ impl<Service> Tally<Service> {
         }
     }
 
-    /// A task was found that cannot be handed out, and has failed.
+    /// Records that an unclaimable task was failed.
     pub fn set_aside(&mut self) {
         self.refused = true;
         self.set_aside += 1;
     }
 
-    /// A look found only what others had just changed. Whether another look is worth it.
+    /// Records a scan that found only tasks that others had just changed. Returns whether to scan
+    /// again.
     pub fn after_overtaken(&mut self) -> bool {
         self.overtaken += 1;
         self.claimed == 0 && self.overtaken < MAX_OVERTAKEN
     }
 
-    /// A look has ended. Whether another one is worth it: where this one refused what it found,
-    /// there may be more behind that.
+    /// Ends a scan and returns whether to scan again. If this scan refused a task, there may be
+    /// claimable tasks behind it.
     pub fn after_look(&mut self) -> bool {
         std::mem::take(&mut self.refused) && self.missing() > 0 && self.set_aside < MAX_SET_ASIDE
     }

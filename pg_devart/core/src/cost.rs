@@ -1,6 +1,7 @@
-//! What is to be paid: dollars, or usage that a service's prices turn into dollars. Of a call that
-//! is still to be made both say more than one: the dollars what is likely, the usage the most of
-//! it.
+//! The cost of a call: dollars, or usage that a service's prices convert to dollars.
+//!
+//! An estimate may have both. The dollars are then the expected cost, and the usage is the upper
+//! bound.
 
 use rust_decimal::Decimal;
 use serde_json::{Value, json};
@@ -8,7 +9,7 @@ use serde_json::{Value, json};
 use crate::argument_error::ArgumentError;
 use crate::price::{PriceError, Prices, Usage};
 
-/// Dollars if they are known; the usage if it is told. At least one of them.
+/// An amount in dollars, a usage, or both.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Cost {
     amount_usd: Option<Decimal>,
@@ -16,7 +17,7 @@ pub struct Cost {
 }
 
 impl Cost {
-    /// A cost as a caller told it; `amount_name` is the name of the argument that gives the amount.
+    /// Builds a cost from a caller's arguments. `amount_name` names the amount argument in errors.
     ///
     /// # Errors
     /// When both are missing.
@@ -31,7 +32,7 @@ impl Cost {
         Ok(Cost { amount_usd, usage })
     }
 
-    /// A cost that is known.
+    /// Creates a cost with a known amount.
     pub fn of_amount(amount_usd: Decimal) -> Self {
         Cost {
             amount_usd: Some(amount_usd),
@@ -39,7 +40,7 @@ impl Cost {
         }
     }
 
-    /// A cost that prices decide.
+    /// Creates a cost that is computed from prices.
     pub fn of_usage(usage: Usage) -> Self {
         Cost {
             amount_usd: None,
@@ -47,12 +48,12 @@ impl Cost {
         }
     }
 
-    /// Whether prices decide what it comes to.
+    /// Whether prices are needed to compute the amount.
     pub fn needs_prices(&self) -> bool {
         self.amount_usd.is_none()
     }
 
-    /// The dollars, under these prices when it needs any.
+    /// Returns the amount in dollars, computed from `prices` if necessary.
     ///
     /// # Errors
     /// [`PriceError::UnknownUnit`] and [`PriceError::TooMuch`], only when it needs prices.
@@ -64,7 +65,7 @@ impl Cost {
         }
     }
 
-    /// The dollars of what comes to `before` in the same call.
+    /// Returns the extra dollars when this cost is added to a call that already uses `before`.
     ///
     /// # Errors
     /// As [`Cost::at`].
@@ -81,18 +82,18 @@ impl Cost {
         }
     }
 
-    /// The dollars to hold for a call that is still to be made.
+    /// Returns the dollars to hold for an upcoming call.
     ///
     /// # Errors
-    /// As [`Cost::at`]; also where a unit of the most that it can cost has no price, and would protect
-    /// nothing.
+    /// As [`Cost::at`]. Also fails if a unit of the upper bound has no price, because the bound
+    /// could not be enforced.
     pub fn estimate(&self, prices: Option<&Prices>) -> Result<Decimal, PriceError> {
         self.most(&Usage::default(), prices)?;
         self.at(prices)
     }
 
-    /// The most that it can come to in the same call as `before`, where dollars are told beside
-    /// usage.
+    /// Returns the upper bound in dollars, in a call that already uses `before`. `None` unless the
+    /// cost has both an amount and a usage.
     ///
     /// # Errors
     /// As [`Cost::at`].
@@ -110,7 +111,8 @@ impl Cost {
         usage.map(cost).transpose()
     }
 
-    /// Whether it is free by these prices, whatever comes of it. An estimate of nothing is not.
+    /// Whether `prices` make every unit of the usage free. An estimate of zero dollars does not
+    /// count as free.
     pub fn is_free(&self, prices: Option<&Prices>) -> bool {
         let usage = self.usage.as_ref();
         usage.is_some_and(|usage| prices.is_some_and(|prices| prices.make_free(usage)))
@@ -120,8 +122,8 @@ impl Cost {
         self.usage.as_ref()
     }
 
-    /// The cost as it is compared with that of a repeated request: equal amounts are equal, however
-    /// many zeros they end with.
+    /// Returns the form used to compare a repeated request with the original. Trailing zeros are
+    /// dropped, so equal amounts compare equal.
     pub fn to_json(&self) -> Value {
         json!({
             "amount_usd": self.amount_usd.map(|amount| amount.normalize().to_string()),

@@ -1,17 +1,16 @@
-//! Cron expressions: which minutes of a wall clock they name.
+//! Parses cron expressions and finds the wall-clock minutes that they match.
 //!
-//! Times here are those of a clock on a wall: minutes since 1970 without any time zone. Which moments
-//! these are, daylight saving included, is for Postgres to say, so that one time zone database
-//! decides.
+//! Times here are minutes since 1970 without a time zone. Postgres converts them to instants,
+//! including daylight saving, so that only one time zone database is involved.
 
 /// Minutes of a day.
 const DAY: i64 = 24 * 60;
-/// Enough for each field to name every value that it has.
+/// The maximum length of an expression. It is enough for each field to list all of its values.
 const MOST_BYTES: usize = 1_000;
 /// A 29 February can be eight years away.
 const FURTHEST_DAYS: i64 = 8 * 366 + 1;
 
-/// When something is to start: five fields as crontab has them, or a name such as `@daily`.
+/// A schedule: the five fields of crontab, or a name such as `@daily`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Cron {
     minutes: u64,
@@ -19,11 +18,11 @@ pub struct Cron {
     days: u64,
     months: u64,
     weekdays: u64,
-    /// Both the day of the month and the weekday are named: one of them is enough.
+    /// Both the day of the month and the weekday are restricted, so a day may match either.
     either_day: bool,
 }
 
-/// What is wrong with an expression.
+/// Why an expression is invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CronError {
     #[error("must not be longer than {MOST_BYTES} characters")]
@@ -40,7 +39,7 @@ struct Field {
     name: &'static str,
     from: u32,
     to: u32,
-    /// Names of the values, from the lowest on.
+    /// The names of the values, in ascending order.
     names: &'static [&'static str],
     /// The length of its cycle, if a range may wrap around, as in `FRI-MON` or `22-2`.
     cycle: Option<u32>,
@@ -87,10 +86,10 @@ const FIELDS: [Field; 5] = [
 ];
 
 impl Cron {
-    /// Reads an expression.
+    /// Parses an expression.
     ///
     /// # Errors
-    /// [`CronError`]; also for what is well formed and never comes, as 30 February.
+    /// [`CronError`], also for a well-formed expression that never matches, such as 30 February.
     pub fn parse(text: &str) -> Result<Self, CronError> {
         if text.len() > MOST_BYTES {
             return Err(CronError::TooLong);
@@ -123,7 +122,7 @@ impl Cron {
         cron.next(0).map(|_| cron).ok_or(CronError::Never)
     }
 
-    /// The first minute after this one that the expression names.
+    /// Returns the first matching minute later than `after`.
     pub fn next(&self, after: i64) -> Option<i64> {
         let first = after + 1;
         let today = first.div_euclid(DAY);
@@ -155,7 +154,7 @@ impl Cron {
 }
 
 impl Field {
-    /// The values as bits.
+    /// Parses a field into a bit set of its values.
     fn read(&self, text: &str) -> Result<u64, CronError> {
         let mut parts = text.split(',').map(|part| self.part(part));
         parts

@@ -1,25 +1,25 @@
-//! Where a session continues to look for work in a lane.
+//! Per-session cursors that remember where to resume scanning each queue.
 //!
-//! Rows that were claimed leave dead entries at the head of the claim index, and while some old
-//! transaction is open nothing may remove them: a claim that always starts at the head would walk
-//! over all of them. So a session starts where it last found something, and looks at the whole
-//! lane only now and then, and before saying that there is nothing, which finds what appeared behind
-//! its cursor (a transaction that committed late, a claim that was rolled back).
+//! Claimed rows leave dead entries at the head of the claim index, and an old open transaction
+//! prevents their removal. A claim that always started at the head would scan all of them. So a
+//! session starts where it last found a task. It rescans from the head periodically, and before
+//! reporting that there is no work. The rescan finds tasks that appeared behind the cursor, from a
+//! transaction that committed late or a claim that was rolled back.
 
 use std::collections::HashMap;
 
 /// A queue within a lane: the lane's id and the priority's number (1 to 4).
 pub type Queue = (i32, i16);
 
-/// A place in a queue, in microseconds of the time at which a task became ready.
+/// A position in a queue: the time at which a task became ready, in microseconds.
 pub type Position = i64;
 
-/// Before everything: where a scan of the whole queue starts.
+/// The position at which a full scan starts.
 pub const START: Position = i64::MIN;
 
-/// A full look costs the session at most this share of its time.
+/// Periodic rescans take at most 1/N of the session's time.
 pub(crate) const RESCAN_TIME_SHARE: i64 = 50;
-/// No two full looks within this time, unless nothing else is found.
+/// The minimum time between rescans, unless a scan from the cursors finds nothing.
 const MIN_RESCAN_INTERVAL_US: i64 = 250_000;
 
 /// The cursors of one session.
@@ -36,24 +36,24 @@ impl Cursors {
         self.positions.get(&queue).copied().unwrap_or(START)
     }
 
-    /// Remembers that the session took the task at `position`, for good.
+    /// Advances the cursor to `position`, after the claim of that task has committed.
     pub fn advance(&mut self, queue: Queue, position: Position) {
         let current = self.positions.entry(queue).or_insert(position);
         *current = (*current).max(position);
     }
 
-    /// Whether this look should start at the head of every queue.
+    /// Whether this scan should start at the head of every queue.
     pub fn rescan_due(&self, now_us: i64) -> bool {
         let interval = MIN_RESCAN_INTERVAL_US.max(RESCAN_TIME_SHARE * self.last_rescan_cost_us);
         now_us.saturating_sub(self.last_rescan_at_us) >= interval
     }
 
-    /// Whether a look from the cursors leaves something out.
+    /// Whether a scan from the cursors skips part of any queue.
     pub fn skips_anything(&self) -> bool {
         !self.positions.is_empty()
     }
 
-    /// Forgets all positions and remembers what the full look cost.
+    /// Resets all cursors and records the time and duration of the rescan.
     pub fn rescanned(&mut self, now_us: i64, cost_us: i64) {
         self.positions.clear();
         self.last_rescan_at_us = now_us;
@@ -61,15 +61,15 @@ impl Cursors {
     }
 }
 
-/// What a transaction has taken so far. It moves the cursors when the transaction commits.
+/// The positions that a transaction has claimed. They advance the cursors when it commits.
 #[derive(Debug, Default)]
 pub struct Taken {
-    /// By subtransaction, the latest last.
+    /// The positions with their subtransaction ids, oldest first.
     places: Vec<(u32, Queue, Position)>,
 }
 
 impl Taken {
-    /// Remembers what was taken in a subtransaction. Those that start later have higher numbers.
+    /// Records positions claimed in a subtransaction. Later subtransactions have higher ids.
     pub fn add(&mut self, subtransaction: u32, places: Vec<(Queue, Position)>) {
         let numbered = places
             .into_iter()
@@ -77,8 +77,8 @@ impl Taken {
         self.places.extend(numbered);
     }
 
-    /// Forgets what was taken in a subtransaction and in those that started after it. As they are
-    /// nested, whatever started after one that ends now has started within it.
+    /// Discards the positions claimed in this subtransaction and in later ones. Subtransactions
+    /// nest, so every later one is a descendant of this one.
     pub fn roll_back(&mut self, subtransaction: u32) {
         self.places
             .retain(|(taken_in, ..)| *taken_in < subtransaction);
@@ -89,7 +89,7 @@ impl Taken {
         self.places.clear();
     }
 
-    /// Moves the cursors behind everything that was taken, and forgets it.
+    /// Advances the cursors to the claimed positions, and clears the list.
     pub fn settle(&mut self, cursors: &mut Cursors) {
         for (_, queue, position) in self.places.drain(..) {
             cursors.advance(queue, position);

@@ -1,43 +1,42 @@
-//! Services that are put off until their provider serves again, and who waits for them.
+//! Services that are deferred until their provider is available, and how long callers must wait.
 
 use std::collections::HashMap;
 use std::hash::Hash;
 
-/// A service that was put off, and what stands in for it.
+/// A deferred service and its fallback.
 #[derive(Debug, Clone, Copy)]
 pub struct Deferred<Id> {
-    /// In microseconds, of the same count as every moment here.
+    /// The end of the deferral, in microseconds since the same epoch as all times here.
     pub until: i64,
     pub substitute: Option<Id>,
 }
 
-/// All services that were put off, those whose time is over among them.
+/// All deferred services, including those whose deferral has ended.
 #[derive(Debug)]
 pub struct Deferrals<Id>(HashMap<Id, Deferred<Id>>);
 
 impl<Id: Copy + Eq + Hash> Deferrals<Id> {
-    /// Of these services.
     pub fn new(services: impl IntoIterator<Item = (Id, Deferred<Id>)>) -> Self {
         Deferrals(services.into_iter().collect())
     }
 
-    /// Whether nothing ever waits.
+    /// Whether there are no deferrals.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// Whether the time of one of them was over after `from`, and is at `to`.
+    /// Whether a deferral ended after `from` and no later than `to`.
     pub fn any_ended(&self, from: i64, to: i64) -> bool {
         let mut ends = self.0.values().map(|deferred| deferred.until);
         ends.any(|until| from < until && until <= to)
     }
 
-    /// Until when whoever needs this service waits: until the first of its chain serves again.
-    /// `None` while one of them does.
+    /// Returns the earliest time at which a service in this fallback chain is available again, or
+    /// `None` if one is available at `now`.
     pub fn waits_until(&self, service: Id, now: i64) -> Option<i64> {
         let mut first = None;
         let mut next = Some(service);
-        // A chain of more services than there are would be a circle.
+        // The bound ends the loop if the chain has a cycle.
         for _ in 0..=self.0.len() {
             let Some(id) = next else {
                 break;

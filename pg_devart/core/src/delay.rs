@@ -1,14 +1,14 @@
-//! Delays of messages, in steps: a broker needs a queue for each, so there must be few.
+//! Rounds message delays up to a few fixed steps, because the broker needs one queue per delay.
 
-/// The steps within a power of ten, in tenths: from 3 s on, none is longer than the one before by more
-/// than a third.
+/// The steps within a power of ten, in tenths. From 3 s up, each step is at most a third longer
+/// than the previous one.
 const TENTHS: [u64; 10] = [10, 12, 15, 20, 25, 30, 40, 50, 60, 80];
 
-/// The longest step, in seconds (46 days): a queue's time-to-live must fit into 32 bits of milliseconds.
+/// The longest step, in seconds (46 days). A queue's TTL in milliseconds must fit in 32 bits.
 pub const LONGEST_STEP: u64 = 4_000_000;
 
-/// The step for a delay of `seconds`: the smallest that is no shorter, in whole seconds from 1 on, and
-/// at most [`LONGEST_STEP`]. What is no positive number counts as no delay.
+/// Rounds `seconds` up to the next step, in whole seconds from 1 to [`LONGEST_STEP`]. Zero,
+/// negative values and NaN return 1.
 pub fn delay_step(seconds: f64) -> u64 {
     let steps = (0..)
         .map(|power| 10_u64.pow(power))

@@ -1,14 +1,15 @@
-//! Vectors without a model: each word, and each run of four letters in it, is thrown into one of
-//! many places by its hash. Texts are similar that have words in common. What stays when no better
-//! embedder can be had.
+//! Embeddings without a model, the fallback when no embedding service is available.
+//!
+//! Each word, and each four-letter sequence in it, is hashed to one dimension. Texts that share
+//! words get similar vectors.
 
-/// How many numbers a vector has, as `knowledge_base.embedding` does.
+/// The number of dimensions. It matches `knowledge_base.embedding`.
 pub const DIMENSIONS: usize = 1536;
 
-/// What a run of letters counts beside a whole word.
+/// The weight of a four-letter sequence, relative to a whole word.
 const WEIGHT_OF_RUNS: f32 = 0.3;
 
-/// The vector of a text, of length 1.
+/// Returns the embedding of a text as a unit vector.
 pub fn embed(text: &str) -> Vec<f32> {
     let mut vector = vec![0.0; DIMENSIONS];
     for word in text.split(|letter: char| !letter.is_alphanumeric()) {
@@ -26,7 +27,7 @@ pub fn embed(text: &str) -> Vec<f32> {
 }
 
 fn add(vector: &mut [f32], letters: &[char], weight: f32) {
-    // FNV-1a: the same on each machine and in each version.
+    // FNV-1a is stable across machines and versions.
     let hash = letters
         .iter()
         .fold(0xcbf2_9ce4_8422_2325_u64, |hash, letter| {
@@ -36,8 +37,8 @@ fn add(vector: &mut [f32], letters: &[char], weight: f32) {
     vector[place] += if hash >> 63 == 0 { weight } else { -weight };
 }
 
-/// Gives a vector the length 1. One of zeros, which is similar to nothing, not even to itself,
-/// becomes one that is.
+/// Scales a vector to length 1. A zero vector has no similarity to anything, even itself, so it
+/// becomes a fixed unit vector.
 pub fn normalise(vector: &mut [f32]) {
     let length = vector.iter().map(|it| it * it).sum::<f32>().sqrt();
     if length > 0.0 {

@@ -1,40 +1,41 @@
-//! What JSON must be so that everybody can read it again: every part of devart, every language that
-//! agents are written in. It is measured before anything is built from it, as text without
-//! exponents, which is what comes out of the database.
+//! Limits that keep JSON readable by every part of devart and by agents in any language.
 //!
-//! Two measure: [`check_text`] what comes as text, and [`crate::jsonb`] what Postgres has already.
+//! A value is measured before it is parsed. Its size is that of the text that Postgres outputs,
+//! which has no exponents. [`check_text`] measures JSON text, and [`crate::jsonb`] measures a jsonb
+//! value.
 
 use std::fmt;
 
-/// Levels of arrays and objects within each other. serde_json gives up at 128, and answers put a
-/// few of their own around it.
+/// The maximum nesting depth of arrays and objects. serde_json stops at 128, and responses wrap a
+/// value in a few more levels.
 pub const MAX_DEPTH: usize = 64;
 
-/// Characters of a number, written without an exponent. Every double fits, as the longest has 343,
-/// and Python reads integers of up to 4,300 digits.
+/// The maximum length of a number written without an exponent. Every double fits (the longest has
+/// 343 characters), and Python reads integers of up to 4,300 digits.
 pub const MAX_NUMBER_CHARS: usize = 400;
 
-/// Names that serde_json takes for its own: an object with such a name comes out as a number, or is
-/// an error.
+/// The key prefix that serde_json reserves. It parses an object with such a key as a number, or
+/// fails.
 pub const RESERVED_NAMES: &str = "$serde_json::private::";
 
-/// Bytes of a task's payload or result.
+/// The maximum size of a task's payload or result, in bytes.
 pub const MAX_TASK_BYTES: usize = 256 * 1024;
 
-/// Bytes of what is only shown or small by nature: what an agent says of itself, usage, a setting.
+/// The maximum size in bytes of small or display-only values, such as an agent's detail, a usage or
+/// a setting.
 pub const MAX_DETAIL_BYTES: usize = 16 * 1024;
 
-/// Bytes of anything that is handed to a reader.
+/// The maximum size in bytes of any value that is returned to a client.
 pub const MAX_READABLE_BYTES: usize = 1024 * 1024;
 
-/// Values in one document: in Rust each takes some hundred bytes, however short it is as text. Only
-/// what devart puts together from many results can have so many.
+/// The maximum number of values in one document. Once parsed, even a short value takes about a
+/// hundred bytes. Only documents that devart assembles from many results can reach this limit.
 pub const MAX_VALUES: usize = 2_000_000;
 
-/// Why JSON is refused. The text goes on after the name of an argument.
+/// Why JSON is refused. The message is meant to follow the name of an argument.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum JsonProblem {
-    /// Longer as text than so many bytes.
+    /// The text is longer than this many bytes.
     TooLong(usize),
     TooDeep,
     TooMany,
@@ -42,9 +43,9 @@ pub enum JsonProblem {
     ReservedName,
     /// U+0000, which Postgres cannot store.
     Nul,
-    /// One of a pair of surrogates without the other.
+    /// An unpaired surrogate.
     HalfCharacter,
-    /// A jsonb whose parts are not where it says.
+    /// A jsonb value with an invalid internal structure.
     Damaged,
 }
 
@@ -83,7 +84,7 @@ impl fmt::Display for JsonProblem {
     }
 }
 
-/// What a value takes as text, added up until there is too much of anything.
+/// Accumulates the size of a value as text, and fails as soon as a limit is exceeded.
 #[derive(Debug)]
 pub struct Measure {
     most: usize,
@@ -93,7 +94,7 @@ pub struct Measure {
 }
 
 impl Measure {
-    /// Of at most so many bytes.
+    /// Starts a measurement with a limit of `most` bytes.
     pub fn new(most: usize) -> Self {
         Measure {
             most,
@@ -103,7 +104,7 @@ impl Measure {
         }
     }
 
-    /// Some more bytes.
+    /// Counts `bytes` more bytes.
     ///
     /// # Errors
     /// [`JsonProblem::TooLong`].
@@ -115,7 +116,7 @@ impl Measure {
         Ok(())
     }
 
-    /// So many values more.
+    /// Counts `count` more values.
     ///
     /// # Errors
     /// [`JsonProblem::TooMany`].
@@ -127,7 +128,7 @@ impl Measure {
         }
     }
 
-    /// Into an array or object.
+    /// Enters an array or object.
     ///
     /// # Errors
     /// [`JsonProblem::TooDeep`].
@@ -139,12 +140,12 @@ impl Measure {
         }
     }
 
-    /// Out of it again.
+    /// Leaves an array or object.
     pub fn leave(&mut self) {
         self.depth = self.depth.saturating_sub(1);
     }
 
-    /// A number of so many characters.
+    /// Counts a number that is `chars` characters long.
     ///
     /// # Errors
     /// [`JsonProblem::LongNumber`], [`JsonProblem::TooLong`].
@@ -155,7 +156,7 @@ impl Measure {
         }
     }
 
-    /// A text, as its characters are in memory.
+    /// Counts a string, given its unescaped bytes.
     ///
     /// # Errors
     /// [`JsonProblem::TooLong`].
@@ -164,7 +165,7 @@ impl Measure {
         self.add(bytes.iter().map(|byte| escaped_len(*byte) - 1).sum())
     }
 
-    /// A name of an object's member, as its characters are in memory.
+    /// Counts an object key, given its unescaped bytes.
     ///
     /// # Errors
     /// [`JsonProblem::ReservedName`], [`JsonProblem::TooLong`].
@@ -176,7 +177,7 @@ impl Measure {
     }
 }
 
-/// How many bytes a byte of a text takes within quotes.
+/// Returns the length of a byte once it is escaped in a JSON string.
 fn escaped_len(byte: u8) -> usize {
     match byte {
         b'"' | b'\\' | b'\n' | b'\r' | b'\t' | 0x08 | 0x0C => 2,
@@ -185,8 +186,9 @@ fn escaped_len(byte: u8) -> usize {
     }
 }
 
-/// Checks JSON text of at most `most` bytes, of which nothing is built. The text must be
-/// well-formed: of what is not, only that nothing here fails is promised.
+/// Checks JSON text against the limits, with a size limit of `most` bytes, without building a
+/// value. The text must be well-formed. For malformed text, the only guarantee is that this does
+/// not panic.
 ///
 /// # Errors
 /// The first [`JsonProblem`].
@@ -202,8 +204,8 @@ pub fn check_text(text: &str, most: usize) -> Result<(), JsonProblem> {
     Ok(())
 }
 
-/// The text of a JSON string that was well-formed but for what cannot be stored. That is made
-/// visible: U+0000 becomes ␀, half of a surrogate pair �. `None` for what is no string.
+/// Decodes a JSON string and replaces the characters that Postgres cannot store: U+0000 becomes ␀,
+/// and an unpaired surrogate becomes �. Returns `None` if `json` is not a string.
 pub fn storable_text(json: &str) -> Option<String> {
     let text: String = match serde_json::from_str(json) {
         Ok(text) => text,
@@ -212,7 +214,7 @@ pub fn storable_text(json: &str) -> Option<String> {
     Some(text.replace('\0', "\u{2400}"))
 }
 
-/// Reads JSON text from its beginning to its end.
+/// Scans JSON text in a single pass.
 struct Scanner<'t> {
     bytes: &'t [u8],
     at: usize,
@@ -224,7 +226,7 @@ impl Scanner<'_> {
         self.bytes.get(self.at).copied()
     }
 
-    /// What is not read yet.
+    /// Returns the unread bytes.
     fn rest(&self) -> &[u8] {
         self.bytes.get(self.at..).unwrap_or_default()
     }
@@ -241,7 +243,7 @@ impl Scanner<'_> {
                 self.measure.leave();
                 self.measure.add(1)?;
             }
-            // Postgres puts a space behind them.
+            // Postgres writes a space after each of these.
             b',' | b':' => self.measure.add(2)?,
             b' ' | b'\t' | b'\n' | b'\r' => (),
             _ => self.measure.add(1)?,
@@ -287,7 +289,7 @@ impl Scanner<'_> {
         self.measure.add(length)
     }
 
-    /// The character of an escape, of which the backslash is read.
+    /// Decodes an escape sequence whose backslash has been read.
     fn escape(&mut self) -> Result<char, JsonProblem> {
         let kind = self.peek().unwrap_or(b'"');
         self.at += 1;
@@ -323,14 +325,14 @@ impl Scanner<'_> {
         char::from_u32(code).ok_or(JsonProblem::HalfCharacter)
     }
 
-    /// Four hexadecimal digits.
+    /// Reads four hexadecimal digits.
     fn unit(&mut self) -> Option<u32> {
         let digits = self.bytes.get(self.at..self.at + 4)?;
         self.at += 4;
         hexadecimal(digits)
     }
 
-    /// Whether what was just read names a member.
+    /// Whether the string that was just read is an object key.
     fn is_name(&self) -> bool {
         let mut rest = self.rest().iter();
         rest.find(|byte| !byte.is_ascii_whitespace()) == Some(&b':')
@@ -373,7 +375,7 @@ fn number_chars(number: &[u8]) -> usize {
     negative + usize::try_from(chars).unwrap_or(usize::MAX - 1)
 }
 
-/// At most a billion, which is too much by far.
+/// Parses an exponent. Its magnitude is capped at a billion, which is far above any limit.
 fn exponent_of(text: &[u8]) -> i64 {
     const BILLION: i64 = 1_000_000_000;
     let (sign, digits) = match text {
@@ -387,7 +389,7 @@ fn exponent_of(text: &[u8]) -> i64 {
     sign * value
 }
 
-/// Puts `\ufffd` in the place of each half of a surrogate pair.
+/// Replaces each unpaired surrogate with `\ufffd`.
 fn without_half_characters(json: &str) -> String {
     let bytes = json.as_bytes();
     let mut mended = String::with_capacity(json.len());

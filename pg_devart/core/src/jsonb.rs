@@ -1,5 +1,5 @@
-//! Measures a jsonb value as Postgres has it in memory and on disk: what it would take as text,
-//! without building that. A number such as 1e131071 lies in ten bytes and is written in 131,072.
+//! Measures how long a binary jsonb value would be as text, without building the text. For example,
+//! 1e131071 takes ten bytes in jsonb and 131,072 as text.
 
 use crate::json::{JsonProblem, Measure};
 
@@ -17,11 +17,10 @@ const TYPE_TRUE: u32 = 0x3000_0000;
 const TYPE_NULL: u32 = 0x4000_0000;
 
 const WORD: usize = size_of::<u32>();
-/// Decimal digits in one of a numeric's.
+/// The number of decimal digits in one base-10000 digit of a numeric.
 const DIGITS: i64 = 4;
 
-/// What is too much in the container that these bytes hold, for somebody who takes so many bytes of
-/// text.
+/// Checks a jsonb container against the limits, with at most `most` bytes of text.
 ///
 /// # Errors
 /// The first [`JsonProblem`].
@@ -39,13 +38,13 @@ fn check_container(bytes: &[u8], measure: &mut Measure) -> Result<(), JsonProble
     let count = (header & COUNT) as usize;
     let is_object = header & IS_OBJECT != 0;
     measure.values(count)?;
-    // A scalar lies in an array that is not written.
+    // A top-level scalar is stored in an array that does not appear in the text.
     let is_written = header & IS_SCALAR == 0;
     if is_written {
         measure.enter()?;
         measure.add(punctuation(count, is_object))?;
     }
-    // Of an object first all names, then all values.
+    // An object stores all of its keys first, then all of its values.
     let entries = if is_object { 2 * count } else { count };
     let data = part(bytes, WORD + WORD * entries, bytes.len())?;
     let mut start = 0;
@@ -68,7 +67,7 @@ fn check_container(bytes: &[u8], measure: &mut Measure) -> Result<(), JsonProble
     Ok(())
 }
 
-/// Brackets, and ", " between members; ": " behind names.
+/// Counts the brackets, the ", " between members and the ": " after keys.
 fn punctuation(count: usize, is_object: bool) -> usize {
     2 + 2 * count.saturating_sub(1) + if is_object { 2 * count } else { 0 }
 }
@@ -103,7 +102,7 @@ fn number_chars(varlena: &[u8]) -> Result<usize, JsonProblem> {
     )?;
     let header = half_word(number, 0)?;
     let (is_negative, scale, weight, digits) = match header & 0xC000 {
-        // Not a number or infinite, which JSON does not have.
+        // NaN or infinity, which JSON cannot represent.
         0xC000 => return Err(JsonProblem::Damaged),
         0x8000 => {
             let weight = i64::from(header & 0x3F) - i64::from(header & 0x40);

@@ -1,7 +1,24 @@
-//! The decisions of devart as pure Rust, without Postgres.
+//! The decision logic of devart in pure Rust, shared by the extension (`pg_devart`) and the
+//! services.
 //!
-//! The extension (`pg_devart`) and the services share these, so that a key is checked, a webhook
-//! verified and a retry delayed by the same lines wherever it happens.
+//! This crate has no tables and does no I/O. Callers read the rows and pass them in, together with
+//! the time and any jitter. So every decision can be tested without Postgres, and is the same in
+//! every process. Money is always a `Decimal`, and costs round up.
+//!
+//! Start with `status.rs`, which mirrors the SQL enums that most other modules use. Then, by area:
+//!
+//! - Claims: `aging` orders queues, `cursor` and `passed_over` say where a scan starts, and
+//!   `claim_round` says when to stop. `allowance`, `capabilities` and `deferral` limit the claim.
+//! - Task lifecycle: `runnable` picks the waiting status, `status_change` lists the effects of a
+//!   transition, and `retry` (using `backoff`) handles failures. See also `next_mover` and `step`.
+//! - Money: `price` and `cost` compute an amount, `choice` picks a `candidate` service or refuses,
+//!   and `settlement` splits the real cost into ledger rows. See also `usd`, `output_cap` and
+//!   `outlier`.
+//! - Workflows: `workflow`, `template` and `cron`.
+//! - Input limits: `json`, `jsonb`, `moment` and `schema_references`. Invalid arguments are
+//!   reported as `argument_error`.
+//! - Knowledge and the marketplace: `passages`, `feature_hashing` and `marketplace`.
+//! - Formats: `api_key`, `signature`, `traceparent`, `libpq_url` and `delay`.
 
 pub mod aging;
 pub mod allowance;

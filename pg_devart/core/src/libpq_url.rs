@@ -1,8 +1,16 @@
-//! Database URLs as libpq reads them, rewritten for a driver whose parser knows fewer of them.
+//! Parses database URLs as libpq does, and rewrites them for the driver's more limited parser.
 //!
-//! The driver's parser refuses `postgresql://user@/db?host=/run/postgresql` (no host behind the
-//! `@`), reads a `+` as a space and passes over parameters that it does not know. So everything is
-//! moved into the query of a URL without a host, and what the driver cannot do is refused by name.
+//! The driver rejects `postgresql://user@/db?host=/run/postgresql` (no host after the `@`), reads
+//! `+` as a space, and ignores unknown parameters. So every part is moved into the query of a URL
+//! without a host.
+//!
+//! Read `rewrite` first. It parses the URL into parameters, classifies them with
+//! `libpq_url/parameter.rs`, and encodes them with `libpq_url/percent.rs`. No tables are involved.
+//!
+//! Invariants:
+//!
+//! - An unsupported parameter is rejected by name, unless it is known to be safe to drop.
+//! - Errors never include a value, because it may be a password.
 
 mod parameter;
 mod percent;
@@ -12,25 +20,25 @@ use std::collections::BTreeMap;
 use parameter::{is_ignored, is_libpqs, is_understood, require_supported, shown};
 use percent::{decode, encode};
 
-/// Why a text is not a URL that we can connect with. Shows no value: one may be a password.
+/// Why a URL cannot be used. Errors never include a value, because it may be a password.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LibpqUrlError {
     /// Another scheme, or parameters as `host=... dbname=...`.
     #[error("it must begin with postgresql:// or postgres://")]
     Scheme,
-    /// A `%` without two hexadecimal digits behind it, or bytes that are not UTF-8 or zero.
+    /// A `%` without two hexadecimal digits after it, a zero byte, or invalid UTF-8.
     #[error("its {0} is wrongly percent-encoded")]
     Encoding(String),
-    /// An IPv6 address without its closing bracket, or text behind it.
+    /// An IPv6 address without its closing bracket, or with other text after it.
     #[error("its host begins with [ and is not an IPv6 address in brackets")]
     Brackets,
-    /// A port that is no number from 1 to 65535.
+    /// A port that is not a number from 1 to 65535.
     #[error("its port is not a number from 1 to 65535")]
     Port,
-    /// Hosts to try one after the other.
+    /// A list of several hosts.
     #[error("it names several hosts; give one that follows the primary, such as a proxy")]
     SeveralHosts,
-    /// What looks like parameters is the rest of a password that has a bare `?` in it. Not shown.
+    /// The apparent query is probably the rest of a password with an unescaped `?`.
     #[error("it has an @ after a ?; in a user name or password, write ? as %3F and @ as %40")]
     MisplacedQuestionMark,
     /// A part of the query without `=`, or with two.
@@ -39,14 +47,14 @@ pub enum LibpqUrlError {
     /// A parameter that libpq does not know either.
     #[error("its parameter {0} is not known")]
     Unknown(String),
-    /// A parameter of libpq's that would have an effect there and has none here.
+    /// A libpq parameter whose effect the driver does not support.
     #[error("its parameter {0} is not supported with this value")]
     Unsupported(String),
 }
 
 type Parameters = BTreeMap<String, String>;
 
-/// The same as a URL without a host, with all else as percent-encoded parameters.
+/// Returns an equivalent URL without a host, with every part as a percent-encoded parameter.
 ///
 /// # Errors
 /// When libpq would refuse it, or when it asks for something that the driver cannot do.
@@ -54,7 +62,7 @@ pub fn rewrite(url: &str) -> Result<String, LibpqUrlError> {
     parse(url).map(|parameters| write_url(&parameters))
 }
 
-/// Who logs in where, as far as a URL says so: nothing where it does not.
+/// The host and credentials in a URL. Missing parts are empty.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Login {
     /// A name, an address, or the directory of a Unix socket.
@@ -63,7 +71,7 @@ pub struct Login {
     pub password: String,
 }
 
-/// Whom a URL logs in as.
+/// Extracts the host and credentials from a URL.
 ///
 /// # Errors
 /// Those of [`rewrite`].
@@ -126,7 +134,7 @@ fn read_server(server: &str) -> Result<(&str, &str), LibpqUrlError> {
     }
 }
 
-/// `name=value&...`; of two with the same name the later counts.
+/// Parses `name=value&...`. If a name is repeated, the last value wins.
 fn read_query(query: &str, parameters: &mut Parameters) -> Result<(), LibpqUrlError> {
     let pairs = || query.split('&').filter(|pair| !pair.is_empty());
     if query.contains('@') && !pairs().all(is_libpqs) {
@@ -141,7 +149,7 @@ fn read_query(query: &str, parameters: &mut Parameters) -> Result<(), LibpqUrlEr
         }
         let name = decode("name of a parameter", name)?;
         let value = decode(&shown(&name), value)?;
-        // JDBC's way of asking for it, which libpq takes, too.
+        // This is JDBC's spelling, which libpq also accepts.
         if (name.as_str(), value.as_str()) == ("ssl", "true") {
             parameters.insert("sslmode".to_owned(), "require".to_owned());
         } else {
@@ -151,7 +159,7 @@ fn read_query(query: &str, parameters: &mut Parameters) -> Result<(), LibpqUrlEr
     Ok(())
 }
 
-/// Leaves what the driver is to be told.
+/// Validates the parameters and keeps only those to pass to the driver.
 fn check(parameters: &mut Parameters) -> Result<(), LibpqUrlError> {
     parameters.retain(|name, value| !value.is_empty() && !is_ignored(name));
     for (name, value) in parameters.iter() {
@@ -171,7 +179,7 @@ fn check(parameters: &mut Parameters) -> Result<(), LibpqUrlError> {
     if host.is_some_and(|host| host.contains(',')) {
         return Err(LibpqUrlError::SeveralHosts);
     }
-    // Nobody listens in on a Unix socket: libpq does not look at sslmode there.
+    // libpq ignores sslmode for a Unix socket, which cannot be intercepted.
     if host.is_some_and(|host| host.starts_with('/')) {
         parameters.remove("sslmode");
         parameters.remove("ssl-mode");

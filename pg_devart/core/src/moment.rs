@@ -1,26 +1,26 @@
-//! Which points in time can be given to devart: those that every part of it can reckon with.
+//! The range of timestamps that devart accepts, chosen so that every component can handle them.
 
-/// Of the first one, in seconds since 1970: 1970-01-01T00:00:00Z.
+/// The inclusive lower bound, in seconds since 1970: 1970-01-01T00:00:00Z.
 pub const FIRST_SECONDS: i64 = 0;
 
-/// Of the first one that is too late, in seconds since 1970: 3000-01-01T00:00:00Z.
+/// The exclusive upper bound, in seconds since 1970: 3000-01-01T00:00:00Z.
 pub const END_SECONDS: i64 = 32_503_680_000;
 
-/// From the beginning of 1970 to that of 2000, from which Postgres counts.
+/// The Postgres epoch, 2000-01-01, in seconds since 1970.
 pub const POSTGRES_EPOCH_SECONDS: i64 = 946_684_800;
 
-/// The longest time, in seconds, that anything can be put off by: a year.
+/// The longest allowed delay, in seconds: one year.
 pub const LONGEST_DELAY_SECONDS: i64 = 365 * 86_400;
 
-/// What is said about one that cannot be given. Goes on after the name of an argument.
+/// The error message for a timestamp out of range. It follows the name of an argument.
 pub const OUT_OF_RANGE: &str = "must be from 1970-01-01T00:00:00Z to before 3000-01-01T00:00:00Z";
 
-/// Whether a point in time, in seconds since 1970, can be given.
+/// Whether a timestamp, in seconds since 1970, is in range.
 pub fn is_sensible(unix_seconds: i64) -> bool {
     (FIRST_SECONDS..END_SECONDS).contains(&unix_seconds)
 }
 
-/// The same, in microseconds since 2000, as Postgres counts. Its infinities are none.
+/// Whether a Postgres timestamp, in microseconds since 2000, is in range. Infinities are not.
 pub fn is_sensible_in_postgres(microseconds: i64) -> bool {
     is_sensible(
         microseconds

@@ -1,10 +1,10 @@
-//! What moves a task on by itself: the lease under which somebody works on it, the time that it waits
-//! for, or what its agent left it for. Without it a task would stay as it is for ever.
+//! Checks that a task can make progress: it needs a lease, a scheduled time or a registered wait,
+//! depending on its status. Otherwise it would be stuck forever.
 
 use crate::status::TaskStatus;
 
-/// What a task with this status lacks of that, as an error message.
-/// Only what matters is asked.
+/// Returns an error message if a task lacks the field that its status requires. Only the closure
+/// for that status is called.
 pub fn missing(
     status: TaskStatus,
     has_lease: impl FnOnce() -> bool,

@@ -1,15 +1,15 @@
-//! Which costs stand out among those of their kind.
+//! Detects outliers among comparable costs.
 
-/// Fewer say nothing about what is usual.
+/// The minimum sample size.
 pub const LEAST_COSTS: usize = 20;
 
-/// What makes the median absolute deviation comparable with a standard deviation: both are the same
-/// of what is normally distributed.
+/// Scales the median absolute deviation so that it equals the standard deviation for a normal
+/// distribution.
 const MEDIAN_TO_STANDARD: f64 = 1.482_602_218_505_602;
-/// The same for the mean absolute deviation.
+/// The corresponding factor for the mean absolute deviation.
 const MEAN_TO_STANDARD: f64 = 1.253_314_137_315_5;
 
-/// How it is told what is usual.
+/// How the baseline is computed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Method {
     /// By mean and standard deviation.
@@ -18,19 +18,19 @@ pub enum Method {
     Median,
 }
 
-/// What is usual, and from where on a cost stands out.
+/// The baseline of a sample, and the threshold for outliers.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Usual {
     /// The mean or the median.
     pub center: f64,
-    /// The standard deviation, or what stands for it.
+    /// The standard deviation, or a robust estimate of it.
     pub spread: f64,
-    /// What is more than this stands out.
+    /// A cost above this is an outlier.
     pub most: f64,
 }
 
 impl Method {
-    /// The method of this name, as settings have it.
+    /// Parses the name that the settings use for a method.
     pub fn named(name: &str) -> Option<Self> {
         match name {
             "mean" => Some(Self::Mean),
@@ -39,8 +39,8 @@ impl Method {
         }
     }
 
-    /// What is usual among these costs when so many deviations above the centre still are; none
-    /// when there are fewer than [`LEAST_COSTS`].
+    /// Computes the baseline, with the threshold at `deviations` spreads above the center. Returns
+    /// `None` for fewer than [`LEAST_COSTS`] costs.
     pub fn usual(self, costs: &[f64], deviations: f64) -> Option<Usual> {
         if costs.len() < LEAST_COSTS {
             return None;
@@ -65,14 +65,15 @@ fn by_mean(costs: &[f64]) -> (f64, f64) {
     (center, variance.sqrt())
 }
 
-/// The sum is one of differences to the first, so that the mean of equal costs is that cost.
+/// Sums the differences from the first cost, so that the mean of equal costs is exact.
 fn mean(costs: &[f64]) -> f64 {
     let first = costs[0];
     first + costs.iter().map(|cost| cost - first).sum::<f64>() / costs.len() as f64
 }
 
-/// Median and median absolute deviation. That is 0 when more than half of the costs are equal: then
-/// the mean one says how far the others are off, lest a cent more than usual stands out.
+/// Returns the median and the scaled median absolute deviation. That deviation is 0 when more than
+/// half of the costs are equal. The mean absolute deviation is then used instead, so that one extra
+/// cent is not an outlier.
 fn by_median(costs: &[f64]) -> (f64, f64) {
     let center = median(costs.to_vec());
     let distances: Vec<f64> = costs.iter().map(|cost| (cost - center).abs()).collect();

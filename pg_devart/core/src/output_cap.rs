@@ -1,5 +1,5 @@
-//! The output cap of a model call: what to hold money for, and how far the cap may be lowered to fit
-//! a budget.
+//! The output cap of a model call. It determines the size of the hold, and may be lowered to fit a
+//! budget.
 
 use rust_decimal::Decimal;
 
@@ -11,7 +11,7 @@ const DEFAULT_CAP: u32 = 8192;
 /// Approvers are asked for a reply of this length, so that the approved call is not cut short.
 const APPROVED_CAP: u32 = 4096;
 
-/// What a call may use.
+/// The token limits of a call.
 #[derive(Debug, Clone)]
 pub struct Demand<'a> {
     /// The unit that the input is expected to be billed in.
@@ -26,7 +26,7 @@ pub struct Demand<'a> {
 }
 
 impl Demand<'_> {
-    /// The cap when money is no constraint. `None`: output is free and needs none.
+    /// Returns the cap when money is no constraint, or `None` if output is free and has no cap.
     pub fn wanted(&self, prices: &Prices) -> Option<u32> {
         let is_free = prices.make_free(&Usage::of([(OUTPUT, 1)]));
         self.most

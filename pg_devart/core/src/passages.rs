@@ -1,29 +1,29 @@
-//! Cutting documents into passages: each says one thing, is small enough to be embedded as a whole,
-//! and carries the titles above it.
+//! Splits documents into passages. Each passage covers one topic, is small enough to embed whole,
+//! and carries the headings above it.
 
-/// The longest passage without its titles, in bytes as [`size`] counts them. No two tokens have
-/// fewer than three of these, so it is at most 800 tokens.
+/// The maximum size of a passage without its headings, as measured by [`size`]. Any two tokens
+/// measure at least three, so a passage has at most 800 tokens.
 const MOST_BYTES: usize = 1200;
 
-/// From this length on an ASCII word is none, but a key, say, with nearly as many tokens as bytes.
+/// An ASCII word this long is probably a key or hash, with nearly one token per byte.
 const LONG_WORD: usize = 40;
 
-/// The longest titles, in bytes.
+/// The maximum length of a passage's headings, in bytes.
 const MOST_BYTES_OF_HEADINGS: usize = 300;
 
-/// From this length on a passage ends at the next title; shorter ones go on behind it.
+/// A passage at least this long ends at the next heading. A shorter one continues past it.
 const ENOUGH_BYTES: usize = 400;
 
 /// A part of a document.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Passage {
-    /// The titles above its beginning, the highest first, as in `Money > Rules`.
+    /// The headings above the start of the passage, outermost first, as in `Money > Rules`.
     pub headings: String,
     pub content: String,
 }
 
-/// Cuts a text or Markdown at titles and paragraphs; a paragraph that is too long also at its lines,
-/// sentences or words.
+/// Splits plain text or Markdown at headings and paragraphs. A paragraph that is too long is also
+/// split at lines, sentences or words.
 pub fn split(text: &str) -> Vec<Passage> {
     let mut cutter = Cutter::default();
     for block in blocks(text) {
@@ -35,7 +35,7 @@ pub fn split(text: &str) -> Vec<Passage> {
     cutter.finish()
 }
 
-/// The paragraphs, titles and fenced parts of a text.
+/// Splits a text into paragraphs, headings and fenced code blocks.
 fn blocks(text: &str) -> Vec<String> {
     let mut blocks = vec![String::new()];
     let mut fence: Option<&str> = None;
@@ -65,7 +65,7 @@ fn blocks(text: &str) -> Vec<String> {
     blocks
 }
 
-/// The level and text of a title, which is a line by itself.
+/// Returns the level and text of a heading, which must be a single line.
 fn heading(block: &str) -> Option<(usize, &str)> {
     let title = block.trim_start_matches('#');
     let level = block.len() - title.len();
@@ -76,12 +76,12 @@ fn heading(block: &str) -> Option<(usize, &str)> {
 
 #[derive(Default)]
 struct Cutter {
-    /// The titles above this place, by level.
+    /// The enclosing headings, with their levels.
     path: Vec<(usize, String)>,
-    /// Titles under which there was no text yet, as they were written.
+    /// The source lines of headings that have no text under them yet.
     waiting: Vec<String>,
     open: Passage,
-    /// Of its content.
+    /// The size of the content of `open`.
     open_size: usize,
     done: Vec<Passage>,
 }
@@ -89,14 +89,15 @@ struct Cutter {
 impl Cutter {
     fn heading(&mut self, level: usize, title: &str, line: &str) {
         if self.path.last().is_some_and(|(above, _)| *above >= level) {
-            // What has a title and no text is found by its title.
+            // A heading without text becomes content, so that a search can still find it.
             self.write_waiting();
         }
         if self.open.content.len() >= ENOUGH_BYTES {
             self.close();
         }
         self.path.retain(|(above, _)| *above < level);
-        // Each passage below gets it. Cut so that it is still seen to be too long.
+        // Every passage below copies the title, so truncate it. Keep enough that it still exceeds
+        // the limit.
         let title = &title[..title.floor_char_boundary(MOST_BYTES_OF_HEADINGS + 4)];
         self.path.push((level, title.to_owned()));
         self.waiting.push(line.to_owned());
@@ -108,7 +109,7 @@ impl Cutter {
             self.close();
         }
         if self.open.content.is_empty() && self.titles().len() <= MOST_BYTES_OF_HEADINGS {
-            // They are above the passage.
+            // The passage's headings already contain these.
             self.waiting.clear();
         }
         self.write_waiting();
@@ -166,7 +167,7 @@ impl Cutter {
     }
 }
 
-/// The bytes of a text; those count twice that may be a token each.
+/// Returns the size of a text in bytes. Bytes that may each be a token count twice.
 fn size(text: &str) -> usize {
     let words = text.split_whitespace();
     let heavy = words.map(|word| match word.is_ascii() {
@@ -180,8 +181,8 @@ fn size(text: &str) -> usize {
     text.len() + heavy.sum::<usize>()
 }
 
-/// Whether it is of a script that models have seen enough of to have tokens for its syllables or
-/// words: Latin, Greek, Cyrillic, Hebrew, Arabic, most of India's, Thai, Chinese, Japanese, Korean.
+/// Whether the letter belongs to a script for which tokenizers have syllable or word tokens: Latin,
+/// Greek, Cyrillic, Hebrew, Arabic, most Indian scripts, Thai, Chinese, Japanese and Korean.
 fn is_common(letter: char) -> bool {
     matches!(
         letter,
@@ -196,7 +197,7 @@ fn is_common(letter: char) -> bool {
     )
 }
 
-/// The beginning of a text that fits into a passage.
+/// Returns a prefix of the text that fits in a passage.
 fn fitting(text: &str) -> &str {
     let most = &text[..text.floor_char_boundary(MOST_BYTES)];
     match size(most) <= MOST_BYTES {
@@ -205,7 +206,7 @@ fn fitting(text: &str) -> &str {
     }
 }
 
-/// A block in pieces that are short enough.
+/// Splits a block into pieces that each fit in a passage.
 fn pieces(block: &str) -> Vec<&str> {
     let mut pieces = Vec::new();
     let mut rest = block;

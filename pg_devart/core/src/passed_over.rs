@@ -1,22 +1,22 @@
-//! Heads of queues where nothing may begin, as a paused run or a deferred service with 100,000 tasks
-//! leaves them: a session does not walk over them at each look.
+//! Remembers runs of unclaimable tasks at the head of a queue, so that a session does not scan them
+//! on every claim. A paused run or a deferred service can leave 100,000 such tasks.
 //!
-//! What stops those tasks still does. Only a task that comes to stand among them (a transaction
-//! that committed late, an edit) is found later, and that no later than the next walk.
+//! This is only an optimization, and stops are enforced regardless. A claimable task that appears
+//! in the skipped range, through a late commit or an edit, is found by the next scan from the head.
 
 use std::collections::HashMap;
 
 use crate::cursor::{Position, Queue, RESCAN_TIME_SHARE, START};
 
-/// Walking costs a session this share of its time, while that makes nobody wait for long.
+/// Rescanning takes 1/N of a session's time, unless that would delay tasks for too long.
 const WALK_TIME_SHARE: i64 = 200;
-/// How long what was passed over is left alone at most, in microseconds: somebody may have edited a
-/// task out of what is stopped, and looks on.
+/// The normal upper bound on the time between rescans, in microseconds. A user may have edited a
+/// task out of the stopped scope and be waiting for it to start.
 const LONGEST_REST_US: i64 = 2_000_000;
-/// Nor does a walk over millions of tasks cost more than this share.
+/// Even over millions of tasks, rescanning takes at most 1/N of the time.
 const MOST_WALK_TIME_SHARE: i64 = 10;
 
-/// How far a session has walked, and until when that counts, in microseconds.
+/// For each queue, the position to skip to and when that entry expires, in microseconds.
 #[derive(Debug, Default)]
 pub struct PassedOver(HashMap<Queue, (Position, i64)>);
 
@@ -26,13 +26,13 @@ impl PassedOver {
         self.live(queue, now_us).unwrap_or(START)
     }
 
-    /// Remembers that all before `position` was passed over, which took from `began_us` until now.
+    /// Records that a scan from `began_us` to `now_us` skipped every task before `position`.
     pub fn walked(&mut self, queue: Queue, position: Position, began_us: i64, now_us: i64) {
         self.rest(queue, position, now_us, rest_after(now_us - began_us));
     }
 
-    /// The same where services are deferred. Their tasks leave the queue by and by, and what was
-    /// edited out of them comes with a full look, as it does everywhere.
+    /// Like `walked`, for tasks of deferred services. Those tasks gradually leave the queue, and
+    /// edited ones are found at the usual rescan rate.
     pub fn walked_over_deferred(
         &mut self,
         queue: Queue,
@@ -56,7 +56,7 @@ impl PassedOver {
     }
 }
 
-/// How long there is no other walk after one that took so long.
+/// Returns how long to wait before repeating a scan that took `walk_us`.
 fn rest_after(walk_us: i64) -> i64 {
     let longest = LONGEST_REST_US.max(MOST_WALK_TIME_SHARE * walk_us);
     longest.min(WALK_TIME_SHARE * walk_us)

@@ -1,5 +1,5 @@
-//! What usage costs, and how much usage an amount of money buys. Exact: decimal arithmetic, never
-//! floating point. An unknown price is refused.
+//! Converts usage to dollars, and dollars to affordable usage. All arithmetic is decimal, never
+//! floating point. A unit without a price is an error.
 
 use std::collections::BTreeMap;
 use std::str::FromStr;
@@ -13,19 +13,19 @@ use crate::usd::{LEAST, TOO_MUCH, USD_SCALE, unless_vanished};
 /// Why usage has no price.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PriceError {
-    /// Nothing says what this unit costs. Never taken as free.
+    /// The unit has no price. It is never assumed to be free.
     UnknownUnit(String),
     /// Not an object of units and quantities, or an empty one.
     NotUsage,
-    /// A unit without a name, or with a long one.
+    /// A unit's name is empty or too long.
     UnitName,
     /// The quantity of this unit is not a number of 0 or more.
     NotAQuantity(String),
-    /// More than an amount of money can be.
+    /// The cost exceeds the largest amount of money.
     TooMuch,
 }
 
-/// What callers are told about their argument `usage`.
+/// Converts to an error about the argument `usage`.
 impl From<PriceError> for ArgumentError {
     fn from(error: PriceError) -> Self {
         match error {
@@ -50,7 +50,7 @@ impl From<PriceError> for ArgumentError {
     }
 }
 
-/// The longest name of a unit, as the table of prices has it.
+/// The maximum length of a unit's name. It matches the table of prices.
 const MAX_UNIT_CHARS: usize = 64;
 
 /// Input tokens that were neither read from a cache nor written to one.
@@ -71,14 +71,14 @@ pub struct Usage(BTreeMap<String, Decimal>);
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Prices(BTreeMap<String, Price>);
 
-/// What one of a unit costs.
+/// The price of one unit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Price {
     usd: Decimal,
     above: Option<Threshold>,
 }
 
-/// A call that uses more than so many pays another price, for each of them: a long context.
+/// Long-context pricing: a call that uses more than `units` pays `usd` for every unit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Threshold {
     units: Decimal,
@@ -88,7 +88,8 @@ struct Threshold {
 }
 
 impl Price {
-    /// A number; or an object of `usd`, `above_units`, `usd_above` and perhaps `total_input`.
+    /// Parses a number, or an object with `usd`, `above_units`, `usd_above` and optionally
+    /// `total_input`.
     fn from_json(json: &Value) -> Option<Self> {
         if let Some(usd) = decimal(json) {
             return Some(Price { usd, above: None });
@@ -120,7 +121,8 @@ impl Price {
         json
     }
 
-    /// Of one, in a call that uses so many, and so much input in all.
+    /// Returns the unit price in a call that uses `quantity` of this unit and `total_input` input
+    /// tokens.
     fn in_call_of(self, quantity: Decimal, total_input: Decimal) -> Decimal {
         match self.above {
             Some(above) if above.of_total_input && total_input > above.units => above.usd,
@@ -137,7 +139,8 @@ impl Price {
         self.above.map_or(self.usd, |above| above.usd.max(self.usd))
     }
 
-    /// How many one call can use for so much, in whole units; `None` for any number.
+    /// Returns how many whole units one call can buy with `remaining_usd`, or `None` if there is no
+    /// limit.
     fn affordable(self, remaining_usd: Decimal) -> Option<Decimal> {
         let at = |usd| Some(remaining_usd.checked_div(usd)?.floor());
         let cheap = at(self.usd);
@@ -168,8 +171,8 @@ impl Usage {
     /// Reads usage from JSON.
     ///
     /// # Errors
-    /// [`PriceError::NotUsage`] unless it is an object with members, [`PriceError::UnitName`] for a
-    /// member whose name is none, [`PriceError::NotAQuantity`] for one that is no quantity.
+    /// [`PriceError::NotUsage`] unless it is a non-empty object, [`PriceError::UnitName`] for an
+    /// invalid unit name, [`PriceError::NotAQuantity`] for an invalid quantity.
     pub fn from_json(json: &Value) -> Result<Self, PriceError> {
         let mut names = json.as_object().into_iter().flat_map(Map::keys);
         if !names.all(|name| is_unit_name(name)) {
@@ -187,7 +190,7 @@ impl Usage {
         to_json(&self.0)
     }
 
-    /// Both together.
+    /// Returns the sum of both usages.
     ///
     /// # Errors
     /// [`PriceError::TooMuch`].
@@ -200,7 +203,7 @@ impl Usage {
         Ok(Usage(units))
     }
 
-    /// As much of it as is of units that the other has, too.
+    /// Keeps only the units that `other` also has.
     fn shared_with(&self, other: &Usage) -> Usage {
         let units = self
             .0
@@ -213,7 +216,7 @@ impl Usage {
         )
     }
 
-    /// What so much buys of a mix that costs `cost`, in whole units.
+    /// Scales this usage, which costs `cost`, to fit `remaining_usd`. Rounds down to whole units.
     fn share(&self, remaining_usd: Decimal, cost: Decimal) -> Option<Usage> {
         let units = self.0.iter().map(|(unit, quantity)| {
             let share = remaining_usd.checked_mul(*quantity)?.checked_div(cost)?;
@@ -224,7 +227,8 @@ impl Usage {
 }
 
 impl Prices {
-    /// Reads prices from JSON: unit to US dollars. `None` when they make no sense.
+    /// Parses a JSON object that maps units to prices in US dollars. Returns `None` if it is
+    /// invalid.
     pub fn from_json(json: &Value) -> Option<Self> {
         let members = json.as_object()?.iter();
         let prices = members.map(|(unit, price)| Some((unit.clone(), Price::from_json(price)?)));
@@ -238,11 +242,11 @@ impl Prices {
         Value::Object(members.collect())
     }
 
-    /// What the usage costs in US dollars, rounded up to [`USD_SCALE`] decimals: rounding never
-    /// makes usage free.
+    /// Returns the cost of the usage in US dollars. Rounds up to [`USD_SCALE`] decimals, so that
+    /// rounding never makes usage free.
     ///
     /// # Errors
-    /// [`PriceError::UnknownUnit`] for a unit without a price, even if none of it was used;
+    /// [`PriceError::UnknownUnit`] for a unit without a price, even if its quantity is zero;
     /// [`PriceError::TooMuch`].
     pub fn cost(&self, usage: &Usage) -> Result<Decimal, PriceError> {
         let cost = self.exact_cost(usage)?;
@@ -252,8 +256,8 @@ impl Prices {
             .ok_or(PriceError::TooMuch)
     }
 
-    /// What `more` costs in a call that is to use `before` already: what lies beyond a threshold
-    /// makes all of it dearer.
+    /// Returns the cost of adding `more` to a call that already uses `before`. Crossing a threshold
+    /// also raises the price of the earlier usage.
     ///
     /// # Errors
     /// As [`Prices::cost`].
@@ -270,8 +274,8 @@ impl Prices {
         self.0.contains_key(unit)
     }
 
-    /// What can be billed of a provider's usage, and the units that may cost more than that. Input
-    /// without a price of its own is billed as the nearest kind that has one.
+    /// Returns the billable part of a provider's usage, and the unpriced units that may make the
+    /// real cost higher. Input without its own price is billed as the nearest kind that has one.
     pub fn billable(&self, usage: &Usage) -> (Usage, Vec<String>) {
         let (mut billable, mut unpriced) = (Usage::default(), Vec::new());
         for (unit, quantity) in &usage.0 {
@@ -328,8 +332,8 @@ impl Prices {
             .all(|unit| price_of(unit).is_some_and(is_free))
     }
 
-    /// How much `remaining_usd` buys: with `usage`, that mix made smaller or larger, in whole
-    /// units; without, each unit alone. `None` where nothing has a price above zero.
+    /// Returns the usage that `remaining_usd` buys. With `usage`, scales that mix to whole units.
+    /// Without it, reports each unit separately. Returns `None` if nothing has a price above zero.
     pub fn affordable(&self, usage: Option<&Usage>, remaining_usd: Decimal) -> Option<Usage> {
         let remaining_usd = remaining_usd.max(Decimal::ZERO);
         match usage {
@@ -338,7 +342,7 @@ impl Prices {
         }
     }
 
-    /// The same for a call that is to use `before` already.
+    /// Like `affordable`, for a call that already uses `before`.
     pub fn affordable_more(
         &self,
         before: &Usage,
@@ -353,7 +357,7 @@ impl Prices {
         if cost.is_ok_and(|cost| cost <= remaining_usd.max(Decimal::ZERO)) {
             return Some(affordable);
         }
-        // All that is used already becomes dearer first.
+        // The call crosses a threshold, so first deduct the price increase on the earlier usage.
         let before = before.shared_with(usage);
         let dearest = |usage: &Usage| self.cost_by(usage, |price, _| price.dearest()).ok();
         let dearer = dearest(&before)? - self.exact_cost(&before).ok()?;
@@ -370,7 +374,7 @@ impl Prices {
         {
             return Some(mix);
         }
-        // Larger, it goes beyond a threshold.
+        // The scaled mix crosses a threshold, so use the highest prices.
         let dearest = self.cost_by(usage, |price, _| price.dearest()).ok()?;
         usage.share(remaining_usd, dearest)
     }
@@ -384,8 +388,8 @@ impl Prices {
     }
 }
 
-/// Rounds what is below all digits up: a product of two numbers above 0 is above 0. `None`: too
-/// large.
+/// Multiplies, rounding an underflow up so that two positive factors have a positive product.
+/// Returns `None` on overflow.
 fn product(price: Decimal, quantity: Decimal) -> Option<Decimal> {
     let product = price.checked_mul(quantity)?;
     let vanished = product.is_zero() && !price.is_zero() && !quantity.is_zero();

@@ -5,20 +5,21 @@ use crate::backoff::Backoff;
 /// A task that failed.
 #[derive(Debug, Clone, Copy)]
 pub struct Failure {
-    /// How often it was tried again already.
+    /// The number of retries so far.
     pub retry_count: u32,
     pub max_retries: u32,
-    /// Whether its worker thinks that another try may go better.
+    /// Whether the worker reported that a retry may succeed.
     pub retryable: bool,
-    /// Not before this many seconds, as its worker asks.
+    /// The minimum delay that the worker requested, in seconds.
     pub retry_after: f64,
 }
 
 impl Failure {
-    /// After how many seconds it is tried again: the backoff, or what its worker asks if that is
-    /// longer. `None` when it has failed for good. `jitter`: 0 to 1. `may_be_late`: whether its
-    /// worker may put it off for so long, asked only if no backoff takes that long; else it is the
-    /// longest backoff.
+    /// Returns the seconds until the retry, or `None` if the task has failed permanently.
+    ///
+    /// The delay is the backoff or the requested delay, whichever is longer. `jitter` is 0 to 1. A
+    /// request above the maximum backoff is passed to `may_be_late`, and is capped at that maximum
+    /// if it returns false.
     pub fn retry_delay(
         &self,
         backoff: Backoff,

@@ -1,18 +1,18 @@
-//! When a task may run: the state in which it waits until then.
+//! Decides the status in which a task waits until it can run.
 
 use crate::status::TaskStatus;
 
-/// What holds a task up.
+/// The conditions that keep a task from running.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Waits {
-    /// It needs votes that it does not have.
+    /// The task needs an approval that it does not have.
     pub for_people: bool,
-    /// Something that it depends on is not done.
+    /// A dependency is not done.
     pub for_tasks: bool,
     pub for_time: bool,
 }
 
-/// The state of a task that nobody works on and that has not ended.
+/// Returns the status of a task that is neither running nor finished.
 pub fn status(waits: Waits) -> TaskStatus {
     if waits.for_people {
         TaskStatus::AwaitingApproval
@@ -25,26 +25,26 @@ pub fn status(waits: Waits) -> TaskStatus {
     }
 }
 
-/// What a change of status asks of the gate.
+/// The check that a status change requires.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Check {
-    /// Nothing: it leads to no worker, or follows from a state that was checked.
+    /// No check: the change cannot start the task, or the old status was already checked.
     Nothing,
-    /// Where does it wait, with the votes that it has?
+    /// Recompute the waiting status, using the task's existing votes.
     Place,
-    /// Where does it wait? It had ended: earlier votes do not count.
+    /// Recompute the waiting status of a finished task. Earlier votes do not count.
     PlaceAgain,
-    /// A worker has it at once: does it have the votes?
+    /// The task starts immediately, so it must have its approval.
     Votes,
-    /// The same for one that had ended: earlier votes do not count.
+    /// Like `Votes`, for a finished task. Earlier votes do not count.
     VotesAgain,
-    /// It waits for people: is there anything that they are asked?
+    /// The task will await approval, so there must be something to approve.
     Question,
-    /// It waits for something else: is there anything?
+    /// The task will be WAITING, so it must have something to wait for.
     Wait,
 }
 
-/// What to check when a task goes `from` one status `to` another. Claims need nothing.
+/// Returns the check for a change between two statuses. Claims need none.
 pub fn check(from: TaskStatus, to: TaskStatus) -> Check {
     use TaskStatus::*;
 

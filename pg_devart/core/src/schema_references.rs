@@ -1,6 +1,7 @@
-//! References within a JSON Schema. Two to the same part make a validator look at it twice, and
-//! twenty levels of that take a process for a minute, with gigabytes, and no timeout ends it. So a
-//! schema is as large as it would be with all of them written out.
+//! Limits the size of a JSON Schema with its references expanded.
+//!
+//! Two references to one subschema make a validator evaluate it twice. Twenty levels of that take a
+//! minute and gigabytes of memory, and no timeout can interrupt it.
 
 use std::ptr;
 
@@ -9,8 +10,8 @@ use serde_json::Value;
 /// About as many parts as a schema of 32 KiB can have without references.
 const MOST_PARTS: usize = 5000;
 
-/// A validator goes down so far on its stack, and where a reference leads back, as far again for
-/// each level of a value.
+/// The maximum depth. A validator recurses this deep, and a recursive reference repeats that for
+/// each level of the value.
 const DEEPEST: usize = 128;
 
 const TOO_DEEP: &str = "is too deep when its references are expanded";
@@ -18,10 +19,10 @@ const TOO_LARGE: &str = "is too large when its references are expanded";
 const LOOPS: &str = "may have only one recursive reference";
 const STRANGE: &str = "must use only local references, such as #/$defs/name";
 
-/// Refuses a schema that takes too long to check values by.
+/// Rejects a schema that would make validation too slow.
 ///
 /// # Errors
-/// Why, to be put behind the schema's name.
+/// The reason, worded to follow the schema's name.
 pub fn check(schema: &Value) -> Result<(), &'static str> {
     let mut walk = Walk {
         schema,
@@ -32,7 +33,7 @@ pub fn check(schema: &Value) -> Result<(), &'static str> {
         has_references: false,
     };
     walk.follow(schema)?;
-    // Below a name of its own a reference means something else.
+    // A nested `$id` changes how the references below it resolve.
     match walk.has_references && has_named_parts(schema) {
         true => Err(STRANGE),
         false => Ok(()),
@@ -40,7 +41,7 @@ pub fn check(schema: &Value) -> Result<(), &'static str> {
 }
 
 fn has_named_parts(schema: &Value) -> bool {
-    // What `$id` was called in that version.
+    // Draft 4 spells `$id` as `id`.
     let may_be_id = schema.to_string().contains("draft-04");
     children(schema).any(|it| is_named(it, may_be_id))
 }
@@ -58,13 +59,13 @@ fn children(part: &Value) -> impl Iterator<Item = &Value> {
 
 struct Walk<'a> {
     schema: &'a Value,
-    /// How many were met, each as often as it is looked at.
+    /// The number of subschemas visited, including repeat visits.
     parts: usize,
-    /// How many levels are above what is looked at.
+    /// The depth of the current subschema.
     depth: usize,
-    /// What is followed at this moment, the schema itself first.
+    /// The reference targets being expanded, starting with the root schema.
     open: Vec<&'a Value>,
-    /// References to what is open.
+    /// The targets of recursive references, which point into `open`.
     loops: Vec<&'a Value>,
     has_references: bool,
 }
@@ -79,7 +80,8 @@ impl<'a> Walk<'a> {
         self.open.push(target);
         self.visit(target)?;
         self.open.pop();
-        // One leads to each level of a value once; two double with each level.
+        // One recursive reference visits each level of a value once. Two double the work at each
+        // level.
         match self.loops.len() - before {
             0 => {}
             1 => self.loops.retain(|it| !ptr::eq(*it, target)),
@@ -108,7 +110,7 @@ impl<'a> Walk<'a> {
         let is_whole = ptr::eq(part, self.schema);
         if let Some(members) = part.as_object() {
             for (name, member) in members {
-                // These count where something refers to them.
+                // Top-level definitions count only where they are referenced.
                 if !(is_whole && matches!(name.as_str(), "$defs" | "definitions")) {
                     self.visit(member)?;
                 }
@@ -127,7 +129,7 @@ impl<'a> Walk<'a> {
         };
         self.has_references = true;
         let schema = self.schema;
-        // What is written with a percent sign, validators read as something else.
+        // Validators percent-decode references, so such a reference could resolve differently here.
         let place = reference.strip_prefix('#').filter(|it| !it.contains('%'));
         let target = place.and_then(|it| schema.pointer(it));
         self.follow(target.ok_or(STRANGE)?)

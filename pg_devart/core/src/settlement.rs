@@ -1,43 +1,42 @@
-//! How a real cost settles a hold: what is spent out of it, beyond it, and given back.
+//! Splits the real cost of a hold into the settled amount, the overage and the released amount.
 
 use rust_decimal::Decimal;
 
 use crate::status::ChargeKind;
 
-/// How money stands that was set aside, when its real cost is told.
+/// The state of a hold when its real cost is reported.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Held {
-    /// It is set aside.
+    /// The money is still reserved.
     Open(Decimal),
-    /// It was given back.
+    /// The hold was released.
     GivenBack,
-    /// Nobody had told the cost in time, so all of it was presumed to be spent.
+    /// No cost was reported in time, so the full hold was charged as the presumed cost.
     Presumed(Decimal),
 }
 
-/// What a settlement does to the windows, and what it is in the ledger.
+/// The effect of a settlement on budget windows and on the ledger.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Settlement {
-    /// Spent, all in all.
+    /// The total cost.
     pub cost: Decimal,
-    /// What is added to what the windows have spent: the cost, or what it differs by from what was
-    /// presumed.
+    /// The change to each window's spend: the cost, minus any presumed cost.
     pub spent: Decimal,
-    /// Not set aside any more: the whole hold, or nothing when that was closed before.
+    /// The decrease in held money: the whole hold, or zero if it was already closed.
     pub held: Decimal,
     /// Spent out of the hold.
     pub settled: Decimal,
-    /// Spent beyond it. A late cost, whose hold was given back before, is all of this.
+    /// Spent beyond the hold. If the hold was already released, this is the whole cost.
     pub overage: Decimal,
-    /// Given back.
+    /// The unused part of the hold.
     pub released: Decimal,
     before: Held,
 }
 
 impl Settlement {
-    /// Splits `cost` over what was set aside for it.
+    /// Splits `cost` against the hold.
     ///
-    /// What closes an open hold adds up to it: `settled + released == held`.
+    /// For an open hold, `settled + released == held`.
     pub fn of(cost: Decimal, before: Held) -> Self {
         let (held, presumed) = match before {
             Held::Open(held) => (held, Decimal::ZERO),
@@ -57,18 +56,18 @@ impl Settlement {
         }
     }
 
-    /// Whether it comes after the hold had ended.
+    /// Whether the hold was already closed.
     pub fn is_late(&self) -> bool {
         !matches!(self.before, Held::Open(_))
     }
 
-    /// Whether it replaces what was presumed.
+    /// Whether this replaces a presumed cost.
     pub fn replaces_presumed(&self) -> bool {
         matches!(self.before, Held::Presumed(_))
     }
 
-    /// The rows of the ledger. An open hold is closed by a row `settle`, even by one of zero; what
-    /// was presumed is adjusted, up or down.
+    /// Returns the ledger rows. An open hold always gets a `settle` row, even for zero. A presumed
+    /// cost is adjusted up or down.
     pub fn entries(&self) -> impl Iterator<Item = (ChargeKind, Decimal)> {
         let adjusts = self.replaces_presumed();
         let entries = [

@@ -8,8 +8,8 @@ const SCHEME: &str = "sha256=";
 
 /// Whether `header` (`sha256=<64 hex digits>`) signs `body` under `secret`.
 ///
-/// The comparison takes constant time. An empty secret verifies nothing: a deployment that forgot
-/// to configure one must not accept everybody's deliveries.
+/// The comparison takes constant time. An empty secret always fails, so that an installation
+/// without a configured secret does not accept forged deliveries.
 pub fn verify(secret: &str, body: &[u8], header: &str) -> bool {
     let Some(signature) = header
         .strip_prefix(SCHEME)
@@ -20,7 +20,7 @@ pub fn verify(secret: &str, body: &[u8], header: &str) -> bool {
     !secret.is_empty() && mac(secret, body).verify_slice(&signature).is_ok()
 }
 
-/// The header value that signs `body` under `secret`: what a sender puts on a delivery.
+/// Returns the header value that signs `body` under `secret`.
 pub fn sign(secret: &str, body: &[u8]) -> String {
     let digest = mac(secret, body).finalize().into_bytes();
     format!("{SCHEME}{}", hex::encode(digest))
@@ -33,7 +33,7 @@ fn mac(secret: &str, body: &[u8]) -> Hmac<Sha256> {
     mac
 }
 
-/// Verifies a body as it comes in, so that nobody has to keep it for that.
+/// Verifies a body as it streams in, without buffering it.
 pub struct Verifier {
     /// One for each secret.
     macs: Vec<Hmac<Sha256>>,
@@ -41,8 +41,8 @@ pub struct Verifier {
 }
 
 impl Verifier {
-    /// For `header` and the secrets that a body may be signed with. None when there is nothing to
-    /// verify by: as [`verify`] would refuse every body.
+    /// Creates a verifier that accepts any of `secrets`. Returns `None` if the header is malformed
+    /// or there is no non-empty secret, in which case [`verify`] would reject every body.
     pub fn new<'a>(secrets: impl IntoIterator<Item = &'a str>, header: &str) -> Option<Self> {
         let signature = hex::decode(header.strip_prefix(SCHEME)?).ok()?;
         let secrets = secrets.into_iter().filter(|secret| !secret.is_empty());
@@ -57,7 +57,7 @@ impl Verifier {
         }
     }
 
-    /// Whether any of the secrets signs what was taken.
+    /// Whether the signature matches the body under any of the secrets.
     pub fn verifies(self) -> bool {
         let signature = self.signature;
         self.macs

@@ -10,7 +10,7 @@ use std::str::FromStr;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// A text that is no label of the type.
+/// A string that is not a label of the type.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{label:?} is not a valid value of devart.{sql_type}")]
 pub struct UnknownLabel {
@@ -18,13 +18,13 @@ pub struct UnknownLabel {
     pub sql_type: &'static str,
 }
 
-/// One of these types, for who treats all of them alike.
+/// The common interface of these enums, for generic code.
 pub trait SqlEnum: Copy + FromStr<Err = UnknownLabel> + 'static {
     /// Its name in Rust.
     const NAME: &'static str;
-    /// What its values say.
+    /// The enum's doc comment.
     const ABOUT: &'static str;
-    /// In the order in which they compare.
+    /// The labels in sort order.
     const LABELS: &'static [&'static str];
 
     /// The value's label in the database.
@@ -50,7 +50,7 @@ macro_rules! sql_enums {
             }
 
             impl $name {
-                /// In the order in which they compare.
+                /// All values in sort order.
                 pub const ALL: &[Self] = &[$(Self::$variant),+];
 
                 /// The label in the database.
@@ -60,7 +60,7 @@ macro_rules! sql_enums {
                     }
                 }
 
-                /// The label for Postgres' own look-ups.
+                /// The label as a C string, for Postgres catalog lookups.
                 pub const fn as_c_str(self) -> &'static CStr {
                     let bytes = match self {
                         $(Self::$variant => concat!($label, "\0").as_bytes()),+
@@ -133,7 +133,7 @@ sql_enums! {
         Settings = "settings",
         /// Stop and pause.
         Stops = "stops",
-        /// What only people decide: votes, trust, roles and accounts.
+        /// Decisions reserved for users: votes, trust, roles and accounts.
         People = "people",
         /// Documents.
         Knowledge = "knowledge",
@@ -143,13 +143,13 @@ sql_enums! {
     /// Whether what a task says was written by people and agents of one's own.
     TaskTrust of "task_trust" {
         Internal = "internal",
-        /// It came from outside, or descends from what did.
+        /// The task contains untrusted input, or descends from a task that does.
         External = "external",
     }
 
     /// What an agent does outside for good.
     OutsideAct of "outside_act" {
-        /// A step that cannot be taken back, and is made at most once.
+        /// An irreversible step, which runs at most once.
         Once = "once",
         Publish = "publish",
         /// A sandbox that reaches the network.
@@ -171,10 +171,10 @@ sql_enums! {
         Scheduled = "SCHEDULED",
         Todo = "TODO",
         InProgress = "IN_PROGRESS",
-        /// Its agent left it until something happens.
+        /// The agent suspended the task until its wait ends.
         Waiting = "WAITING",
         Done = "DONE",
-        /// It ended without being worked on, and nothing waits for it.
+        /// The task finished without running, and does not block its dependents.
         Skipped = "SKIPPED",
         Failed = "FAILED",
         Cancelled = "CANCELLED",
@@ -182,13 +182,13 @@ sql_enums! {
 
     /// What happens when a step of a task runs twice.
     StepEffect of "step_effect" {
-        /// Nothing but that it costs again.
+        /// Repeating the step has no effect except its cost.
         Pure = "pure",
-        /// The same as once.
+        /// Repeating the step has the same effect as running it once.
         Idempotent = "idempotent",
-        /// What nobody can take back.
+        /// The step is irreversible and must not be repeated.
         Once = "once",
-        /// It is no work, but what became of a wait.
+        /// The step records the outcome of a wait, and does no work.
         Wait = "wait",
     }
 
@@ -197,9 +197,9 @@ sql_enums! {
         Running = "RUNNING",
         Done = "DONE",
         Failed = "FAILED",
-        /// People are asked whether it may run.
+        /// The step awaits approval to run.
         Asked = "ASKED",
-        /// They said that it may.
+        /// The step was approved.
         Allowed = "ALLOWED",
     }
 
@@ -223,9 +223,9 @@ sql_enums! {
     /// Whether a service can be billed.
     ServiceState of "service_state" {
         Active = "ACTIVE",
-        /// Its limit is reached in the window of this moment.
+        /// The limit is reached in the current window.
         Suspended = "SUSPENDED",
-        /// People have taken it out of service.
+        /// A user disabled the service.
         Disabled = "DISABLED",
     }
 
@@ -239,15 +239,15 @@ sql_enums! {
 
     /// What a row of the ledger is.
     ChargeKind of "charge_kind" {
-        /// Money set aside.
+        /// Money reserved.
         Hold = "hold",
         /// Spent; out of the hold, when there is one.
         Settle = "settle",
-        /// Of a hold, given back.
+        /// The unused part of a hold.
         Release = "release",
-        /// Spent beyond what was held.
+        /// Spent beyond the hold.
         Overage = "overage",
-        /// Corrects what people found wrong.
+        /// A correction of an earlier charge.
         Adjustment = "adjustment",
     }
 
@@ -264,7 +264,7 @@ sql_enums! {
         Requested = "REQUESTED",
         Provisioning = "PROVISIONING",
         Running = "RUNNING",
-        /// Its money is spent, or people paused it: nothing runs, and its files stay.
+        /// Out of budget or paused by a user. Nothing runs, but its files are kept.
         Suspended = "SUSPENDED",
         Terminating = "TERMINATING",
         Terminated = "TERMINATED",
@@ -275,7 +275,7 @@ sql_enums! {
     /// How a run stands.
     RunStatus of "run_status" {
         Running = "RUNNING",
-        /// Nothing of it begins.
+        /// No task of the run starts.
         Paused = "PAUSED",
         Completed = "COMPLETED",
         Failed = "FAILED",
@@ -296,12 +296,12 @@ sql_enums! {
         Budget = "budget",
         Sandbox = "sandbox",
         Publish = "publish",
-        /// One that must not happen twice.
+        /// A step that must not run twice.
         Step = "step",
         Command = "command",
-        /// Kinds of these, many times.
+        /// A standing grant that covers many actions of certain kinds.
         Grant = "grant",
-        /// What is to be published in the marketplace.
+        /// An item to publish in the marketplace.
         Item = "item",
         /// More money for the personal gateway keys of a member.
         Allowance = "allowance",
@@ -322,10 +322,10 @@ sql_enums! {
 
     /// Whether a version can be installed.
     ItemStatus of "item_status" {
-        /// Not before people have approved it.
+        /// Not installable until it is approved.
         Proposed = "proposed",
         Active = "active",
-        /// It can be, and something else is better.
+        /// Installable, but not recommended.
         Deprecated = "deprecated",
         Yanked = "yanked",
     }
@@ -364,7 +364,7 @@ sql_enums! {
 }
 
 impl TaskStatus {
-    /// Whether nothing follows by itself: people may retry what failed.
+    /// Whether the task has finished. It changes again only on request, such as a manual retry.
     pub fn is_final(self) -> bool {
         matches!(
             self,

@@ -1,58 +1,59 @@
-//! What follows from a change of a task's status.
+//! The side effects of a change to a task's status.
 //!
-//! Claims need nothing, and completions only a look for dependents and, of children, for a parent that
-//! waits: nothing may be added to them.
+//! A claim has none. A completion only checks for dependents and, for a child task, for a waiting
+//! parent. Both are hot paths, so do not add work to them.
 
 use crate::status::TaskStatus;
 
-/// What is to be done in the transaction that changes the status.
+/// The actions to take in the transaction that changes the status.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Consequences {
     /// Workers that wait for tasks are woken.
     pub wakes_workers: bool,
-    /// A message is written for agents that are pushed to.
+    /// The message to write for agents that receive tasks by push.
     pub message: Option<Message>,
     pub dependents: Option<Dependents>,
     /// Tasks that depend on this one wait for it again.
     pub blocks_dependents: bool,
-    /// Money that was set aside for the task is free for others.
+    /// The task's unused holds are released.
     pub ends_holds: bool,
-    /// Who waited for money, or for people, waits no more.
+    /// The task stops waiting for budget or approval.
     pub ends_budget_wait: bool,
-    /// What its agent left it for is waited for no more.
+    /// The wait that the task's agent registered ends.
     pub ends_agents_wait: bool,
-    /// Its parent may have waited for its end.
+    /// The task finishes, which may end its parent's wait.
     pub ends: bool,
-    /// What it has cost and wasted may be counted as it had ended, and is counted again.
+    /// The task's cost and waste may already be in the totals of finished tasks, and must be
+    /// recounted.
     pub reopens_total: bool,
-    /// People are asked about a task that needs them.
+    /// Approval is requested, if the task needs it.
     pub asks: Option<Asking>,
-    /// It may wait for something that can never be done.
+    /// The task may depend on a task that can never complete.
     pub may_be_hopeless: bool,
 }
 
-/// Whether what people granted a task still counts.
+/// Whether a task's earlier approval still counts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Asking {
-    /// It does, if it was granted for the task as it is.
+    /// It counts if the task has not changed since it was approved.
     IfNeedBe,
     /// The task had ended, and runs again only with new votes.
     Again,
 }
 
-/// What a message tells of a task.
+/// The kind of message sent about a task.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Message {
-    /// It is to be had.
+    /// The task can be claimed.
     Invite,
-    /// It will be, later.
+    /// The task can be claimed after a delay.
     Delay,
-    /// It has failed for good.
+    /// The task failed permanently.
     Dead,
 }
 
 impl Message {
-    /// How devart_private.send_task_messages names it.
+    /// The name that devart_private.send_task_messages uses.
     pub fn as_str(self) -> &'static str {
         match self {
             Message::Invite => "invite",
@@ -62,17 +63,17 @@ impl Message {
     }
 }
 
-/// What becomes of the tasks that depend on this one.
+/// The action to apply to the task's dependents.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Dependents {
     Unblock,
     Cancel,
 }
 
-/// What follows when a task goes `from` one status `to` another.
+/// Returns the side effects of a change between two statuses.
 ///
-/// `has_service`: whether the task names a service. One that names none may hold money, too: that
-/// expires, since looking for it would cost each completion.
+/// `has_service` is whether the task names a service. A task without one may also have holds. Those
+/// are left to expire, because searching for them would slow down every completion.
 pub fn consequences(from: TaskStatus, to: TaskStatus, has_service: bool) -> Consequences {
     use TaskStatus::{
         AwaitingApproval, Blocked, Cancelled, Done, Failed, InProgress, Scheduled, Skipped, Todo,
@@ -119,14 +120,14 @@ pub fn consequences(from: TaskStatus, to: TaskStatus, has_service: bool) -> Cons
     }
 }
 
-/// What a change of status is to the run of a workflow that the task belongs to.
+/// The effect of a task's status change on its workflow run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum InRun {
     Ends { well: bool },
     RunsAgain { went_well: bool },
 }
 
-/// What follows for the task's run; nothing while it is open, or has ended in another way.
+/// Returns the effect on the task's run, or `None` unless the task finishes or reopens.
 pub fn in_run(from: TaskStatus, to: TaskStatus) -> Option<InRun> {
     match (ended_well(from), ended_well(to)) {
         (None, Some(well)) => Some(InRun::Ends { well }),
@@ -135,7 +136,7 @@ pub fn in_run(from: TaskStatus, to: TaskStatus) -> Option<InRun> {
     }
 }
 
-/// Whether an end is a good one; `None` for what is open.
+/// Whether a final status is a success. `None` for an unfinished task.
 fn ended_well(status: TaskStatus) -> Option<bool> {
     match status {
         TaskStatus::Done | TaskStatus::Skipped => Some(true),

@@ -2,7 +2,7 @@
 
 use crate::status::{StepEffect, StepStatus};
 
-/// A step that somebody began before.
+/// A step that was begun before.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Known {
     pub effect: StepEffect,
@@ -11,24 +11,24 @@ pub struct Known {
     pub attempt: i32,
 }
 
-/// What an agent is told that wants to begin a step.
+/// The response to an agent that wants to begin a step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
     /// It may run.
     Run,
-    /// People allowed it: it may run as long as that counts.
+    /// The step was approved, and may run if the approval is still valid.
     RunIfAllowed,
-    /// It may run, as it was told already: the answer was lost.
+    /// The step may run. This attempt already began it, and the response was probably lost.
     Rerun,
-    /// It is done: its result stands.
+    /// The step is done, and its saved result is reused.
     Done,
-    /// It may have happened, and must not twice: people decide.
+    /// The step may have run and must not run twice, so an approver decides.
     Ask,
     /// The key belongs to a wait.
     Refuse,
 }
 
-/// What to do when a step with this effect is to begin in this attempt at its task.
+/// Decides whether a step with this effect may begin in this attempt of its task.
 pub fn verdict(known: Option<Known>, effect: StepEffect, attempt: i32) -> Verdict {
     let Some(known) = known else {
         return Verdict::Run;
@@ -37,7 +37,7 @@ pub fn verdict(known: Option<Known>, effect: StepEffect, attempt: i32) -> Verdic
     match known.status {
         _ if known.effect == StepEffect::Wait => Verdict::Refuse,
         StepStatus::Done => Verdict::Done,
-        // Two processes can have the same task in hand: what is for once does not happen in both.
+        // Two processes can share one lease, so an at-most-once step is never rerun.
         StepStatus::Running if known.attempt == attempt && !is_for_once => Verdict::Rerun,
         StepStatus::Allowed => Verdict::RunIfAllowed,
         StepStatus::Running | StepStatus::Failed | StepStatus::Asked if is_for_once => Verdict::Ask,

@@ -9,12 +9,12 @@ use serde_json::Value;
 
 use crate::argument_error::ArgumentError;
 
-/// Bytes of a template, and of what is rendered from it: no more than a payload.
+/// The maximum size in bytes of a template and of its output. It equals the payload limit.
 const MAX_BYTES: usize = crate::json::MAX_TASK_BYTES;
-/// Of a path in a message.
+/// The maximum length of a path in an error message.
 const MAX_TOLD_CHARS: usize = 100;
 
-/// How far the end of a placeholder with quotes or braces in it is looked for.
+/// How far to scan for the end of a placeholder that contains quotes or braces.
 const MAX_SCANNED_BYTES: usize = 2_048;
 
 /// Why a template could not be rendered.
@@ -22,17 +22,17 @@ const MAX_SCANNED_BYTES: usize = 2_048;
 pub enum TemplateError {
     /// The path of the placeholder.
     UnknownVariable(String),
-    /// An expression, and the rest of a sentence that says why it has no value.
+    /// An expression and the reason why it failed.
     Expression(String, String),
-    /// The character, from 1 on, at which a placeholder begins that does not end.
+    /// The 1-based character position of an unclosed placeholder.
     Unclosed(usize),
-    /// The character, from 1 on, at which a placeholder without a path begins.
+    /// The 1-based character position of an empty placeholder.
     Empty(usize),
-    /// The template is too long, or what it would give.
+    /// The template or its output is too long.
     TooLong,
 }
 
-/// What callers are told about their argument `template`.
+/// Converts to an error about the argument `template`.
 impl From<TemplateError> for ArgumentError {
     fn from(error: TemplateError) -> Self {
         let problem = match error {
@@ -75,7 +75,7 @@ fn variable<'v>(path: &str, variables: &'v Value) -> Result<Cow<'v, Value>, Temp
 /// The value of a placeholder, given the text between its braces.
 pub type LookUp<'l, 'v> = &'l dyn Fn(&str) -> Result<Cow<'v, Value>, TemplateError>;
 
-/// As [`render`], with values from elsewhere.
+/// Like [`render`], with values from `look_up`.
 ///
 /// # Errors
 /// As [`render`].
@@ -96,11 +96,11 @@ pub fn render_with(template: &str, look_up: LookUp) -> Result<String, TemplateEr
     Ok(rendered)
 }
 
-/// Renders each string in a JSON document. One that is a placeholder and nothing else becomes the
-/// value itself, so that numbers stay numbers and lists stay lists. Names of members stay.
+/// Renders each string in a JSON document. A string that is exactly one placeholder becomes the
+/// value itself, so numbers and lists keep their types. Object keys are not rendered.
 ///
 /// # Errors
-/// As [`render`], for all strings together.
+/// As [`render`]. The size limit applies to all strings together.
 pub fn render_json(template: &Value, look_up: LookUp) -> Result<Value, TemplateError> {
     let mut left = MAX_BYTES;
     render_member(template, look_up, &mut left)
@@ -177,7 +177,7 @@ pub fn statement(template: &str) -> Option<&str> {
     })
 }
 
-/// Where the `}}` is that ends a placeholder: the first one outside of strings and objects.
+/// Finds the `}}` that ends a placeholder: the first one outside strings and objects.
 fn closing_braces(inside: &str) -> Option<usize> {
     let bytes = inside.as_bytes();
     let (mut quote, mut depth, mut at) = (None, 0_usize, 0);
@@ -205,7 +205,7 @@ pub fn walk<'v>(path: &str, variables: &'v Value) -> Option<&'v Value> {
     path.split('.').try_fold(variables, step)
 }
 
-/// What a value has under a name, or at an index.
+/// Returns an object's member by key, or an array's element by index.
 pub fn step<'v>(value: &'v Value, name: &str) -> Option<&'v Value> {
     match value {
         Value::Object(fields) => fields.get(name),
@@ -216,14 +216,14 @@ pub fn step<'v>(value: &'v Value, name: &str) -> Option<&'v Value> {
 
 enum Piece<'t> {
     Text(&'t str),
-    /// The path, without the blanks around it.
+    /// The path, without surrounding whitespace.
     Placeholder(&'t str),
 }
 
-/// A template, cut at its placeholders.
+/// An iterator over the literal text and the placeholders of a template.
 struct Pieces<'t> {
     template: &'t str,
-    /// Byte from which on it is not read yet.
+    /// The offset of the first unread byte.
     at: usize,
 }
 
@@ -232,7 +232,7 @@ impl<'t> Pieces<'t> {
         Pieces { template, at: 0 }
     }
 
-    /// What follows behind the opening braces at the place.
+    /// Reads the placeholder that starts at the current offset.
     fn placeholder(&mut self) -> Result<Piece<'t>, TemplateError> {
         let position = || self.template[..self.at].chars().count() + 1;
         let inside = &self.template[self.at + 2..];

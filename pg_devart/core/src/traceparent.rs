@@ -1,7 +1,7 @@
-//! The `traceparent` of W3C Trace Context, by which traces go on from one process to the next.
+//! The W3C Trace Context `traceparent` header, which propagates a trace between processes.
 
-/// Whether `text` has the form `version-trace_id-parent_id-flags` in lower-case hexadecimal digits, with
-/// a version other than ff and ids that are not zeros only. The database checks the same in a domain.
+/// Whether `text` has the form `version-trace_id-parent_id-flags` in lowercase hexadecimal, with a
+/// version other than ff and nonzero ids. A domain in the database has the same check.
 pub fn is_valid(text: &str) -> bool {
     let parts: Vec<&str> = text.split('-').collect();
     let [version, trace_id, parent_id, flags] = parts[..] else {

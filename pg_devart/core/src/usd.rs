@@ -1,4 +1,4 @@
-//! US dollars: what `numeric(18,6)` can hold, digit for digit.
+//! Amounts in US dollars, with exactly the range and precision of `numeric(18,6)`.
 
 use std::str::FromStr;
 
@@ -6,20 +6,20 @@ use rust_decimal::{Decimal, RoundingStrategy};
 
 use crate::argument_error::ArgumentError;
 
-/// Decimals of an amount of money.
+/// The number of decimal places in an amount.
 pub const USD_SCALE: u32 = 6;
 
-/// A millionth of a dollar: the least that is more than nothing.
+/// The smallest positive amount: a millionth of a dollar.
 pub const LEAST_USD: Decimal = Decimal::from_parts(1, 0, 0, false, USD_SCALE);
 
-/// A trillion: the least that is too much.
+/// The exclusive upper bound of an amount: a trillion dollars.
 pub const TOO_MUCH: Decimal = Decimal::from_parts(0xD4A5_1000, 0xE8, 0, false, 0);
 
-/// An amount that a caller gave as the argument `name`, rounded up to [`USD_SCALE`] decimals: what
-/// costs something is never free, and the ledger never below the cost.
+/// Parses the amount in the argument `name`. Rounds up to [`USD_SCALE`] decimals, so that a nonzero
+/// cost never becomes free and the ledger never understates a cost.
 ///
 /// # Errors
-/// When it is negative, no number (NaN and infinity are none), or [`TOO_MUCH`].
+/// When it is negative, not a finite number, or at least [`TOO_MUCH`].
 pub fn argument(name: &'static str, text: &str) -> Result<Decimal, ArgumentError> {
     let refuse = |problem: &'static str| ArgumentError::new(name, problem);
     let amount =
@@ -37,11 +37,12 @@ pub fn argument(name: &'static str, text: &str) -> Result<Decimal, ArgumentError
     Ok(rounded)
 }
 
-/// The least number above 0.
+/// The smallest positive `Decimal`.
 pub(crate) const LEAST: Decimal = Decimal::from_parts(1, 0, 0, false, 28);
 
-/// What was read from `text`, which may have an exponent; and where it is 0 only because it was
-/// read, having more decimals than a [`Decimal`] can have, the least number that is not.
+/// Returns `number`, which was parsed from `text`. If a nonzero value underflowed to 0 because it
+/// has more decimals than a [`Decimal`] holds, returns the smallest nonzero value of that sign.
+/// `text` may have an exponent.
 pub fn unless_vanished(number: Decimal, text: &str) -> Decimal {
     let mantissa = text.split(['e', 'E']).next().unwrap_or_default();
     match (
@@ -54,8 +55,8 @@ pub fn unless_vanished(number: Decimal, text: &str) -> Decimal {
     }
 }
 
-/// Whether a number, written without an exponent, is 0: a [`Decimal`] of more than 28 decimals also
-/// is when the number is not.
+/// Whether a number written without an exponent is 0. Checks the text, because a [`Decimal`] rounds
+/// values below 28 decimals to 0.
 fn is_zero(text: &str) -> bool {
     !text.bytes().any(|byte| matches!(byte, b'1'..=b'9'))
 }

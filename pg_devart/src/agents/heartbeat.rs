@@ -1,4 +1,4 @@
-//! Heartbeats: an agent lives, and keeps its tasks.
+//! Heartbeats, which show that an agent is alive and extend its leases.
 
 use devart_core::json::MAX_TASK_BYTES;
 use pgrx::datum::Uuid;
@@ -31,15 +31,20 @@ statement!(
     [UUIDOID, JSONBOID, FLOAT8OID]
 );
 
-/// Notes that the agent lives and extends its leases by `lease_seconds`.
+/// Records a heartbeat and extends the agent's leases to `lease_seconds` from now.
 ///
-/// `detail`: what the agent says of itself; `lease_tokens` in it lists the leases to extend
-/// (without it, all). Answers `status`, `leases_extended`, `active_task_count`, `stop`: whether to
-/// stop for good, `stops`: what is stopped or paused meanwhile (scope, reason, task_id; task_id
-/// null: everything), and `queues`: those in which messages about tasks arrive that this agent can
-/// do.
-/// `detail` is an object of at most 256 KiB; without its `lease_tokens`, which are not kept, 16 KiB.
-/// Errors: P0002 no such agent, 42501 not the caller's own, 22023 operator named none, or `detail`.
+/// `detail` is the agent's own status report. It must be an object of at most 256 KiB, or 16 KiB
+/// without `lease_tokens`. That member lists the leases to extend (default: all) and is not stored.
+///
+/// Returns:
+/// - `status`, `leases_extended` and `active_task_count`
+/// - `stop`: whether the agent is deactivated and must exit
+/// - `stops`: the stops and pauses in force (scope, reason, task_id; a null task_id means all
+///   tasks)
+/// - `queues`: the queues that receive messages about tasks that this agent can serve
+///
+/// Errors: P0002 no such agent, 42501 another agent's id, 22023 invalid `detail`, or an operator
+/// omitted `agent_id`.
 #[pg_extern(volatile, parallel_unsafe, security_definer)]
 #[search_path(pg_catalog, pg_temp)]
 fn agent_heartbeat(

@@ -1,12 +1,11 @@
--- Notes that agent $1 lives, keeps what it says of itself ($2), and extends its leases to $3
--- seconds from now: those whose tokens are in $2's lease_tokens, or all when it lists none. An
--- agent that lists them lets the tasks of its crashed predecessor expire instead of keeping them
--- alive for ever.
+-- Records a heartbeat of agent $1, stores its detail $2, and extends its leases to $3 seconds from
+-- now. If $2 has lease_tokens, only those leases are extended. A restarted agent thereby lets the
+-- leases of its crashed process expire, instead of renewing them forever.
 with listed as (
     select devart_private.seal_lease_token(token::uuid) as token
     from jsonb_array_elements_text($2 -> 'lease_tokens') token
 ),
--- By id, as a batch that the agent completes meanwhile locks them.
+-- Lock in id order, as a concurrent batch completion does.
 held as (
     select t.id
     from devart.tasks t

@@ -1,10 +1,9 @@
-//! Whether an agent may act at this moment: it is in service, and the key that its token was made
-//! from still counts. The one check behind every function of agents. And whether the key of a
-//! service account counts.
+//! Checks that an agent is not deactivated and that the key behind its token is still valid. Every
+//! function for agents relies on this check. Also checks the keys of service accounts.
 //!
-//! Sessions keep the agents and keys that they met until a row changes in what decides this
-//! (sql/idempotent/agents/agents_may_act.sql and access/service_accounts.sql), so that it costs a call a
-//! look into memory. A transaction that otherwise sees the past is told what is so by now.
+//! Each session caches the results until a relevant row changes
+//! (sql/idempotent/agents/agents_may_act.sql and access/service_accounts.sql), so a check is
+//! usually a memory lookup. The checks see the latest committed state, even under REPEATABLE READ.
 
 use std::cell::RefCell;
 use std::collections::HashMap;
@@ -30,7 +29,7 @@ const AGENTS: Index = Index {
 /// A table of keys.
 struct Keys {
     index: Index,
-    /// The column that says whose a key is.
+    /// The column that references the key's owner.
     holder: &'static CStr,
 }
 
@@ -61,11 +60,11 @@ enum Standing {
 #[derive(Clone, Copy)]
 struct LiveKey {
     holder: Uuid,
-    /// In microseconds, as timestamps have it.
+    /// In microseconds since 2000.
     expires_at: Option<i64>,
 }
 
-/// Refuses an agent that may not act, or whose key does not count any more.
+/// Rejects an agent that is deactivated, or whose key is revoked or expired.
 ///
 /// # Errors
 /// [`Error::NotFound`] for no such agent, [`Error::Forbidden`].
@@ -83,8 +82,8 @@ pub fn check(agent_id: Uuid, key_id: Option<&str>) -> Result<(), Error> {
 
 pub const DEACTIVATED: Error = Error::Forbidden("the agent is deactivated");
 
-/// Refuses a key that is revoked, expired, or another agent's. No key: the token was not made from
-/// one.
+/// Rejects a key that is revoked, expired, or another agent's. `key_id` is `None` for a token that
+/// was not issued from a key.
 ///
 /// # Errors
 /// [`Error::Forbidden`].
@@ -97,7 +96,7 @@ pub fn check_key(agent_id: Uuid, key_id: Option<&str>) -> Result<(), Error> {
     }
 }
 
-/// Whether this is a key of the service account's, neither revoked nor expired.
+/// Whether the key belongs to the service account and is neither revoked nor expired.
 pub fn is_live_service_key(account_id: Uuid, key_id: &str) -> bool {
     SERVICE_KEYS.has_live(account_id, key_id)
 }
@@ -143,14 +142,14 @@ fn standing(agent_id: Uuid) -> Standing {
     })
 }
 
-/// Whether this row of devart.agents is out of service.
+/// Whether this row of devart.agents is deactivated.
 pub fn is_deactivated(agent: &Found) -> bool {
     let status: pg_sys::Oid = agent.required(c"status");
     let deactivated = AgentStatus::Deactivated.as_c_str();
     status == labels::oid(agent.enumeration_of(c"status"), deactivated)
 }
 
-/// What `look` finds about `key`, or found when the session met it first.
+/// Returns the session's cached value for `key`, calling `look` on a miss.
 pub(super) fn met<K: Eq + Hash + 'static, V: Copy + 'static>(
     index: &Index,
     name: &'static str,
@@ -163,7 +162,8 @@ pub(super) fn met<K: Eq + Hash + 'static, V: Copy + 'static>(
         return *value;
     }
     let value = spi::connect(|session| look(session, &key));
-    // Only if nothing changed meanwhile: else it is forgotten, and what was found is too old.
+    // Cache the value only if the table was not invalidated during the lookup. Otherwise it may be
+    // stale.
     if Rc::ptr_eq(&known, &kept()) {
         known.borrow_mut().insert(key, value);
     }

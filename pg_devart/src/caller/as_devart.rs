@@ -1,5 +1,5 @@
-//! Acting as devart itself: for bridges that pay for what they do, and may do nothing else with
-//! money.
+//! Runs a statement as devart's owner. Bridges need this to pay for their own work, because they
+//! have no other access to money.
 
 use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
@@ -13,10 +13,11 @@ use crate::pg::spi;
 mod devart_private {
     use super::*;
 
-    /// Runs a statement as an operator would, whoever called the function that this is called by.
-    /// `arguments` is its `$1`, a jsonb; its first row's only column, a jsonb too, is the answer.
+    /// Runs a statement as an operator, regardless of the original caller. `arguments` is the jsonb
+    /// parameter `$1`. Returns the only column of the first row, also a jsonb.
     ///
-    /// For functions with the rights of devart's owner that have found out who asks.
+    /// Only for functions that run as devart's owner and have already authorized their caller.
+    ///
     /// Errors: 42501 for every other caller, and those of the statement.
     #[pg_extern(volatile, parallel_unsafe)]
     fn as_devart(statement: &str, arguments: RawJsonb) -> Result<Option<RawJsonb>, ErrorReport> {

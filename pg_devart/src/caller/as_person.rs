@@ -1,4 +1,4 @@
-//! Acting for a person who is known otherwise than by a token: by a bridge that they are linked to.
+//! Runs a statement as a user who was identified by a linked bridge account instead of a token.
 
 use pgrx::datum::Uuid;
 use pgrx::pg_sys::panic::ErrorReport;
@@ -10,7 +10,7 @@ use crate::pg::raw_json::RawJsonb;
 use crate::pg::session_user;
 use crate::pg::spi::{self, statement};
 
-/// The role of people.
+/// The database role of users.
 const PEOPLE: &std::ffi::CStr = c"authenticated";
 
 statement!(
@@ -19,20 +19,21 @@ statement!(
     [TEXTOID]
 );
 
-// What waits for the commit happens now, so that history names the person there, too.
+// Fires deferred triggers immediately, so that their history rows also name the user.
 statement!(END_WAITING, "set constraints all immediate", []);
 
 #[pg_schema]
 mod devart_private {
     use super::*;
 
-    /// Runs a statement as this person would over the API: with the rights of the role
-    /// `authenticated`, under its policies, and with claims that name the person. `arguments` is its
-    /// `$1`, a jsonb; its first row's only column, a jsonb too, is the answer.
+    /// Runs a statement as this user would through the API: as the role `authenticated`, under its
+    /// policies, and with the user's claims. `arguments` is the jsonb parameter `$1`. Returns the
+    /// only column of the first row, also a jsonb.
     ///
-    /// For functions with the rights of devart's owner that have found out who asks. (SET ROLE is
-    /// refused there, and the login behind them may not take the role on.) The claims stay until the
-    /// transaction ends, and count for nobody but people.
+    /// Only for functions that run as devart's owner and have already authenticated the user. SET
+    /// ROLE is not allowed in those functions, and their login may not assume the role. The claims
+    /// remain set until the transaction ends, but do not apply to the bridge's own role.
+    ///
     /// Errors: 42501 for every other caller, and those of the statement.
     #[pg_extern(volatile, parallel_unsafe)]
     fn as_person(

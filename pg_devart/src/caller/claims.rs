@@ -1,4 +1,4 @@
-//! What the request's claims say of the caller.
+//! Parses the request's JWT claims.
 
 use pgrx::datum::Uuid;
 use serde_json::Value;
@@ -14,7 +14,7 @@ pub struct Claims {
     all: Value,
 }
 
-/// The lease that an agent's token was made for.
+/// The lease that a task token was issued for.
 pub struct TaskLease {
     pub task_id: Uuid,
     pub lease_token: Uuid,
@@ -31,27 +31,27 @@ impl Claims {
         })
     }
 
-    /// Of the agent's key that its token was made from.
+    /// Returns the id of the agent key that the token was issued from.
     pub fn key_id(&self) -> Option<&str> {
         self.all.get("key_id")?.as_str()
     }
 
-    /// Of the service account's key; only people have none.
+    /// Returns the id of the service account's key. A user's token has none.
     pub fn service_key_id(&self) -> Option<&str> {
-        // Of another type it names no key that there is.
+        // A non-string value becomes an empty id, which matches no key.
         let key_id = self.all.get("service_key_id")?;
         Some(key_id.as_str().unwrap_or_default())
     }
 
-    /// Of a person's token.
+    /// Returns the session of a user's token.
     pub fn session_id(&self) -> Option<Uuid> {
         ids::in_json(&self.all, "session_id")
     }
 
-    /// Of an agent's token for one task.
+    /// Returns the lease of a task token.
     ///
     /// # Errors
-    /// [`Error::Forbidden`] when the claims name a task or a lease, and not both.
+    /// [`Error::Forbidden`] when the claims name a task or a lease, but not both.
     pub fn task_lease(&self) -> Result<Option<TaskLease>, Error> {
         if self.all.get("task_id").is_none() && self.all.get("lease_token").is_none() {
             return Ok(None);
@@ -66,10 +66,10 @@ impl Claims {
         }))
     }
 
-    /// Of the token of the program in a sandbox.
+    /// Returns the sandbox of a token that was issued to a sandboxed program.
     ///
     /// # Errors
-    /// [`Error::Forbidden`] when the claim is no id.
+    /// [`Error::Forbidden`] when the claim is not a UUID.
     pub fn sandbox_id(&self) -> Result<Option<Uuid>, Error> {
         if self.all.get("sandbox_id").is_none() {
             return Ok(None);

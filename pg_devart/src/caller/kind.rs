@@ -1,4 +1,4 @@
-//! What a role may be taken for.
+//! Classifies the caller by its database role.
 
 use std::cell::OnceCell;
 use std::ffi::CStr;
@@ -7,23 +7,23 @@ use pgrx::prelude::*;
 
 use crate::pg::session_user;
 
-/// What kind of caller a role is.
+/// The kind of caller that a role represents.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     Anonymous,
     Person,
     Agent,
-    /// The owner, service_role, devart_operator, who has the rights of one of them without
-    /// SET ROLE, and superusers: trusted, and named by their role.
+    /// A trusted caller, identified by its role: the owner, service_role, devart_operator, any role
+    /// that inherits from one of them, or a superuser.
     Operator,
-    /// Any other role. What it was granted it may do, and nothing for which somebody must be named.
+    /// Any other role. It can use its own grants, but nothing that requires an identity.
     Stranger,
 }
 
-/// Whose rights make an operator.
+/// A role with the privileges of any of these is an operator.
 const OPERATORS: [&CStr; 3] = [c"devart_owner", c"service_role", c"devart_operator"];
 
-/// What the caller is.
+/// Returns the kind of the current caller.
 pub fn kind() -> Kind {
     thread_local! {
         static ROLES: OnceCell<[(pg_sys::Oid, Kind); 3]> = const { OnceCell::new() };

@@ -1,4 +1,4 @@
-//! The token of the program in a sandbox: one for a task that counts no longer than the sandbox.
+//! Sandbox tokens: task tokens that are valid only while their sandbox is active.
 
 use devart_core::status::SandboxStatus;
 use pgrx::datum::Uuid;
@@ -14,10 +14,10 @@ const SANDBOXES: Index = Index {
     name: c"agent_sandboxes_pkey",
 };
 
-/// In which it may act.
+/// The sandbox statuses in which the token is valid.
 const ALIVE: [SandboxStatus; 2] = [SandboxStatus::Provisioning, SandboxStatus::Running];
 
-/// Refuses a token whose sandbox is over, or suspended.
+/// Rejects a token whose sandbox has ended or is suspended.
 ///
 /// # Errors
 /// [`Error::Forbidden`].

@@ -1,8 +1,8 @@
-//! Whether the session that a person's token belongs to still goes on.
+//! Checks that the session of a user's token has not ended.
 //!
-//! Sessions that the embedded issuer began are rows, which stay for a while after their end
-//! (sql/idempotent/access/sessions.sql). Of those of another issuer, Supabase Auth say, nothing is
-//! known here: they pass.
+//! The embedded issuer stores its sessions as rows, and keeps them for a while after they end
+//! (sql/idempotent/access/sessions.sql). Sessions of other issuers, such as Supabase Auth, are
+//! unknown here and always pass.
 
 use pgrx::datum::{TimestampWithTimeZone, Uuid};
 
@@ -16,7 +16,7 @@ const SESSIONS: Index = Index {
     name: c"sessions_pkey",
 };
 
-/// Refuses a token whose session has ended. None: it was made without one.
+/// Rejects a token whose session has ended. A token without a session passes.
 ///
 /// # Errors
 /// [`Error::SessionEnded`].

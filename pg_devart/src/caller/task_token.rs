@@ -1,6 +1,5 @@
-//! An agent's token for one task: it counts as long as the lease that it was made for, and only for
-//! what is done for this task. Programs that are trusted less than the agent get it, as the code in
-//! a sandbox.
+//! Task tokens, which are valid only for one task and only during its lease. They are issued to
+//! programs that are less trusted than the agent, such as sandboxed code.
 
 use devart_core::status::TaskStatus;
 use pgrx::datum::{TimestampWithTimeZone, Uuid};
@@ -18,7 +17,8 @@ const TASKS: Index = Index {
     name: c"tasks_pkey",
 };
 
-/// Refuses a token whose lease is over: given back, expired, finished, cancelled or somebody else's.
+/// Rejects a token whose lease has expired or was replaced, or whose task was released, finished or
+/// cancelled.
 ///
 /// # Errors
 /// [`Error::Forbidden`].

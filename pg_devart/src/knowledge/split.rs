@@ -7,7 +7,7 @@ use pgrx::prelude::*;
 mod devart_private {
     use super::*;
 
-    /// The passages of a document in text or Markdown, in order, each with the titles above it.
+    /// Splits plain text or Markdown into passages, in order, each with the headings above it.
     #[pg_extern(immutable, parallel_safe)]
     fn split_document(
         content: &str,

@@ -1,4 +1,4 @@
-//! What of knowledge a caller may see, for searches that look with the rights of its owner.
+//! Applies the caller's row-level security to searches that run with the owner's privileges.
 
 use pgrx::datum::Uuid;
 use pgrx::prelude::*;
@@ -17,8 +17,8 @@ statement!(
 mod devart_private {
     use super::*;
 
-    /// Those of these passages that the caller may see: by the policies that hold for whoever calls
-    /// the function with its owner's rights that this is called by, people's own policies included.
+    /// Returns those of `ids` that the original caller of the security definer function may see.
+    /// All of that caller's policies apply, including user-defined ones.
     #[pg_extern(stable, parallel_unsafe)]
     fn visible_knowledge(ids: Vec<Uuid>) -> Vec<Uuid> {
         session_user::acting_as(session_user::outer(), || {

@@ -1,4 +1,4 @@
-//! What callers are told, as JSON. Money keeps all of its digits.
+//! The JSON results of the money functions. Amounts keep all of their digits.
 
 use devart_core::choice::Reason;
 use devart_core::cost::Cost;
@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::gate::{Admission, Refused};
 use crate::stops::Stop;
 
-/// Money, or null for none.
+/// Formats an amount with six decimals, or null.
 pub fn usd(amount: Option<Decimal>) -> Value {
     amount.map_or(Value::Null, |mut amount| {
         amount.rescale(devart_core::usd::USD_SCALE);
@@ -28,12 +28,12 @@ fn reason(reason: Option<&Reason>) -> Value {
     reason.map_or(Value::Null, |reason| Value::String(reason.text()))
 }
 
-/// A moment, as RFC 3339 has it.
+/// Formats a timestamp as RFC 3339.
 pub fn moment(at: TimestampWithTimeZone) -> Value {
     Value::String(at.to_iso_string())
 }
 
-/// A charge that was made.
+/// The result of a successful charge.
 pub fn charged(admission: &Admission) -> Value {
     json!({
         "success": true,
@@ -46,7 +46,7 @@ pub fn charged(admission: &Admission) -> Value {
     })
 }
 
-/// A charge that was refused.
+/// The result of a refused charge.
 pub fn not_charged(refused: &Refused) -> Value {
     json!({
         "success": false,
@@ -60,7 +60,7 @@ pub fn not_charged(refused: &Refused) -> Value {
     })
 }
 
-/// A charge that people stopped.
+/// The result of a charge refused by a stop or pause.
 pub fn charge_stopped(stop: &Stop) -> Value {
     json!({
         "success": false,
@@ -74,7 +74,7 @@ pub fn charge_stopped(stop: &Stop) -> Value {
     })
 }
 
-/// A hold that was made.
+/// The result of an admitted hold.
 pub fn admitted(
     admission: &Admission,
     cost: &Cost,
@@ -102,15 +102,15 @@ pub fn admitted(
     })
 }
 
-/// Until when the service that was asked for is deferred, when that is why.
+/// Returns the end of the requested service's deferral, if that caused the refusal.
 fn deferred_until(refused: &Refused) -> Option<TimestampWithTimeZone> {
     let until = refused.asked.deferred_until?;
     (refused.refusal.reason == Reason::Deferred)
         .then(|| until.try_into().expect("it was a timestamp"))
 }
 
-/// A hold that was refused since nobody knows what it would cost. `prices`: the service's, for what
-/// `remaining` buys.
+/// The result of a hold refused because its cost cannot be estimated. `prices` are used to compute
+/// the usage that `remaining` buys.
 pub fn no_estimate(service_id: Uuid, remaining: Option<Decimal>, prices: Option<&Prices>) -> Value {
     let affordable = remaining.and_then(|remaining| prices?.affordable(None, remaining));
     json!({
@@ -131,11 +131,11 @@ pub fn no_estimate(service_id: Uuid, remaining: Option<Decimal>, prices: Option<
     })
 }
 
-/// A hold that was refused. `scope_id`: what refused, a service or a budget.
+/// The result of a refused hold. `scope_id` identifies the service or budget that refused it.
 pub fn not_admitted(refused: &Refused) -> Value {
     let refusal = &refused.refusal;
     let is_priced = !matches!(refusal.reason, Reason::PriceUnknown(_));
-    // Without a limit whatever is named in dollars would be admitted.
+    // Without a limit, any dollar amount would be admitted, so remaining_usd is null.
     let is_limited = is_priced || refused.asked.limit.is_some() || !refusal.remaining.is_zero();
     json!({
         "admitted": false,
@@ -154,7 +154,7 @@ pub fn not_admitted(refused: &Refused) -> Value {
     })
 }
 
-/// A hold that people stopped.
+/// The result of a hold refused by a stop or pause.
 pub fn stopped(stop: &Stop) -> Value {
     json!({
         "admitted": false,

@@ -1,5 +1,5 @@
-//! Limits beside the service's own: of the agent, the task, the run, the user, the key and the
-//! project, and the total.
+//! Budgets other than the service's own: those of the agent, task, run, user, key, customer and
+//! project, and the total budget.
 
 use devart_core::candidate::Budget;
 use pgrx::datum::Uuid;
@@ -41,15 +41,15 @@ pub struct Budgets {
 }
 
 impl Budgets {
-    /// Locks the limits that apply. `None` when somebody else has locked one of them and `patient`
-    /// is false.
+    /// Locks the limits that apply. Returns `None` if `patient` is false and another transaction
+    /// has locked one of them.
     pub fn lock(session: &Session, payer: &Payer, patient: bool) -> Option<Self> {
         let ids = applicable(session, payer);
         let locked = Self::lock_these(session, &ids, patient);
         (locked.limits.len() == ids.len() || patient).then_some(locked)
     }
 
-    /// The same limits as they stand now; they are locked.
+    /// Rereads the limits, which are already locked.
     pub fn again(&self, session: &Session) -> Self {
         Self::lock_these(session, &self.ids(), true)
     }
@@ -69,7 +69,7 @@ impl Budgets {
         self.limits.iter().map(|budget| budget.id).collect()
     }
 
-    /// As they stand after this much was taken of each.
+    /// Adds `amount` to each limit's used total, in memory only.
     pub fn after(mut self, amount: Decimal) -> Self {
         for budget in &mut self.limits {
             budget.used += amount;
@@ -77,7 +77,7 @@ impl Budgets {
         self
     }
 
-    /// Adds to what is spent and held; tells people of thresholds that this crosses.
+    /// Adds to the spent and held amounts, and sends alerts for any thresholds crossed.
     pub fn take(&self, session: &Session, deltas: Deltas) {
         if self.limits.is_empty() {
             return;
@@ -100,12 +100,12 @@ impl Budgets {
     }
 }
 
-/// Tells people of the thresholds that the budget's spending has reached. It is locked.
+/// Sends alerts for the thresholds that the budget has reached. The budget must be locked.
 pub fn reached(session: &Session, budget_id: Uuid) {
     REACHED.with(|statement| statement.rows(session, &[budget_id.into()]));
 }
 
-/// A limit, and its open window. In the order of lock_budgets.sql.
+/// Reads a limit and its open window, in the column order of lock_budgets.sql.
 fn read(row: &Row) -> (Budget<Uuid>, Uuid) {
     let mut columns = RowReader::of(row);
     let limit = Budget {

@@ -1,4 +1,4 @@
-//! The services that could be billed, as they stand in the database.
+//! Reads the current state of the services that could be billed.
 
 use devart_core::candidate;
 use pgrx::datum::{TimestampWithTimeZone, Uuid};
@@ -15,11 +15,10 @@ statement!(
     [UUIDOID, UUIDOID, UUIDOID]
 );
 
-/// How a service stands.
+/// The current state of a service.
 pub type Candidate = candidate::Candidate<Uuid>;
 
-/// The service and its substitutes, in the order in which they are tried, as they stand now. Locks
-/// nothing.
+/// Returns the service and its fallbacks in the order in which they are tried. Takes no locks.
 ///
 /// # Errors
 /// [`Error::NotFound`] for no such service in the payer's project.
@@ -45,7 +44,7 @@ pub fn chain(session: &Session, service_id: Uuid, payer: &Payer) -> Result<Vec<C
     Ok(candidates)
 }
 
-/// In the order of candidates.sql.
+/// Reads the columns of candidates.sql.
 pub fn read(columns: &mut RowReader) -> Candidate {
     Candidate {
         id: columns.required(),

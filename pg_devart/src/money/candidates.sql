@@ -1,6 +1,6 @@
--- The service $1 and its substitutes, in the order in which they are tried, as they stand;
--- unlocked. Only those that the project $2 can use. If the task $3 names a service that is no
--- longer shared with its project, that one counts as disabled.
+-- The service $1 and its fallbacks, in the order in which they are tried. Takes no locks. Returns
+-- only services that project $2 can use, except that the service of task $3 is returned as disabled
+-- if it has been unshared from the project.
 select
     s.id, case when devart_private.serves(s, $2) then s.status::text else 'DISABLED' end,
     s.spent_usd, s.held_usd,

@@ -1,5 +1,5 @@
-//! Charging a cost that is known: what is spent already is written down, and what is not yet is
-//! held and settled in one step.
+//! Charges a known cost without a hold. Money already spent is always recorded. Money about to be
+//! spent is checked and charged in one step.
 
 use devart_core::cost::Cost;
 use devart_core::status::ChargeKind;
@@ -25,22 +25,24 @@ statement!(
     [UUIDOID]
 );
 
-/// Charges `amount_usd` (US dollars, rounded up to six decimals) to the service. That money is
-/// gone: no limit, stop or state of the service refuses it, also when the agent has lost or ended
-/// the task by now, and what crosses a limit suspends. With `spent` false it is about to be, at a
-/// cost that is known: that is refused where a hard limit has no room or people stopped it, and
-/// goes to a substitute when the service is suspended, disabled or cannot pay.
+/// Charges `amount_usd` (US dollars, rounded up to six decimals) to the service.
 ///
-/// An agent is believed up to a million dollars at once: more is a mistake, which would stop the
-/// service for the others.
+/// By default the money is already spent, so no limit, stop or service status refuses the charge,
+/// even if the agent has since lost or finished the task. Crossing a limit suspends the service.
+/// With `spent` false, a hard limit or a stop can refuse the charge, and a fallback is billed if
+/// the service is suspended, disabled or over budget.
 ///
-/// Answers success, charged_service_id, delegated, suspended, spent_usd, remaining_usd (null: no
-/// hard limit), reason. An agent that names no task spends for all that it has in hand: the budgets
-/// of all of them apply. A refusal is an answer with success false, not an error: an error would
-/// roll back a suspension. The same `idempotency_key` from the same caller charges once and is
-/// answered the same; a refusal is not remembered.
-/// Errors: P0002 no such service, 42501 the task is not the calling agent's, 22023 no amount that
-/// makes sense or that is believed, 23505 the key was used for another charge.
+/// An agent may report at most a million dollars at once. More is treated as a mistake, because it
+/// would suspend the service for other agents. If an agent names no task, the budgets of all of its
+/// running tasks apply.
+///
+/// Returns success, charged_service_id, delegated, suspended, spent_usd, remaining_usd (null
+/// without a hard limit) and reason. A refusal returns success false, because an error would roll
+/// back a suspension. Repeating a caller's `idempotency_key` returns the stored response without
+/// charging again. Refusals are not stored.
+///
+/// Errors: P0002 no such service, 42501 the task is not the calling agent's, 22023 invalid or
+/// implausible amount, 23505 the key was used for another charge.
 #[pg_extern(volatile, parallel_unsafe, security_definer)]
 #[search_path(pg_catalog, pg_temp)]
 fn charge_service(
@@ -63,7 +65,7 @@ fn charge_service(
             "cost": cost.to_json(),
             "task_id": answer::id(task_id),
         });
-        // Only then: requests that were kept before there was a choice are the same request.
+        // Omit the default value, so that requests stored before this argument existed still match.
         if !spent {
             request["spent"] = false.into();
         }
@@ -108,7 +110,7 @@ fn charge(ask: &Ask, key: Option<&str>) -> Result<(Value, bool), Error> {
     }
 }
 
-/// Leaves out what all projects together have spent on a shared service.
+/// Hides the total spend of all projects on a shared service, unless the caller may see it.
 fn hide_shared(session: &Session, service_id: Uuid, mut answer: Value) -> Value {
     if IS_HIDDEN.with(|statement| !statement.rows(session, &[service_id.into()]).is_empty()) {
         answer["spent_usd"] = Value::Null;

@@ -1,5 +1,5 @@
-//! Budget inside the claim: a task with a service and an estimate is handed out only with its money
-//! set aside.
+//! Reserves money during a claim. A task with a service and an estimate starts only if its estimate
+//! can be held.
 
 use devart_core::choice::Reason;
 use devart_core::cost::Cost;
@@ -17,8 +17,8 @@ use crate::pg::subtransaction::{self, Failure};
 use crate::row_reader::RowReader;
 use crate::settings;
 
-/// How long the money stays set aside once nobody keeps the lease alive; while somebody does, it
-/// stays for longer. Never for longer than the setting max_hold_seconds.
+/// The lifetime of a claim's hold, capped by the setting max_hold_seconds. The hold lasts longer
+/// while its lease is renewed.
 const TTL_SECONDS: f64 = 600.0;
 
 statement!(
@@ -58,33 +58,35 @@ pub struct CostlyTask<'a> {
     pub estimate: &'a AnyNumeric,
 }
 
-/// Money that people granted a task, locked.
+/// A locked hold that an approver granted to the task.
 struct Grant {
     hold_id: Uuid,
     amount: Decimal,
-    /// Whether the agent that claims can have it as it is. Else it is asked for again at the gate.
+    /// Whether the claiming agent can adopt the hold unchanged. If not, the gate must admit it
+    /// again.
     fits: bool,
 }
 
-/// What became of a picked task.
+/// The outcome of trying to start a picked task.
 pub enum Outcome {
-    /// IN_PROGRESS; its money is set aside under this hold. None: it has paid all of its estimate.
+    /// The task is IN_PROGRESS with this hold. `None` if earlier attempts already paid the whole
+    /// estimate.
     Started(Option<Uuid>),
-    /// Waits for money, for a person or for the service's provider, outside of the queue.
+    /// The task left the queue to wait for budget, an approver or the service's provider.
     Parked,
-    /// Back in the queue as it was: another agent can have it, as it is this one's budget that
-    /// refuses, or another moment, as people stopped it, or as somebody has locked what must be
-    /// locked and this claim holds money already.
+    /// The task stays in the queue unchanged. Either this agent's own budget refused it, the work
+    /// is stopped, or a lock was busy and this claim could not wait.
     GivenBack,
 }
 
 impl CostlyTask<'_> {
-    /// Sets the money aside and starts the task, or lets it wait. `patient` false: never waits for
-    /// a lock, as a transaction that holds money already must not, lest two of them wait for each
-    /// other.
+    /// Reserves the money and starts the task, or makes it wait.
+    ///
+    /// If `patient` is false, never waits for a lock. A transaction that already holds money must
+    /// pass false, to avoid a deadlock.
     ///
     /// # Errors
-    /// What is wrong with this task's money; nothing of the attempt stays.
+    /// Any failure in reserving this task's money. The reservation is rolled back.
     pub fn start(
         &self,
         session: &Session,
@@ -94,7 +96,7 @@ impl CostlyTask<'_> {
         let estimate = usd::amount(self.estimate).ok_or_else(no_amount)?;
         let left = self.left(session, estimate);
         retried::void_grants(session);
-        // Then there is nothing to set aside, nor to ask people for.
+        // A fully paid estimate needs neither a hold nor an approval.
         let is_paid = left.is_zero() && !estimate.is_zero();
         let mut refusal = None;
         let hold_id = subtransaction::keep_unless_failed(|| {
@@ -128,7 +130,7 @@ impl CostlyTask<'_> {
         }
     }
 
-    /// What its estimate has beyond what earlier attempts have paid and saved.
+    /// Returns the estimate minus the cost of the steps that earlier attempts saved.
     fn left(&self, session: &Session, estimate: Decimal) -> Decimal {
         if self.attempt == 1 {
             return estimate;
@@ -140,7 +142,7 @@ impl CostlyTask<'_> {
         })
     }
 
-    /// What people granted this task, if they did: for this service, and for as much.
+    /// Returns the task's approved hold, if there is one for this service that covers `estimate`.
     fn grant(&self, session: &Session, agent_id: Uuid, estimate: Decimal) -> Option<Grant> {
         GRANT.with(|statement| {
             let arguments = [
@@ -175,8 +177,8 @@ impl CostlyTask<'_> {
         hold_id
     }
 
-    /// The hold that people granted, or a new one; or the refusal, after which none of its locks
-    /// may be left; or nothing when a lock could not be had at once.
+    /// Returns the approved hold or a new one. On a refusal, returns `Err(Some(_))`, and the caller
+    /// must roll back to release the locks. Returns `Err(None)` for a busy lock or a stop.
     fn hold(
         &self,
         session: &Session,
@@ -206,7 +208,7 @@ impl CostlyTask<'_> {
                 ask.payer.require_known_budgets();
                 Ok(self.adopt(session, agent_id, grant.hold_id))
             }
-            // Giving it back waits for locks.
+            // Releasing the approved hold would wait for locks.
             Some(_) if !patient => Err(None),
             Some(grant) => {
                 reserve::give_back(&ask, vec![grant.hold_id]);
@@ -218,7 +220,7 @@ impl CostlyTask<'_> {
         }
     }
 
-    /// Lets it wait until the provider of its service serves again: there is nothing to ask people.
+    /// Schedules the task for the end of its service's deferral. No approval is needed.
     fn defer(&self, session: &Session, refusal: &serde_json::Value) {
         let until = refusal["deferred_until"].as_str().map(ToOwned::to_owned);
         DEFER.with(|statement| {
@@ -227,7 +229,8 @@ impl CostlyTask<'_> {
         });
     }
 
-    /// What was granted and could not be held again is given back: people are asked for all of it.
+    /// Releases an approved hold that could not be reserved again, so that the next approval covers
+    /// the full amount.
     fn void_grant(&self, session: &Session, agent_id: Uuid, estimate: Decimal) {
         if let Some(grant) = self.grant(session, agent_id, estimate) {
             VOID.with(|statement| statement.rows(session, &[grant.hold_id.into()]).len());
@@ -260,7 +263,7 @@ fn new_hold(ask: &Ask) -> Result<Uuid, Option<serde_json::Value>> {
             Ok(reserve::hold(ask, &admission, terms).0)
         }
         Ok(Verdict::Refused(refused)) => Err(Some(answer::not_admitted(&refused))),
-        // A task's service exists: its foreign key says so.
+        // The service cannot be missing, because the task has a foreign key to it.
         Ok(Verdict::Stopped(_) | Verdict::Busy) | Err(_) => Err(None),
     }
 }
@@ -269,7 +272,7 @@ fn ttl_seconds(session: &Session) -> f64 {
     TTL_SECONDS.min(settings::current(session).max_hold_seconds)
 }
 
-/// NaN, say, in a row from before amounts were checked.
+/// The failure for an invalid estimate, such as NaN in a row that predates validation.
 fn no_amount() -> Failure {
     Failure {
         sqlstate: "22003".to_owned(),

@@ -1,7 +1,7 @@
--- The hold that people granted the task $1, locked, if they granted it for what the task costs now:
--- service $3, and at least $4 US dollars. What they granted for a call stays for that
--- (granted.sql). With its amount, whether it counts in the budget of agent $2 and in no other
--- agent's, and the service that it is held at.
+-- Locks the approved hold of task $1, if it covers the task's current cost: at least $4 US dollars
+-- on service $3. A hold approved for a specific call is left for that call (granted.sql). Returns
+-- its id, its amount, whether it counts against the budget of agent $2 and no other agent's, and
+-- its service.
 select h.id, h.amount_usd, not exists (
     select from devart.budgets b
     where b.scope = 'agent' and b.scope_id in ($2, h.agent_id)

@@ -1,4 +1,4 @@
-//! A cost as callers tell it, and as statements take it.
+//! Converts a cost from function arguments and to statement parameters.
 
 use devart_core::argument_error::ArgumentError;
 use devart_core::cost::Cost;
@@ -12,10 +12,10 @@ use crate::error::Error;
 use crate::json;
 use crate::pg::raw_json::RawJsonb;
 
-/// Reads a caller's arguments; `amount_name` is the name of the one that gives the amount.
+/// Parses a caller's cost. `amount_name` names the amount argument in errors.
 ///
 /// # Errors
-/// [`Error::InvalidArgument`] when both are missing or one makes no sense.
+/// [`Error::InvalidArgument`] when both are missing or one is invalid.
 pub fn of_arguments(
     amount_name: &'static str,
     amount_usd: Option<AnyNumeric>,
@@ -37,10 +37,10 @@ pub fn usage_of(json: &RawJsonb) -> Result<Usage, Error> {
     Ok(Usage::from_json(&json).map_err(ArgumentError::from)?)
 }
 
-/// The same, where it may be left out altogether.
+/// Like `of_arguments`, but returns `None` if both are missing.
 ///
 /// # Errors
-/// [`Error::InvalidArgument`] when one makes no sense.
+/// [`Error::InvalidArgument`] when one is invalid.
 pub fn given(
     amount_name: &'static str,
     amount_usd: Option<AnyNumeric>,

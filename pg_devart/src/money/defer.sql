@@ -1,5 +1,4 @@
--- Takes the picked task $1 out of its queue as it was before, until $2, when the provider of its
--- service serves again.
+-- Undoes the claim of the picked task $1 and schedules it for $2, when its service's deferral ends.
 update devart.tasks t
 set status = 'SCHEDULED', run_at = $2::timestamptz,
     attempt = t.attempt - 1, agent_id = null, lease_token = null, lease_expires_at = null

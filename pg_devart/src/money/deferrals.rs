@@ -1,5 +1,5 @@
-//! Services that are put off (devart.defer_service), as sessions keep them in memory: what a claim or
-//! a new task asks costs nothing (src/pg/cached.rs).
+//! The session's cache of deferred services (devart.defer_service), so that claims and new tasks
+//! need no query to check them (src/pg/cached.rs).
 
 use std::rc::Rc;
 
@@ -18,22 +18,22 @@ const DEFERRED: Index = Index {
     name: c"service_registry_deferred_idx",
 };
 
-/// All services that were put off.
+/// All deferred services.
 pub type Deferrals = deferral::Deferrals<Uuid>;
 
-/// Those of this moment, also in a transaction that otherwise sees the past.
+/// Returns the latest committed deferrals, even under REPEATABLE READ.
 pub fn current() -> Rc<Deferrals> {
     cached::get_by(&DEFERRED, "deferrals", || spi::connect(read))
 }
 
-/// Until when a task of this service waits; `None` when it need not.
+/// Returns the time until which a task of this service must wait, or `None` if it can run.
 pub fn waits_until(service_id: Uuid) -> Option<TimestampWithTimeZone> {
     let until = current().waits_until(service_id, clock::now_us())?;
     Some(until.try_into().expect("it was a timestamp"))
 }
 
 fn read(session: &Session) -> Deferrals {
-    // The tables of an older devart, which is just being migrated, know nothing of this.
+    // During an upgrade, the older schema may not have this index yet.
     if !DEFERRED.exists() {
         return Deferrals::new([]);
     }
@@ -53,8 +53,8 @@ fn deferred(service: &Found) -> (Uuid, Deferred<Uuid>) {
 mod devart_private {
     use super::*;
 
-    /// Until when a task of this service waits for its provider, or for the first of its
-    /// substitutes that serves again; null when it need not wait.
+    /// Returns the time at which this service or one of its fallbacks is available again, or null
+    /// if one is available now.
     #[pg_extern(stable, parallel_unsafe)]
     fn service_waits_until(service_id: Uuid) -> Option<TimestampWithTimeZone> {
         super::waits_until(service_id)

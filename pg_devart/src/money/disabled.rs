@@ -1,5 +1,5 @@
-//! Whether people have taken a service out of service, for who uses a hold that is there already:
-//! that changes nothing of the service's row, and so learns nothing from it.
+//! Checks whether a service is disabled when an existing hold is used. Using a hold does not update
+//! the service's row, so it needs this separate check.
 
 use devart_core::status::ServiceState;
 use pgrx::datum::Uuid;
@@ -15,7 +15,7 @@ const SERVICES: Index = Index {
     name: c"service_registry_pkey",
 };
 
-/// Whether it is so at this moment, also in a transaction that otherwise sees the past.
+/// Whether the service is disabled in the latest committed state, even under REPEATABLE READ.
 pub fn by_now(session: &Session, service_id: Uuid) -> bool {
     SERVICES.first_by_now(session, &[Key::equals(service_id)], is_disabled) == Some(true)
 }

@@ -1,4 +1,4 @@
-//! Dispatching: from here on the call that a hold is for may have gone out.
+//! Marks a hold as dispatched, which means that its call may have been sent.
 
 use pgrx::datum::Uuid;
 use pgrx::pg_sys::panic::ErrorReport;
@@ -21,14 +21,17 @@ statement!(
     [UUIDOID, BOOLOID, BOOLOID]
 );
 
-/// Says that the call which the hold is for goes out now. From then on the end of the hold's time
-/// does not give the money back: without a settlement, what is held counts as spent. True: it is
-/// so, or was already; false: the hold is over or its service disabled, and the call must not be
-/// made with it. With `first` it is false as well when it was so already: another call went out
-/// with this hold, and nobody may ever say what that cost.
-/// `lease_token`: must be the current lease of the hold's task. Errors: P0002 no such hold, 42501
-/// another agent's, 55P03 not the current lease, 55000 stopped or paused (DETAIL
-/// `{"code": "stopped"}`), or it pays for a sandbox: the hold stays as it is.
+/// Records that the hold's call is about to be sent. If the hold then expires without a settlement,
+/// it is charged instead of released.
+///
+/// Returns true if the hold is marked, or already was. Returns false if the hold has ended or its
+/// service is disabled, and the call must then not be sent. With `first`, also returns false if the
+/// hold was already marked, because the cost of the earlier call may never be reported.
+/// `lease_token` must be the current lease of the hold's task.
+///
+/// Errors, which leave the hold unchanged: P0002 no such hold, 42501 another agent's hold, 55P03
+/// not the current lease, 55000 stopped or paused (DETAIL `{"code": "stopped"}`) or the hold
+/// belongs to a sandbox.
 #[pg_extern(volatile, parallel_unsafe, security_definer)]
 #[search_path(pg_catalog, pg_temp)]
 fn mark_dispatched(

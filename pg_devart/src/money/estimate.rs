@@ -1,5 +1,5 @@
-//! The estimate of a call for which its caller gives none: what such calls cost lately, as
-//! maintain() keeps it (sql/idempotent/money/money_estimates.sql).
+//! The default estimate for a call, based on the recent costs that maintain() records
+//! (sql/idempotent/money/money_estimates.sql).
 
 use pgrx::datum::Uuid;
 use rust_decimal::Decimal;
@@ -10,8 +10,8 @@ use crate::row_reader::RowReader;
 
 statement!(ESTIMATE, include_str!("estimate.sql"), [UUIDOID, UUIDOID]);
 
-/// What to hold for a call to the service, for a task when one is named; `None` without history and
-/// floor.
+/// Returns the amount to hold for a call to the service, based on the task's kind if there is a
+/// task. Returns `None` if the service has neither a history nor an estimate floor.
 pub fn of(session: &Session, service_id: Uuid, task_id: Option<Uuid>) -> Option<Decimal> {
     ESTIMATE.with(|statement| {
         let rows = statement.rows(session, &[service_id.into(), task_id.into()]);

@@ -1,5 +1,5 @@
--- What to hold for a call to the service $1 for the task $2 (or none) whose cost nobody estimated:
--- what calls of its kind cost lately, and at least the floor; null without both.
+-- The default estimate for a call to service $1 for the optional task $2: the recent p95 cost of
+-- such calls, and at least the service's floor. Null if there is neither.
 select greatest(s.estimate_floor_usd, (
     select e.p95_usd
     from devart_private.kinds_of_call($2) with ordinality as k (kind, "position")

@@ -1,4 +1,4 @@
-//! Extending: an open hold is widened, for work that takes longer or costs more than was thought.
+//! Extends an open hold, for work that takes longer or costs more than expected.
 
 use devart_core::choice::Reason;
 use devart_core::cost::Cost;
@@ -19,7 +19,7 @@ use crate::pg::spi::{self, Row, Session, statement};
 use crate::row_reader::RowReader;
 use crate::stops::{self, Stop};
 
-/// How long it lasts from now on unless the caller says so.
+/// The default for `ttl_seconds`.
 const TTL_SECONDS: i32 = 600;
 const MAX_TTL_SECONDS: i32 = 30 * 86_400;
 
@@ -29,20 +29,24 @@ statement!(
     [UUIDOID, NUMERICOID, NUMERICOID, JSONBOID, JSONBOID, INT4OID]
 );
 
-/// Widens an open hold by `more_usd` US dollars or by what more `usage` costs, in addition to what
-/// it was made for, at the prices that were pinned on it, under the rules of a reservation, and
-/// lets it last for at least `ttl_seconds` (600 when left out) from now. With only `ttl_seconds` it
-/// holds no more and lasts longer. Both dollars and usage mean what they do in a reservation;
-/// the first usage that a claim's hold is given before its call goes out is that of all the call.
+/// Adds `more_usd` US dollars, or the cost of additional `usage` at the hold's pinned prices, to an
+/// open hold. The rules of a reservation apply.
 ///
-/// Answers as `reserve_charge` does: admitted, hold_id, service_id, delegated_from, held_usd (all
-/// that is held now), most_usd, reason, code, remaining_usd, max_affordable_units, expires_at.
-/// Refused, the hold stays as it is; also with code `hold_over` (settled, released, or its time is
-/// up) and `reserve_anew` (its window has ended, or a limit applies that it does not count in). A
-/// deferred service refuses more money before the call went out: what is under way goes on, and
-/// whoever waits may wait for longer. The same `idempotency_key` from the same caller widens once.
-/// Errors: P0002 no such hold, 42501 another agent's, 22023 an argument makes no sense, 23505 the
-/// key was used for another request, 55000 it pays for a sandbox, which widens it by itself.
+/// The hold then lasts at least `ttl_seconds` (default 600) from now. With only `ttl_seconds`, the
+/// amount is unchanged. Dollars and usage together mean the same as in a reservation. For a claim's
+/// hold, the first usage given before dispatch is the usage of the whole call.
+///
+/// Returns the fields of `reserve_charge`: admitted, hold_id, service_id, delegated_from, held_usd
+/// (the new total), most_usd, reason, code, remaining_usd, max_affordable_units and expires_at.
+///
+/// A refusal leaves the hold unchanged. The additional codes are `hold_over` (settled, released or
+/// expired) and `reserve_anew` (its window has ended, or a new limit applies). A deferred service
+/// refuses more money only before dispatch, so a call in flight can continue and a waiting caller
+/// can extend the time. Repeating a caller's `idempotency_key` extends only once.
+///
+/// Errors: P0002 no such hold, 42501 another agent's hold, 22023 invalid argument, 23505 the key
+/// was used for another request, 55000 the hold belongs to a sandbox, which extends it
+/// automatically.
 #[pg_extern(volatile, parallel_unsafe, security_definer)]
 #[search_path(pg_catalog, pg_temp)]
 fn extend_charge(
@@ -63,12 +67,12 @@ fn extend_charge(
     });
     Ok(spi::connect(|session| {
         let (_, work) = Hold::owner(session, hold_id, acting)?;
-        // Before what was answered earlier: that was admitted.
+        // Check stops before the stored response, which would report the request as admitted.
         if let Some(stop) = stops::refusal(work) {
             let hold = Hold::lock(session, hold_id, acting)?;
             return Ok(JsonB(stopped(&hold, &stop)));
         }
-        // The key before the hold, as reservations take them.
+        // Lock the key before the hold, in the same order as a reservation.
         let owner = acting.key_owner();
         idempotency::once(session, owner, idempotency_key, request, || {
             let hold = Hold::lock(session, hold_id, acting)?;
@@ -101,7 +105,7 @@ fn check_ttl(ttl_seconds: Option<i32>) -> Result<i32, Error> {
     Err(Error::invalid("ttl_seconds", range))
 }
 
-/// The answer, and whether it is kept for a repeated request: a refusal is not.
+/// Returns the response and whether to store it under the idempotency key. Refusals are not stored.
 fn extend(
     session: &Session,
     hold: &Hold,
@@ -124,13 +128,13 @@ fn extend(
     Ok((told, widened.refusal.is_none()))
 }
 
-/// What is asked for in addition.
+/// The requested increase.
 struct More<'a> {
     cost: &'a Cost,
     usd: Decimal,
-    /// That, or what the call can come to beyond what it could before, where that is more.
+    /// The increase in the call's upper bound, and at least `usd`.
     most: Decimal,
-    /// All that the hold is for then.
+    /// The hold's total usage after the increase.
     usage: Usage,
 }
 
@@ -164,7 +168,7 @@ fn widen(session: &Session, hold: &Hold, more: &More, ttl_seconds: i32) -> Widen
     })
 }
 
-/// What became of the hold.
+/// The result of extending the hold.
 struct Widened {
     /// Code and reason.
     refusal: Option<(String, String)>,
@@ -174,12 +178,12 @@ struct Widened {
     held: Decimal,
     most: Option<Decimal>,
     expires_at: TimestampWithTimeZone,
-    /// When that is why it was refused.
+    /// Set if a deferral caused the refusal.
     deferred_until: Option<TimestampWithTimeZone>,
 }
 
 impl Widened {
-    /// In the order of extend_hold.sql.
+    /// Reads the columns of extend_hold.sql.
     fn read(row: &Row) -> Self {
         let mut columns = RowReader::of(row);
         let (code, reason) = (columns.optional(), columns.optional());
@@ -195,7 +199,7 @@ impl Widened {
         }
     }
 
-    /// What the call can come to beyond what is held for it; nothing when it was refused.
+    /// Returns how far the call's upper bound exceeds the hold, or zero after a refusal.
     fn beyond(&self) -> Decimal {
         match (&self.refusal, self.most) {
             (None, Some(most)) => most - self.held,
@@ -236,7 +240,7 @@ impl Widened {
     }
 }
 
-/// A refusal because of people.
+/// The refusal for a stop or pause.
 fn stopped(hold: &Hold, stop: &Stop) -> Value {
     let mut told = answer::stopped(stop);
     told["hold_id"] = answer::id(Some(hold.id));
@@ -247,7 +251,7 @@ fn stopped(hold: &Hold, stop: &Stop) -> Value {
     told
 }
 
-/// A refusal for want of a price, which no limit has a say in.
+/// The refusal for usage that cannot be priced. No limit is involved.
 fn unpriced(hold: &Hold, reason: &Reason, remaining: Option<Decimal>) -> Value {
     json!({
         "admitted": false,

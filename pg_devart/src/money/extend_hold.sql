@@ -1,5 +1,5 @@
--- Widens the hold $1, which is locked, by $2 US dollars ($3: that, or what the call can come to by
--- it, $4: their usage, $5: that of all the hold), to last at least $6 seconds from now; see
+-- Extends the locked hold $1 by $2 US dollars, to last at least $6 seconds from now. $3 is the
+-- increase in the call's upper bound, $4 the added usage, and $5 the hold's total usage. See
 -- sql/idempotent/money/money_extensions.sql.
 select
     e.code, e.reason, e.scope, e.scope_id, e.remaining_usd, e.held_usd, e.most_usd, e.expires_at,

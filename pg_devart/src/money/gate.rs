@@ -1,15 +1,15 @@
-//! The gate: admits or refuses before anything is spent, and takes the money in the same step.
+//! The gate admits or refuses a request for money, and takes the money in the same step.
 //!
-//! It tries three ways, the cheap ones first:
-//! 1. `take_at_once`: one conditional update, when no budget but the service's applies and nothing
-//!    can stand in for it.
-//! 2. `take_unlocked`: looks at the chain without locking it and updates the one service that it
-//!    chose, on condition.
-//! 3. `take_locked`: locks the whole chain in id order, opens windows, gives back due holds, and
-//!    then decides for good.
+//! It tries three paths, cheapest first:
+//! 1. `take_at_once`: one conditional update, if only the service's own budget applies and it has
+//!    no fallback.
+//! 2. `take_unlocked`: reads the fallback chain without locks, and conditionally updates the chosen
+//!    service.
+//! 3. `take_locked`: locks the whole chain in id order, opens new windows, releases expired holds,
+//!    and makes the final decision.
 //!
-//! The second runs in a subtransaction, since a failed condition can leave the row locked, and a
-//! chain's other rows may come before it in the order of locks.
+//! The second path runs in a subtransaction. A failed conditional update can leave its row locked,
+//! and other rows of the chain may come earlier in the lock order.
 
 use devart_core::candidate::remaining;
 use devart_core::choice::{self, Choice, Offer, Reason, Share};
@@ -51,24 +51,23 @@ statement!(
     []
 );
 
-/// What the money is for.
+/// The purpose of a request for money.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Purpose {
-    /// At once, at a cost that is known.
+    /// A known cost that is about to be spent.
     Spend,
-    /// It is spent already: nothing refuses it, and nobody else pays.
+    /// A cost that was already spent. It is never refused or billed to a fallback.
     Spent,
     /// For a call that is about to be made.
     Hold,
-    /// As `Hold`, without substitutes: the gateway calls the model that is billed.
+    /// Like `Hold`, but without fallbacks, because the gateway calls the model that is billed.
     ModelCall,
     /// For a task that is to be claimed later.
     Promise,
 }
 
 impl Purpose {
-    /// Whether a service that is deferred refuses it: a call, but not money that is spent already,
-    /// or that nothing is bought with yet.
+    /// Whether a deferred service refuses the request. Deferral blocks only holds for calls.
     fn waits_for_the_provider(self) -> bool {
         self.is_for_a_call()
     }
@@ -77,7 +76,7 @@ impl Purpose {
         matches!(self, Purpose::Hold | Purpose::ModelCall)
     }
 
-    /// Whether it is known what it costs; else an estimate of nothing is only a guess.
+    /// Whether the cost is exact. Otherwise, an estimate of zero is only a guess.
     fn is_of_known_cost(self) -> bool {
         matches!(self, Purpose::Spend | Purpose::Spent)
     }
@@ -90,15 +89,16 @@ pub struct Ask<'a> {
     pub cost: &'a Cost,
     pub payer: Payer,
     pub purpose: Purpose,
-    /// Up to so much people granted: no share of an agent's limits it.
+    /// The amount that an approver granted. The per-agent share does not limit requests up to this
+    /// amount.
     pub granted: Decimal,
-    /// Whether the prices of the billed service are wanted although the cost needs none.
+    /// Whether to load the billed service's prices even if the cost does not need them.
     pub with_prices: bool,
-    /// False: answers [`Verdict::Busy`] instead of waiting for a lock.
+    /// If false, returns [`Verdict::Busy`] instead of waiting for a lock.
     pub patient: bool,
 }
 
-/// The money is taken.
+/// An admitted request, whose money has been taken.
 pub struct Admission {
     /// The service that is billed.
     pub service_id: Uuid,
@@ -106,40 +106,40 @@ pub struct Admission {
     pub amount: Decimal,
     pub budgets: Budgets,
     pub delegated_from: Option<Uuid>,
-    /// Why another service than the one that was asked for is billed.
+    /// Why a fallback is billed instead of the requested service.
     pub reason: Option<Reason>,
     pub spent: Decimal,
-    /// What is left of the tightest hard limit; `None` without one.
+    /// The amount left under the tightest hard limit, or `None` without one.
     pub remaining: Option<Decimal>,
     pub suspended: bool,
     pub prices: Option<Prices>,
 }
 
 impl Admission {
-    /// The most that the call can come to, where that is more than what is taken for it.
+    /// Returns the upper bound of the call's cost, if it exceeds the amount taken.
     pub fn most(&self, cost: &Cost) -> Option<Decimal> {
         let most = cost.most(&Usage::default(), self.prices.as_ref());
         most.ok()?.filter(|most| *most > self.amount)
     }
 }
 
-/// What the gate says.
+/// The gate's decision.
 pub enum Verdict {
     Admitted(Admission),
     Refused(Refused),
-    /// By people, whatever the money.
+    /// A stop or pause applies, regardless of the budget.
     Stopped(Stop),
-    /// Only for those who are not patient.
+    /// A lock was busy. Returned only if `patient` is false.
     Busy,
 }
 
-/// Why nobody can be billed.
+/// Why no service can be billed.
 pub type Refusal = choice::Refusal<Uuid>;
 
-/// Nothing is taken.
+/// A refused request. No money was taken.
 pub struct Refused {
     pub refusal: Refusal,
-    /// How the service stands that was asked for.
+    /// The state of the requested service.
     pub asked: Candidate,
 }
 
@@ -182,7 +182,7 @@ impl Ask<'_> {
         self.take_locked(&candidates, budgets)
     }
 
-    /// Whether people stopped what the money is for. What is spent is gone all the same.
+    /// Returns the stop or pause that blocks this request. Money already spent is never blocked.
     fn stop(&self) -> Option<Stop> {
         match self.purpose {
             Purpose::Spent => None,
@@ -190,7 +190,7 @@ impl Ask<'_> {
         }
     }
 
-    /// What begins when this service is paid.
+    /// Describes the work that paying this service starts, for matching against stops.
     fn work(&self, service_id: Uuid) -> Work {
         Work {
             is_promise: self.purpose == Purpose::Promise,
@@ -205,7 +205,7 @@ impl Ask<'_> {
             .estimate(prices.as_ref())
             .ok()
             .filter(|_| self.patient)?;
-        // Whether nothing is what it costs, the service must tell.
+        // Whether a zero estimate is really free depends on the service, so use a slower path.
         if amount.is_zero() && !self.purpose.is_of_known_cost() {
             return None;
         }
@@ -268,7 +268,7 @@ impl Ask<'_> {
         })
     }
 
-    /// Takes it from the service that was asked for, whatever its state and what is left of any limit.
+    /// Charges the requested service regardless of its status and of all limits.
     fn take_anyway(&self, budgets: Budgets) -> Result<Verdict, Error> {
         candidate::chain(self.session, self.service_id, &self.payer)?;
         LOCK.with(|statement| {
@@ -317,8 +317,7 @@ impl Ask<'_> {
         Ok(Verdict::Admitted(admission))
     }
 
-    /// The services that could be billed, as they stand for this purpose: without substitutes that
-    /// are paused.
+    /// Returns the services that could be billed for this purpose. Paused fallbacks are excluded.
     fn chain(&self) -> Result<Vec<Candidate>, Error> {
         let mut chain = candidate::chain(self.session, self.service_id, &self.payer)?;
         if self.purpose == Purpose::ModelCall {
@@ -354,7 +353,7 @@ impl Ask<'_> {
         )
     }
 
-    /// What the agent may have set aside of a service, when so much more could be too much. Exact
+    /// Returns the agent's share of a service, if `amount` could exceed it. The result is exact
     /// once the service is locked.
     fn share_of(&self, candidate: &Candidate, amount: Decimal) -> Option<Share> {
         let agent_id = self.limited_agent(amount)?;
@@ -363,8 +362,8 @@ impl Ask<'_> {
             .then(|| share::of(self.session, candidate.id, agent_id))?
     }
 
-    /// While no more than this share of a service's limit is held, nobody holds too much of it; `None`:
-    /// whatever is held. With a token for one task the caller may hold a quarter of what its agent may
+    /// Returns the fraction of a service's limit below which no caller can hold too much, or `None`
+    /// if shares are unlimited. A task token may hold a quarter of its agent's share
     /// (share_of_agent in money/money_shares.sql).
     fn harmless_share(&self) -> Option<Decimal> {
         let share = settings::current(self.session).max_held_share?;
@@ -374,9 +373,9 @@ impl Ask<'_> {
         })
     }
 
-    /// Has the requests of one agent wait for each other where it is limited what it has set aside over
-    /// all services: a service's lock tells nothing of the others. False when another one is under way
-    /// and this one does not wait.
+    /// Serializes an agent's requests if its total holds across services are limited, because one
+    /// service's lock does not cover the others. Returns false if the lock is busy and `patient` is
+    /// false.
     fn lock_share(&self) -> bool {
         let is_limited =
             self.purpose.is_for_a_call() && settings::current(self.session).limits_held_usd;
@@ -384,8 +383,7 @@ impl Ask<'_> {
         agent_id.is_none_or(|agent_id| share::lock(self.session, agent_id, self.patient))
     }
 
-    /// The agent, if it is limited how much it has set aside: neither what is spent nor what people
-    /// granted is.
+    /// Returns the agent if its share limits this request. Charges and approved amounts are exempt.
     fn limited_agent(&self, amount: Decimal) -> Option<Uuid> {
         let is_limited = self.purpose.is_for_a_call() && amount > self.granted;
         self.payer.agent_id.filter(|_| is_limited)
@@ -396,15 +394,15 @@ impl Ask<'_> {
         wanted.then(|| prices::now(self.session, service_id))?
     }
 
-    /// Whether a refusal, by all or by the first of the chain, may be another one with the locks:
-    /// where a window can be opened or a hold given back.
+    /// Whether the decision to refuse or to use a fallback could change under the locks, because a
+    /// new window can open or an expired hold can be released.
     fn may_change(&self, candidates: &[Candidate]) -> bool {
         let window_ended = candidates.iter().any(|candidate| candidate.window_ended);
         let any_due = || ANY_DUE.with(|statement| !statement.rows(self.session, &[]).is_empty());
         window_ended || (self.patient && any_due())
     }
 
-    /// What the request adds to spent and to held.
+    /// Returns the increases of the spent and held amounts.
     fn deltas(&self, amount: Decimal) -> Deltas {
         let zero = Decimal::ZERO;
         let (spent, held) = match self.purpose {
@@ -414,7 +412,8 @@ impl Ask<'_> {
         Deltas { spent, held }
     }
 
-    /// `looked`: budgets and substitutes are seen to.
+    /// Tries the conditional update. `looked` means that budgets and fallbacks were already
+    /// checked.
     fn take(&self, service_id: Uuid, amount: Decimal, looked: bool) -> Option<Taken> {
         let mut conditions = Conditions {
             looked,

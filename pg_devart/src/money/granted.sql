@@ -1,5 +1,5 @@
--- What people granted the task $1 with the service $2 (approvals/approval_budget.sql) and no claim has
--- taken up, locked.
+-- Locks the approved holds of task $1 on service $2 that no claim has adopted
+-- (approvals/approval_budget.sql).
 select h.id, h.amount_usd
 from devart.holds h
 where h.task_id = $1 and h.status = 'HELD' and h.follows_lease and h.attempt is null

@@ -1,4 +1,4 @@
-//! A hold: money that is set aside, until it is settled, released or expires.
+//! Holds: money that is reserved until it is settled, is released or expires.
 
 use std::collections::BTreeMap;
 
@@ -57,26 +57,27 @@ pub struct Hold {
     status: HoldStatus,
     presumed: bool,
     pub payer: Payer,
-    /// Pinned when it was made.
+    /// The prices pinned when the hold was created.
     pub prices: Option<Prices>,
     pub delegated_from: Option<Uuid>,
-    /// How it was settled and what was answered, if it was; or what people corrected it to.
+    /// The settled cost and its stored response, or a user's correction. `None` until then.
     pub settlement: Option<Value>,
     pub created_at: TimestampWithTimeZone,
     pub expires_at: TimestampWithTimeZone,
-    /// What it was reserved and widened for, as far as that was told in units.
+    /// The total usage that was reserved, including extensions. Empty if only dollars were given.
     pub usage: Usage,
     is_for_sandbox: bool,
     pub is_for_gateway: bool,
 }
 
 impl Hold {
-    /// Locks a hold for the agent that made it, or an operator. That of a sandbox only for devart,
-    /// which knows what it costs: whoever could settle or release it would have it run unpaid.
+    /// Locks a hold on behalf of its own agent or an operator. Only operators and devart itself may
+    /// lock the hold of a sandbox or model call. An agent could otherwise settle or release it and
+    /// leave the work unpaid.
     ///
     /// # Errors
-    /// [`Error::NotFound`], [`Error::Forbidden`], [`Error::WrongState`] for that of a sandbox or a
-    /// model call.
+    /// [`Error::NotFound`], [`Error::Forbidden`], [`Error::WrongState`] for the hold of a sandbox
+    /// or a model call.
     pub fn lock(session: &Session, hold_id: Uuid, acting: Acting) -> Result<Self, Error> {
         let hold = Self::lock_unchecked(session, hold_id)?;
         check_owner(session, hold_id, &hold.payer, acting)?;
@@ -90,7 +91,7 @@ impl Hold {
         }
     }
 
-    /// Locks a hold, whoever calls.
+    /// Locks a hold without checking the caller.
     ///
     /// # Errors
     /// [`Error::NotFound`].
@@ -114,11 +115,11 @@ impl Hold {
         ids.iter().map(take).collect()
     }
 
-    /// Whether the caller may lock the hold, which stays free: the agent that made it, `None` for
-    /// an operator; and what it is for.
+    /// Checks that the caller owns the hold, without locking it. Returns the agent (`None` for an
+    /// operator) and the work that the hold pays for.
     ///
     /// # Errors
-    /// As [`Hold::lock`].
+    /// [`Error::NotFound`], [`Error::Forbidden`].
     pub fn owner(
         session: &Session,
         hold_id: Uuid,
@@ -138,7 +139,7 @@ impl Hold {
         ))
     }
 
-    /// In the order of read_holds.sql.
+    /// Reads the columns of read_holds.sql.
     fn read(row: &Row) -> Self {
         let mut columns = RowReader::of(row);
         Hold {
@@ -167,7 +168,7 @@ impl Hold {
         }
     }
 
-    /// How its money stands.
+    /// Returns the hold's state for computing a settlement.
     pub fn held(&self) -> Held {
         match self.status {
             HoldStatus::Held => Held::Open(self.amount),
@@ -176,19 +177,20 @@ impl Hold {
         }
     }
 
-    /// The prices that its usage is reckoned at: those pinned on it, or those of when it was made.
+    /// Returns the pinned prices, or else the prices in force when the hold was created.
     pub fn prices_then(&self, session: &Session) -> Option<Prices> {
         let pinned = self.prices.clone();
         pinned.or_else(|| prices::then(session, self.service_id, self.created_at))
     }
 
-    /// Whether its money is still set aside.
+    /// Whether the money is still reserved.
     pub fn is_open(&self) -> bool {
         self.status == HoldStatus::Held
     }
 }
 
-/// The agent that acts on what it has set aside; `None` for an operator.
+/// Checks that the caller owns the hold. Returns the agent, or `None` for an operator. A hold in
+/// another project is reported as not found.
 fn check_owner(
     session: &Session,
     hold_id: Uuid,

@@ -1,9 +1,8 @@
--- Makes a hold and its row in the ledger, which has the same id: $1 service, $2 its window, $3
--- budgets, $4 their windows, $5 US dollars, $6 task, $7 agent, $8 attempt, $9 whether it lasts as
--- long as the lease, $10 usage, $11 prices, $12 the service that was asked for, when this one
--- stands in for it, $13 seconds to live, $14 idempotency key, $15 whether the call can go out at
--- once, $16 the most that it can come to, where that is more, $17 whether it is for a model call,
--- $18 project, $19 gateway key, $20 tags.
+-- Inserts a hold and its ledger row, which has the same id. Parameters: $1 service, $2 its window,
+-- $3 budgets, $4 their windows, $5 US dollars, $6 task, $7 agent, $8 attempt, $9 whether the hold
+-- follows the lease, $10 usage, $11 prices, $12 the requested service if $1 is a fallback, $13
+-- seconds to live, $14 idempotency key, $15 whether it is dispatched, $16 the cost's upper bound if
+-- above $5, $17 whether it is for a model call, $18 project, $19 gateway key, $20 tags.
 with made as (
     insert into devart.holds
         (service_id, window_id, budget_ids, budget_window_ids, amount_usd, task_id, agent_id,

@@ -1,4 +1,5 @@
-//! Idempotency keys: one caller's key belongs to one request, whose answer is given again.
+//! Idempotency keys. Each caller's key identifies one request, and a repeat returns the stored
+//! response.
 
 use devart_core::argument_error::ArgumentError;
 use pgrx::JsonB;
@@ -34,18 +35,17 @@ statement!(
     [UUIDOID, TEXTOID]
 );
 
-/// A key in use by the request that is being answered.
+/// The idempotency key of the current request.
 pub struct Key {
     principal: Uuid,
     key: String,
 }
 
-/// Answers `request` by `work`, or as it was answered before under this key. `work` says whether
-/// its answer is to be kept: a refusal is not, so that the same request can succeed when there is
-/// money again.
+/// Runs `work`, or returns the response stored under this key. `work` also returns whether to store
+/// its response. Refusals are not stored, so the same request can succeed once there is budget.
 ///
-/// A second request with the key waits until the first is decided. The caller was asked before
-/// whether it may make the request: a kept answer is for nobody else.
+/// A concurrent request with the same key waits for the first one. Authorize the caller before
+/// calling this, so that a stored response is not disclosed to others.
 ///
 /// # Errors
 /// [`Error::Duplicate`] when the key was used for another request, and those of `work`.
@@ -81,7 +81,7 @@ pub fn once(
 }
 
 impl Key {
-    /// Takes the key, or gives the answer that was kept under it.
+    /// Claims the key, or returns the response stored under it.
     fn begin(&self, session: &Session, request: &Value) -> Result<Option<JsonB>, Error> {
         let arguments = || {
             [
@@ -106,7 +106,7 @@ impl Key {
                         "was used for another charge",
                     )));
                 }
-                // The request that had it was refused meanwhile.
+                // The key was deleted between the two statements, so try again.
                 None => (),
             }
         }

@@ -1,4 +1,4 @@
-//! The ledger: rows that are only ever added, and the holds that they tell of.
+//! Appends to the ledger and creates holds.
 
 use devart_core::settlement::Settlement;
 use devart_core::status::ChargeKind;
@@ -67,7 +67,7 @@ statement!(
     ]
 );
 
-/// Where a row of the ledger belongs.
+/// The service, windows and payer of a ledger row.
 pub struct Place<'a> {
     pub service_id: Uuid,
     pub window_id: Uuid,
@@ -128,7 +128,8 @@ impl SettlementEntries {
         }
     }
 
-    /// Appends them where their holds are. `corrects`: the entry of a presumed cost.
+    /// Appends the entries to the windows of their holds. `corrects` is the entry of a presumed
+    /// cost that they replace.
     pub fn record(self, session: &Session, corrects: Option<Uuid>) {
         let arguments = [
             self.hold_ids.into(),
@@ -141,10 +142,10 @@ impl SettlementEntries {
     }
 }
 
-/// A hold to make.
+/// A hold to create.
 pub struct NewHold<'a> {
     pub amount: Decimal,
-    /// The most that its call can come to, where that is more.
+    /// The upper bound of the call's cost, if it exceeds `amount`.
     pub most: Option<Decimal>,
     pub budget_ids: Vec<Uuid>,
     pub usage: Option<JsonB>,
@@ -152,7 +153,7 @@ pub struct NewHold<'a> {
     pub ttl_seconds: f64,
     /// Made by a claim, or for one.
     pub follows_lease: bool,
-    /// Whether its call can go out at once.
+    /// Whether the call may be sent without `mark_dispatched`.
     pub dispatched: bool,
     /// For a model call, which the gateway settles.
     pub for_gateway: bool,
@@ -161,7 +162,7 @@ pub struct NewHold<'a> {
 }
 
 impl Place<'_> {
-    /// Makes a hold and its row in the ledger; gives its id and when it expires.
+    /// Creates a hold and its ledger row. Returns the hold's id and expiry time.
     pub fn hold(&self, session: &Session, hold: NewHold) -> (Uuid, TimestampWithTimeZone) {
         let arguments = [
             self.service_id.into(),

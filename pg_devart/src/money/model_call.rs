@@ -20,8 +20,8 @@ use crate::pg::raw_json::RawJsonb;
 use crate::pg::spi::{self, Session, statement};
 use crate::pg::subtransaction;
 
-/// How often the cap is lowered to what is left while concurrent calls take that first. Then the
-/// lowest cap is tried.
+/// How many times to lower the cap to the remaining budget while concurrent calls keep taking it
+/// first. After that, the lowest cap is tried.
 const LOWERINGS: u32 = 3;
 
 statement!(UNUSED, include_str!("unused_holds.sql"), [UUIDOID, UUIDOID]);
@@ -51,8 +51,8 @@ struct Call<'a> {
 }
 
 impl Call<'_> {
-    /// A refusal leaves no lock behind, since a fallback may come earlier in the lock order, and
-    /// keeps the task's unused holds.
+    /// Reserves the call's money. A refusal is rolled back, which keeps the task's unused holds and
+    /// releases all locks, because a fallback may come earlier in the lock order.
     fn reserve(mut self) -> Result<Value, Error> {
         if let Some(key_id) = self.payer.key_id {
             MEMBER_BUDGET.with(|statement| statement.rows(self.session, &[key_id.into()]).len());
@@ -114,8 +114,8 @@ impl Call<'_> {
         }
     }
 
-    /// Releases what a claim or an approval holds for the task on this model, so that the call can
-    /// use it. Returns the amount.
+    /// Releases the task's claim and approval holds on this model, so that the call can use their
+    /// money. Returns the amount.
     fn release_unused_holds(&self) -> Decimal {
         let Some(task_id) = self.payer.task_id else {
             return Decimal::ZERO;
@@ -170,7 +170,7 @@ pub fn settle_usage(session: &Session, hold: &Hold, usage: &Usage) -> Result<Val
     let prices = hold.prices.clone().unwrap_or_default();
     let (billable, unpriced) = prices.billable(usage);
     let cost = Cost::of_usage(billable);
-    // An operator may have settled it meanwhile; that stands.
+    // If an operator has already settled the hold, keep that settlement.
     let mut answer = match hold.settlement.as_ref().and_then(|it| it.get("answer")) {
         Some(answer) => answer.clone(),
         None => settle::settle_once(session, hold, &cost)?,
@@ -189,9 +189,11 @@ fn count<T: TryFrom<i64>>(name: &'static str, value: Option<i64>) -> Result<T, E
 mod devart_private {
     use super::*;
 
-    /// Holds money on exactly this service for the input and the highest output cap that all limits
-    /// can afford, between `least_output` and `most_output`. Answers admitted, call_id (the hold) and
-    /// output_cap, or a refusal as `reserve_charge` does, with least_usd, the cost of the lowest cap.
+    /// Holds money on exactly this service, for the input and for the highest output cap between
+    /// `least_output` and `most_output` that all limits can afford.
+    ///
+    /// Returns admitted, call_id (the hold's id) and output_cap. A refusal has the fields of
+    /// `reserve_charge` plus least_usd, the cost at the lowest cap.
     #[pg_extern(volatile, parallel_unsafe)]
     #[allow(clippy::too_many_arguments)]
     fn reserve_model_call(
@@ -234,8 +236,8 @@ mod devart_private {
         })?)
     }
 
-    /// Settles the hold of a model call from the provider's usage. Answers as `settle_charge`, and
-    /// with `unpriced`, the units that have no price, if there are any.
+    /// Settles the hold of a model call from the provider's usage. Returns the fields of
+    /// `settle_charge`, plus `unpriced` if any units have no price.
     #[pg_extern(volatile, parallel_unsafe)]
     fn settle_model_call(hold_id: Uuid, usage: RawJsonb) -> Result<JsonB, ErrorReport> {
         let usage = cost::usage_of(&usage)?;

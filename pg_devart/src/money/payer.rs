@@ -1,4 +1,4 @@
-//! On whose behalf money is spent.
+//! Identifies and authorizes the payer of a hold or charge.
 
 use pgrx::datum::Uuid;
 use rust_decimal::Decimal;
@@ -32,7 +32,7 @@ statement!(
     [UUIDOID, UUIDOID]
 );
 
-/// Who has a task in hand.
+/// Returns a task's current agent, lease and status.
 const IN_HAND: &str =
     "select (t.agent_id, t.lease_token, t.status)::text from devart.tasks t where t.id = $1";
 
@@ -51,7 +51,7 @@ statement!(
     [UUIDOID, UUIDOID, UUIDOID]
 );
 
-/// The agent, the task and the attempt that a charge is for, as far as there are any.
+/// The agent, task and attempt that a charge is for. Each is optional.
 #[derive(Debug, Clone, Copy)]
 pub struct Payer {
     pub agent_id: Option<Uuid>,
@@ -65,7 +65,8 @@ pub struct Payer {
 }
 
 impl Payer {
-    /// A payer in the project of the agent or key, else of the task, else of the request.
+    /// Creates a payer. Its project is that of the agent or key, or else the task's, or else the
+    /// request's.
     pub fn new(
         session: &Session,
         agent_id: Option<Uuid>,
@@ -108,12 +109,12 @@ impl Payer {
         self.key_id.or(self.agent_id)
     }
 
-    /// The task or the key's customer, as `budgets_of` takes it.
+    /// Returns the task or the key's customer, for the second argument of `budgets_of`.
     pub fn subject_id(&self) -> Option<Uuid> {
         self.task_id.or(self.customer_id)
     }
 
-    /// What begins when the service is paid.
+    /// Describes the work that paying this service starts, for matching against stops.
     pub fn work(&self, service_id: Uuid) -> Work {
         Work {
             project: Some(self.project_id),
@@ -132,12 +133,12 @@ impl Payer {
         }
     }
 
-    /// Raises 40001 when a budget applies by now that this transaction does not see.
+    /// Raises 40001 if the applicable budgets have changed since this transaction's snapshot.
     pub fn require_known_budgets(&self) {
         isolation::require_same_by_now(BUDGETS, [self.id(), self.subject_id()]);
     }
 
-    /// What is left to spend on the service; `None` without a hard limit.
+    /// Returns the amount left to spend on the service, or `None` without a hard limit.
     pub fn left(&self, session: &Session, service_id: Uuid) -> Option<Decimal> {
         LEFT.with(|statement| {
             let arguments = [service_id.into(), self.id().into(), self.task_id.into()];
@@ -146,13 +147,12 @@ impl Payer {
         })
     }
 
-    /// Checks that `agent` (`None` for an operator) may spend for the task: while it works on it,
-    /// under the lease when one is given.
+    /// Checks that `agent` (`None` for an operator) may spend for the task. The agent must be
+    /// running the task, and `lease_token`, if given, must be its current lease.
     ///
     /// # Errors
     /// [`Error::LeaseLost`] when the lease is not the current one, [`Error::Forbidden`] when the
-    /// agent does not work on the task,
-    /// [`Error::InvalidArgument`] for a lease without a task.
+    /// agent is not running the task, [`Error::InvalidArgument`] for a lease without a task.
     pub fn check(
         session: &Session,
         agent: Option<Uuid>,
@@ -183,8 +183,8 @@ impl Payer {
         })
     }
 
-    /// The same for money that is gone already: also for a task that the agent has had in hand and
-    /// lost, or ended.
+    /// Like `check`, for money already spent. Also accepts a task that the agent claimed earlier
+    /// and has since lost or finished.
     ///
     /// # Errors
     /// [`Error::Forbidden`] when the agent never worked on the task.
@@ -205,7 +205,7 @@ impl Payer {
     }
 }
 
-/// The last attempt in which the agent had the task in hand, if it ever had.
+/// Returns the last attempt of the task that this agent claimed, if any.
 fn earlier_attempt(session: &Session, agent: Uuid, task_id: Uuid) -> Option<i32> {
     EARLIER_ATTEMPT.with(|statement| {
         let rows = statement.rows(session, &[task_id.into(), agent.into()]);

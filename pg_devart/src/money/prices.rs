@@ -1,6 +1,7 @@
-//! The prices of a service at a moment, and what a cost comes to at them. An unknown price is
-//! refused, never taken as free: here for a settlement, in [`devart_core::choice`] for a hold or a
-//! charge; that a unit has no price, [`devart_core::price`] finds out.
+//! Loads a service's prices and applies them to a cost.
+//!
+//! A unit without a price is never free. [`devart_core::price`] detects it. It is rejected here for
+//! a settlement, and in [`devart_core::choice`] for a hold or a charge.
 
 use devart_core::argument_error::ArgumentError;
 use devart_core::cost::Cost;
@@ -19,13 +20,13 @@ statement!(
     [UUIDOID, TIMESTAMPTZOID]
 );
 
-/// What the service's units cost now. `None` when nothing has a price.
+/// Returns the service's current prices, or `None` if it has none.
 pub fn now(session: &Session, service_id: Uuid) -> Option<Prices> {
     PRICES.with(|statement| read(&statement.rows(session, &[service_id.into()])))
 }
 
-/// What they cost at a moment, as people knew it then: a correction does not reach what was set
-/// aside before it.
+/// Returns the prices as they were recorded at time `at`. A later correction does not affect holds
+/// created before it.
 pub fn then(session: &Session, service_id: Uuid, at: TimestampWithTimeZone) -> Option<Prices> {
     PRICES_THEN.with(|statement| {
         let rows = statement.rows(session, &[service_id.into(), at.into()]);
@@ -38,7 +39,7 @@ fn read(rows: &Rows) -> Option<Prices> {
     Prices::from_json(&json)
 }
 
-/// What a cost comes to in US dollars.
+/// Returns a cost in US dollars.
 ///
 /// # Errors
 /// [`Error::InvalidArgument`] for usage whose price is unknown, or that costs too much.

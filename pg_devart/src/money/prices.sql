@@ -1,5 +1,5 @@
--- What the units of service $1 cost now, in US dollars each, as devart_core::price::Prices reads
--- it; null when nothing has a price.
+-- The current unit prices of service $1 in US dollars, in the format of devart_core::price::Prices.
+-- Null if it has none.
 select jsonb_object_agg(
     p.unit, devart_private.price_json(
         p.usd_per_unit, p.above_units, p.usd_per_unit_above, p.above_total_input))

@@ -1,5 +1,5 @@
--- What the units of service $1 cost at $2, as it was written down then, whatever people have
--- changed since; a unit without a price then gets the one that it has for that moment by now. As
+-- The unit prices of service $1 as they were recorded at time $2, ignoring later corrections. A
+-- unit that had no price then gets the price since recorded for that time. The format is that of
 -- prices.sql.
 select jsonb_object_agg(p.unit, p.price)
 from (

@@ -1,4 +1,4 @@
-//! Releasing: held money is given back unspent.
+//! Releases a hold without spending it.
 
 use pgrx::datum::Uuid;
 use pgrx::pg_sys::panic::ErrorReport;
@@ -15,11 +15,11 @@ statement!(
     [UUIDOID]
 );
 
-/// Gives the money of a hold back. False when there is nothing to give back, as it was settled or
-/// released or has expired.
+/// Releases a hold. Returns false if it was already settled, released or expired. Supervisors may
+/// release any hold.
 ///
-/// Supervisors may give back any hold. Errors: P0002 no such hold, 42501 another agent's, 55000 it
-/// pays for a sandbox, which would go on without it.
+/// Errors: P0002 no such hold, 42501 another agent's hold, 55000 the hold belongs to a sandbox,
+/// which would keep running unpaid.
 #[pg_extern(volatile, parallel_unsafe, security_definer)]
 #[search_path(pg_catalog, pg_temp)]
 fn release_charge(hold_id: Uuid) -> Result<bool, ErrorReport> {

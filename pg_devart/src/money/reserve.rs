@@ -1,4 +1,4 @@
-//! Reserving: money set aside before a call whose cost is only estimated.
+//! Reserves money before a call whose cost is only estimated.
 
 use devart_core::cost::Cost;
 use pgrx::JsonB;
@@ -22,7 +22,7 @@ use crate::row_reader::RowReader;
 use crate::settings;
 use crate::stops;
 
-/// A hold must not outlive the process that made it by more than people would notice.
+/// The maximum lifetime of a hold, so that one left by a dead process eventually expires.
 const MAX_TTL_SECONDS: f64 = 30.0 * 86_400.0;
 
 statement!(GRANTED, include_str!("granted.sql"), [UUIDOID, UUIDOID]);
@@ -32,44 +32,48 @@ statement!(
     [UUIDARRAYOID, UUIDOID, UUIDOID]
 );
 
-/// How a hold is to be made.
+/// The options of a new hold.
 #[derive(Debug, Clone, Copy)]
 pub struct Terms<'a> {
     pub ttl_seconds: f64,
     /// Made by a claim, or for one.
     pub follows_lease: bool,
-    /// Whether the call can go out at once. Else nothing was spent when its time is up.
+    /// Whether the call may be sent immediately. If false, the hold is released when it expires.
     pub dispatched: bool,
     pub idempotency_key: Option<&'a str>,
-    /// What cost reports group the call by.
+    /// The tags by which cost reports group the call.
     pub tags: Option<&'a Value>,
 }
 
-/// Sets money aside for a call: `estimate_usd` US dollars, or what `usage` (units and quantities,
-/// as in `{"input_token": 1200}`) costs at the prices in force; or, with neither, what such calls
-/// of the task's kind cost lately (the 95th percentile of 30 days), at least the service's
-/// `estimate_floor_usd`, and without both it refuses with the code no_estimate. Of both, the
-/// dollars are held, and the usage is the most that the call can use: what that costs counts as
-/// spent when nobody says what it was. Admits only what every hard limit that applies has room for:
-/// the service's or, when it cannot pay, a substitute's; and the budgets of the agent, the task,
-/// its run and its creator, and of what the task descends from. An agent that names no task
-/// reserves for all that it has in hand: the budgets of all of them apply.
+/// Reserves money for a call.
 ///
-/// Answers admitted, hold_id, service_id (the one billed), delegated_from, held_usd, most_usd (what
-/// the call can come to, where that is more), reason, code, remaining_usd (null: no hard limit),
-/// max_affordable_units (with usage: this mix; else each unit alone), expires_at. A refusal is such
-/// an answer, too, with scope, scope_id and needed_usd; usage without a price is refused with the
-/// code price_unknown, also beside dollars.
-/// `lease_token`: must be the current lease of `task_id`. `ttl`: until when the hold lasts unless
-/// it is settled or released, at most for the setting max_hold_seconds. Then what was held, or
-/// most_usd, counts as spent, since an agent that died after its call has spent it, and a
-/// settlement that comes late corrects it; with `dispatched` false, until `mark_dispatched`, it is
-/// given back. The same `idempotency_key` from the same caller is answered the same; a refusal is
-/// not remembered.
-/// A service that is deferred (`defer_service`) refuses with the code service_deferred and says
-/// until when (deferred_until), unless a substitute serves.
+/// The amount is `estimate_usd` US dollars, or the current cost of `usage`, such as
+/// `{"input_token": 1200}`. With both, the dollars are held and the usage is the upper bound, which
+/// is charged if no cost is reported. With neither, the amount is the 30-day p95 for the task's
+/// kind, and at least the service's `estimate_floor_usd`.
+///
+/// The hold is admitted only if every applicable hard limit has room: that of the service or of a
+/// fallback, and the budgets of the agent, the task, its run, its creator and its ancestors. If an
+/// agent names no task, the budgets of all of its running tasks apply.
+///
+/// Returns admitted, hold_id, service_id (the billed service), delegated_from, held_usd, most_usd
+/// (the upper bound, if higher), reason, code, remaining_usd (null without a hard limit),
+/// max_affordable_units (for the mix in `usage`, or else for each unit alone) and expires_at.
+///
+/// A refusal is also a result, with scope, scope_id and needed_usd. Its codes include:
+/// - no_estimate: there is no amount, usage, history or floor.
+/// - price_unknown: a unit of `usage` has no price, even if dollars were given too.
+/// - service_deferred: the service is deferred (`defer_service`) until deferred_until, and no
+///   fallback is available.
+///
+/// `lease_token` must be the current lease of `task_id`. `ttl` is the hold's lifetime, capped by
+/// the setting max_hold_seconds. An expired hold is charged in full, or at most_usd, because the
+/// agent may have died after its call. A late settlement corrects that. With `dispatched` false, an
+/// expired hold is released instead, unless `mark_dispatched` was called. Repeating a caller's
+/// `idempotency_key` returns the stored response. Refusals are not stored.
+///
 /// Errors: P0002 no such service, 42501 the task is not the calling agent's, 55P03 not the current
-/// lease, 22023 an argument makes no sense, 23505 the key was used for another charge.
+/// lease, 22023 invalid argument, 23505 the key was used for another charge.
 #[pg_extern(volatile, parallel_unsafe, security_definer)]
 #[search_path(pg_catalog, pg_temp)]
 #[allow(clippy::too_many_arguments)]
@@ -95,13 +99,13 @@ fn reserve_charge(
         "task_id": answer::id(task_id),
         "ttl_seconds": ttl_seconds,
     });
-    // Only then: requests that were kept before there was a choice are the same request.
+    // Omit the default value, so that requests stored before this argument existed still match.
     if !dispatched {
         request["dispatched"] = false.into();
     }
     Ok(spi::connect(|session| {
         let payer = Payer::check(session, agent, task_id, lease_token)?;
-        // Before what was answered earlier: that was admitted.
+        // Check stops before the stored response, which would report the request as admitted.
         if let Some(stop) = stops::refusal(payer.work(service_id)) {
             // A pause must not reveal another project's service.
             candidate::chain(session, service_id, &payer)?;
@@ -135,7 +139,7 @@ fn reserve_charge(
             };
             reserve_granted(ask, terms)
         })?;
-        // Another service may have been billed then, which is paused by now.
+        // A stored response may name a fallback that has since been paused.
         let billed = is_kept.then(|| ids::in_json(&answer.0, "service_id"));
         let stop = billed
             .flatten()
@@ -144,7 +148,7 @@ fn reserve_charge(
     })?)
 }
 
-/// The refusal of a call that nobody can tell the cost of.
+/// Returns the refusal for a call whose cost cannot be estimated.
 fn no_estimate(session: &Session, service_id: Uuid, payer: &Payer) -> Result<Value, Error> {
     candidate::chain(session, service_id, payer)?;
     let remaining = payer.left(session, service_id);
@@ -152,8 +156,8 @@ fn no_estimate(session: &Session, service_id: Uuid, payer: &Payer) -> Result<Val
     Ok(answer::no_estimate(service_id, remaining, prices.as_ref()))
 }
 
-/// Reserves with what people granted the task for this service, if they did: that is asked for now.
-/// A refusal takes nothing of it.
+/// Reserves money, first releasing the task's approved holds on this service so that the call can
+/// use them. A refusal leaves those holds intact.
 fn reserve_granted(ask: Ask, terms: Terms) -> Result<(Value, bool), Error> {
     let (holds, amounts): (Vec<_>, Vec<_>) = granted(&ask).into_iter().unzip();
     if holds.is_empty() {
@@ -172,7 +176,7 @@ fn reserve_granted(ask: Ask, terms: Terms) -> Result<(Value, bool), Error> {
     reserved.expect("it was tried")
 }
 
-/// The holds, and what is in them.
+/// Locks the task's approved holds, and returns their ids and amounts.
 fn granted(ask: &Ask) -> Vec<(Uuid, Decimal)> {
     let Some(task_id) = ask.payer.task_id else {
         return Vec::new();
@@ -183,13 +187,13 @@ fn granted(ask: &Ask) -> Vec<(Uuid, Decimal)> {
     })
 }
 
-/// In the order of granted.sql.
+/// Reads the columns of granted.sql.
 pub fn granted_hold(row: &Row) -> (Uuid, Decimal) {
     let mut columns = RowReader::of(row);
     (columns.required(), usd::required(&mut columns))
 }
 
-/// Gives back holds that people granted the task, whose money is about to be asked for again.
+/// Releases the task's approved holds, whose money is about to be reserved again.
 pub fn give_back(ask: &Ask, holds: Vec<Uuid>) {
     GIVE_GRANTED_BACK.with(|statement| {
         let payer = &ask.payer;
@@ -214,7 +218,7 @@ fn reserve(ask: &Ask, terms: Terms) -> Result<(Value, bool), Error> {
     }
 }
 
-/// Checks the most that the call can come to: that counts as spent when nobody says what it was.
+/// Checks that the call's upper bound is plausible, because it is charged if no cost is reported.
 fn check_most(ask: &Ask, admission: &Admission) -> Result<(), Error> {
     let Some(most) = admission.most(ask.cost) else {
         return Ok(());
@@ -222,7 +226,7 @@ fn check_most(ask: &Ask, admission: &Admission) -> Result<(), Error> {
     unreserved::check("usage", most - admission.amount)
 }
 
-/// Makes the hold for money that the gate has taken.
+/// Creates the hold for money that the gate has taken.
 pub fn hold(ask: &Ask, admission: &Admission, terms: Terms) -> (Uuid, TimestampWithTimeZone) {
     let place = Place {
         service_id: admission.service_id,
@@ -267,7 +271,7 @@ fn check_ttl(ttl: &Interval) -> Result<f64, Error> {
 mod devart_private {
     use super::*;
 
-    /// Sets `amount_usd` aside for the next claim of a task, as people approved. Answers as
+    /// Reserves an approved `amount_usd` for the task's next claim. Returns the fields of
     /// `reserve_charge`.
     #[pg_extern(volatile, parallel_unsafe)]
     fn hold_for_task(
@@ -301,9 +305,8 @@ mod devart_private {
         })?)
     }
 
-    /// Sets aside what `usage` costs, for something that devart has run for an agent, and for the
-    /// task that this works on, if it is for one. Answers as `reserve_charge`.
-    /// Errors: as `reserve_charge`.
+    /// Reserves the cost of `usage` for work that devart runs on behalf of an agent, and optionally
+    /// for its task. The result and errors are those of `reserve_charge`.
     #[pg_extern(volatile, parallel_unsafe)]
     fn reserve_for_agent(
         service_id: Uuid,

@@ -1,5 +1,5 @@
-//! What people granted a task is void at the commit of its retry (money/money_grants.sql). A
-//! transaction that goes on to spend for a task must not have that money meanwhile.
+//! A retry revokes the task's approved holds at commit (money/money_grants.sql). If the same
+//! transaction then spends for a task, this module revokes them early so that they cannot be used.
 
 use std::cell::Cell;
 
@@ -9,7 +9,7 @@ use crate::pg::spi::{Session, statement};
 statement!(VOID, "select devart_private.void_due_grants()", []);
 
 thread_local! {
-    /// When the last transaction of this session began that retried a task.
+    /// The start time of this session's last transaction that retried a task.
     static RETRIED_IN: Cell<Option<i64>> = const { Cell::new(None) };
 }
 

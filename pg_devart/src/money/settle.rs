@@ -1,7 +1,8 @@
-//! Settling: the real cost replaces the hold. It is the truth, so nothing is refused or clamped but
-//! what no call can have cost (unreserved.rs), and it goes into the windows that admitted the hold,
-//! even when they are closed by now. What was presumed, as nobody had settled the hold in time, is
-//! replaced once.
+//! Settles a hold by replacing it with the real cost.
+//!
+//! The cost is never clamped, and is rejected only if it is implausible (unreserved.rs). It counts
+//! against the windows that admitted the hold, even if they have since closed. If the hold expired
+//! and was charged a presumed cost, the real cost replaces that once.
 
 use std::str::FromStr;
 
@@ -76,20 +77,23 @@ statement!(
     [UUIDARRAYOID]
 );
 
-/// Replaces the hold by the real cost: `amount_usd` US dollars, or what `usage` costs at the prices
-/// that were in force when the hold was made. What was held and is not needed is given back; what
-/// is missing is charged all the same. When the hold's time was up before, all that was held, or
-/// the most that the call can have cost, has been presumed spent: the real cost replaces that,
-/// once.
+/// Replaces the hold with the real cost: `amount_usd` US dollars, or the cost of `usage` at the
+/// prices in force when the hold was created.
 ///
-/// Answers charged_usd, overage_usd (charged beyond what was held: everything when that had been
-/// given back), late, presumed (it replaced what was presumed), suspended, remaining_usd (of the
-/// service; null: no hard limit). Asking again with the same cost is answered the same. What people
-/// have corrected (`correct_charge`) stays as they said, and is answered. An agent may say so also
-/// when it is deactivated by now or its task has ended; its token for that task may not any more.
-/// Errors: P0002 no such hold, 42501 another agent's, 22023 no cost, usage without a price, or a
-/// million more than was held (see `charge_service`), 55000 settled with another cost, or it pays
-/// for a sandbox, whose end settles it.
+/// The unused part of the hold is released, and any excess is still charged. If the hold expired
+/// and was charged a presumed cost, the real cost replaces that once.
+///
+/// Returns charged_usd, overage_usd (the part beyond the hold, or all of it if the hold was
+/// released), late, presumed (whether it replaced a presumed cost), suspended and remaining_usd (of
+/// the service; null without a hard limit).
+///
+/// Repeating the same cost returns the same result. A correction by `correct_charge` is kept and
+/// returned. An agent may settle after it was deactivated or its task has ended, but a task token
+/// may not.
+///
+/// Errors: P0002 no such hold, 42501 another agent's hold, 22023 no cost, usage without a price, or
+/// over a million dollars beyond the hold (see `charge_service`), 55000 already settled with
+/// another cost, or the hold belongs to a sandbox, which settles it when it ends.
 #[pg_extern(volatile, parallel_unsafe, security_definer)]
 #[search_path(pg_catalog, pg_temp)]
 fn settle_charge(
@@ -106,7 +110,7 @@ fn settle_charge(
     })?)
 }
 
-/// The hold that something is settled with, and its cost, if there is one.
+/// Parses an optional hold and the cost to settle it with.
 ///
 /// # Errors
 /// [`Error::InvalidArgument`] for a hold without a cost, and a cost without a hold.
@@ -126,7 +130,7 @@ pub fn cost_of_hold(
     }
 }
 
-/// Settles a hold that was made for this task. Answers what [`settle_charge`] does, and the cost.
+/// Settles a hold of this task. Returns the result of [`settle_charge`] and the amount charged.
 ///
 /// # Errors
 /// Those of [`settle_charge`]; [`Error::InvalidArgument`] for a hold that is not the task's.
@@ -149,7 +153,7 @@ pub fn for_task(
     Ok((JsonB(answer), charged.expect("an amount is a number")))
 }
 
-/// Settles a locked hold, or answers as before.
+/// Settles a locked hold, or returns the stored response if it is already settled.
 ///
 /// # Errors
 /// Those of [`settle_charge`].
@@ -177,7 +181,7 @@ fn earlier_answer(session: &Session, hold: &Hold, cost: &Cost) -> Result<Option<
     Ok(Some(settlement["answer"].clone()))
 }
 
-/// What people said stands, whatever the agent tells of a hold that it had let expire.
+/// The response for a hold that a user corrected. The correction overrides the agent's late report.
 fn as_corrected(corrected_usd: &Value, standing: &Standing) -> Value {
     json!({
         "charged_usd": corrected_usd,
@@ -217,7 +221,8 @@ fn settle(session: &Session, hold: &Hold, cost: &Cost) -> Result<Value, Error> {
     Ok(answer)
 }
 
-/// The overage, if it is beyond the project's budget. What the gateway has metered always counts.
+/// Returns the overage if it exceeds the project's budget. Costs that the gateway metered are
+/// exempt, and always count normally.
 fn excess_of(session: &Session, hold: &Hold, overage: Decimal) -> Option<Decimal> {
     if overage.is_zero() || hold.is_for_gateway || hold.budget_ids.is_empty() {
         return None;
@@ -233,7 +238,7 @@ struct Settling<'a> {
     settlement: Settlement,
 }
 
-/// How the service stands after the settlement.
+/// The state of the service after the settlement.
 pub struct Standing {
     pub suspended: bool,
     pub room: Option<Decimal>,
@@ -248,7 +253,7 @@ impl Standing {
         }
     }
 
-    /// What `settle_charge` answers.
+    /// Builds the result of `settle_charge`.
     pub fn answer(&self, settlement: &Settlement) -> Value {
         json!({
             "charged_usd": answer::usd(Some(settlement.cost)),
@@ -260,17 +265,17 @@ impl Standing {
         })
     }
 
-    /// What is left, as callers are told.
+    /// Returns the remaining amount for the result, at least zero.
     fn remaining(&self) -> Value {
         answer::usd(self.room.map(|room| room.max(Decimal::ZERO)))
     }
 }
 
-/// What the settlement met at a limit whose window is open.
+/// The state of a limit after settling into its open window.
 struct Met {
-    /// People must be told.
+    /// An alert threshold was reached.
     is_reached: bool,
-    /// People have raised it for a task.
+    /// An approver has raised the limit for a task.
     is_raised: bool,
 }
 
@@ -284,16 +289,16 @@ impl Met {
     }
 }
 
-/// What the settlement met at all of its limits.
+/// The state of all of the hold's limits after the settlement.
 struct Changed {
-    /// None: its window is closed.
+    /// `None` if the service's window is closed.
     service: Option<(Standing, Met)>,
-    /// People have raised one of them for a task.
+    /// An approver has raised one of the limits for a task.
     is_raised: bool,
 }
 
 impl Settling<'_> {
-    /// Budgets first, then the service, then closed windows: the order of locks.
+    /// Updates the budgets, then the service, then closed windows, which is the lock order.
     fn change_windows(&self) -> Changed {
         let (mut closed_windows, mut is_raised) = self.settle_budgets();
         let service = self.settle_service();
@@ -305,7 +310,8 @@ impl Settling<'_> {
         Changed { service, is_raised }
     }
 
-    /// Takes void raises back, for which the ledger must be written; gives how the service stands.
+    /// Reverts limit increases that are void, and returns the service's state. The ledger must be
+    /// written first.
     fn follow_up(&self, changed: Changed) -> Standing {
         if changed.is_raised {
             let arguments = [self.limits().into(), self.hold.payer.task_id.into()];
@@ -318,7 +324,8 @@ impl Settling<'_> {
             .unwrap_or_else(|| standing_of(self.session, self.hold.service_id))
     }
 
-    /// Alerts, suspends, or ends a suspension. Gives how the service stands then, if that is known.
+    /// Sends alerts, and suspends or resumes the service. Returns its new state, or `None` if that
+    /// must be reread.
     fn tell_of_service(&self, standing: Standing, met: &Met) -> Option<Standing> {
         let service_id = self.hold.service_id;
         if self.settlement.spent < Decimal::ZERO {
@@ -335,13 +342,13 @@ impl Settling<'_> {
         })
     }
 
-    /// The budgets and the service.
+    /// Returns the ids of the hold's budgets and service.
     fn limits(&self) -> Vec<Uuid> {
         [&self.hold.budget_ids[..], &[self.hold.service_id]].concat()
     }
 
-    /// Settles into the budgets whose window is still open. Gives the windows that are not, and
-    /// whether one of the others is raised.
+    /// Settles into the budgets whose window is still open. Returns the closed windows, and whether
+    /// any of the open budgets is raised.
     fn settle_budgets(&self) -> (Vec<Uuid>, bool) {
         let (ids, windows) = (&self.hold.budget_ids, &self.hold.budget_window_ids);
         if ids.is_empty() {
@@ -422,7 +429,7 @@ impl Settling<'_> {
         place.record(self.session, entry);
     }
 
-    /// The rows of the ledger; the first of them tells the usage.
+    /// Appends the ledger rows. The first one records the usage.
     fn record(&self, usage: &mut Option<JsonB>) {
         let mut entries = SettlementEntries::default();
         entries.add(self.hold.id, &self.settlement, usage);
@@ -440,8 +447,8 @@ impl Settling<'_> {
         })
     }
 
-    /// Closes the hold, with what is answered when it is asked for again. When money came back,
-    /// tasks that wait for it may go.
+    /// Closes the hold and stores the response for repeated requests. If money was released, wakes
+    /// the tasks that wait for it.
     fn close(&self, settlement: Value) {
         let arguments = [self.hold.id.into(), JsonB(settlement).into()];
         CLOSE.with(|statement| statement.rows(self.session, &arguments).len());
@@ -451,12 +458,12 @@ impl Settling<'_> {
     }
 }
 
-/// Resumes tasks that wait for money of these budgets and services.
+/// Resumes the tasks that wait for money from these budgets and services.
 pub fn wake(session: &Session, limit_ids: Vec<Uuid>) {
     WAKE.with(|statement| statement.rows(session, &[limit_ids.into()]).len());
 }
 
-/// A budget, its window, and what was met there. In the order of settle_budgets.sql.
+/// Reads a budget's id, window and state, in the column order of settle_budgets.sql.
 fn settled_budget(row: &Row) -> (Uuid, Uuid, Met) {
     let mut columns = RowReader::of(row);
     let (id, window_id) = (columns.required(), columns.required());

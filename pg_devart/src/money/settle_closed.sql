@@ -1,5 +1,5 @@
--- Settles into the closed windows $1: $2 is spent (below 0: was not, after all), $3 is not held any
--- more.
+-- Settles into the closed windows $1. Adds $2 to the spend (negative for a correction) and
+-- subtracts $3 from the held amount.
 update devart.budget_windows w
 set spent_usd = w.spent_usd + $2, held_usd = w.held_usd - $3
 where w.id in (

@@ -1,6 +1,6 @@
--- Settles into the window $2 of service $1 if it is open: $3 is spent (below 0: was not, after
--- all), $4 is not held any more. The last columns: whether people must be told (see
--- take_locked.sql), and whether the limit is raised for a task.
+-- Settles into window $2 of service $1, if it is open. Adds $3 to the spend (negative for a
+-- correction) and subtracts $4 from the held amount. The last two columns are whether an alert is
+-- due (see take_locked.sql) and whether the limit is raised for a task.
 update devart.service_registry s
 set spent_usd = s.spent_usd + $3, held_usd = s.held_usd - $4
 where s.id = $1 and s.window_id = $2

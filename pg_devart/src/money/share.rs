@@ -1,4 +1,4 @@
-//! How much one agent may have set aside, so that none blocks a service for the others
+//! Limits how much one agent may hold, so that it cannot block a service for other agents
 //! (sql/idempotent/money/money_shares.sql).
 
 use devart_core::choice::Share;
@@ -20,8 +20,8 @@ statement!(
     [UUIDOID, BOOLOID]
 );
 
-/// Locks what the agent may have set aside over all services; false when another request of its has
-/// and `patient` is false.
+/// Locks the agent's share across all services. Returns false if another of its requests has the
+/// lock and `patient` is false.
 pub fn lock(session: &Session, agent_id: Uuid, patient: bool) -> bool {
     LOCK.with(|statement| {
         let rows = statement.rows(session, &[agent_id.into(), patient.into()]);
@@ -29,7 +29,7 @@ pub fn lock(session: &Session, agent_id: Uuid, patient: bool) -> bool {
     })
 }
 
-/// What the agent may have set aside of the service; `None`: as much as there is.
+/// Returns the agent's share of the service, or `None` if it is unlimited.
 pub fn of(session: &Session, service_id: Uuid, agent_id: Uuid) -> Option<Share> {
     SHARE.with(|statement| {
         let rows = statement.rows(session, &[service_id.into(), agent_id.into()]);

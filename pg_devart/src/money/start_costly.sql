@@ -1,2 +1,2 @@
--- Hands the picked task $1 out, whose money is set aside.
+-- Starts the picked task $1, whose money is reserved.
 update devart.tasks t set status = 'IN_PROGRESS', claimed_at = now() where t.id = $1

@@ -1,4 +1,4 @@
-//! Taking money from a service: on condition, or for sure.
+//! Takes money from a service, either by a conditional update or under a lock.
 
 use devart_core::status::ServiceState;
 use pgrx::datum::Uuid;
@@ -32,18 +32,18 @@ statement!(
     [UUIDOID]
 );
 
-/// What a request adds, in US dollars.
+/// The increases of the spent and held amounts, in US dollars.
 #[derive(Debug, Clone, Copy)]
 pub struct Deltas {
     pub spent: Decimal,
     pub held: Decimal,
 }
 
-/// How a service stands after money was taken.
+/// The state of a service after money was taken.
 pub struct Taken {
     pub window_id: Uuid,
     pub spent: Decimal,
-    /// What is left of a hard limit.
+    /// The amount left under the hard limit.
     pub room: Option<Decimal>,
     pub suspended: bool,
 }
@@ -60,18 +60,18 @@ impl Taken {
     }
 }
 
-/// On which conditions money is taken.
+/// The conditions of the conditional update.
 #[derive(Debug, Clone, Copy)]
 pub struct Conditions {
-    /// Budgets and substitutes are seen to.
+    /// The caller has already checked budgets and fallbacks.
     pub looked: bool,
-    /// Not from a service that is deferred.
+    /// Fail if the service is deferred.
     pub waits: bool,
-    /// Only while no more than this share of the service's limit is held.
+    /// Fail if the total held would exceed this fraction of the service's limit.
     pub share: Option<Decimal>,
 }
 
-/// Takes the money if it is there and nobody must be told.
+/// Takes the money if the limit has room and no alert is due.
 pub fn on_condition(
     session: &Session,
     service_id: Uuid,
@@ -97,8 +97,8 @@ pub fn on_condition(
     })
 }
 
-/// Takes the money from a service that is locked and was judged; tells people what is to be told,
-/// and suspends.
+/// Takes the money from a locked service without checking its limit. Sends alerts and suspends the
+/// service as needed.
 pub fn for_sure(session: &Session, service_id: Uuid, deltas: Deltas) -> Taken {
     let (taken, is_reached): (Taken, bool) = TAKE_LOCKED.with(|statement| {
         let arguments = [
@@ -115,8 +115,8 @@ pub fn for_sure(session: &Session, service_id: Uuid, deltas: Deltas) -> Taken {
     Taken { suspended, ..taken }
 }
 
-/// Tells people that the service's spending reached a threshold or the limit; gives whether it is
-/// suspended now. It is locked.
+/// Sends alerts for the threshold or limit that the locked service has reached. Returns whether the
+/// service is suspended.
 pub fn reached(session: &Session, service_id: Uuid) -> bool {
     REACHED.with(|statement| statement.rows(session, &[service_id.into()]).len());
     STATUS.with(|statement| {

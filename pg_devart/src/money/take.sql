@@ -1,9 +1,11 @@
--- Adds $2 to what is spent and $3 to what is held of the service $1: in its open window, within its
--- limit (what is free always is), and when nobody must be told. $6 false: only if nothing else has
--- a say, so no substitute and no budget that applies to agent $4 or task $5. $7: only while the
--- service is not deferred. $8: only while all that is held is no more than this share of the limit,
--- so that no single agent has more; null: however much it is. $9: the project that pays. $4 can be
--- a gateway key too.
+-- Adds $2 to the spend and $3 to the held amount of service $1, if its window is open, its limit
+-- has room (zero always fits) and no alert is due. Further conditions:
+-- - If $6 is false, the service must have no fallback, and no budget may apply to the agent or
+--   gateway key $4 or the task $5.
+-- - If $7 is true, the service must not be deferred.
+-- - Unless $8 is null, the total held must stay within that fraction of the limit, so that no
+--   single agent can exceed its share.
+-- - The paying project $9 must be able to use the service.
 update devart.service_registry s
 set spent_usd = s.spent_usd + $2, held_usd = s.held_usd + $3
 where s.id = $1 and devart_private.serves(s, $9)

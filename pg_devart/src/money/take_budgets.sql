@@ -1,5 +1,5 @@
--- Adds $2 to what is spent and $3 to what is held of the budgets $1, which are locked. Gives each,
--- and whether people must be told (see take_locked.sql).
+-- Adds $2 to the spend and $3 to the held amount of the locked budgets $1. Returns each id and
+-- whether an alert is due (see take_locked.sql).
 update devart.budgets b
 set spent_usd = b.spent_usd + $2, held_usd = b.held_usd + $3
 where b.id = any ($1)

@@ -1,6 +1,6 @@
--- Adds $2 to what is spent and $3 to what is held of the service $1, which is locked and was
--- judged. The last column: whether people must be told; what spends nothing crosses nothing, so
--- what is free stays free at a limit of 0.
+-- Adds $2 to the spend and $3 to the held amount of service $1, which the caller has locked and
+-- checked. The last column is whether an alert is due. Spending zero crosses no threshold, so free
+-- calls still work with a limit of 0.
 update devart.service_registry s
 set spent_usd = s.spent_usd + $2, held_usd = s.held_usd + $3
 where s.id = $1

@@ -1,21 +1,22 @@
-//! Money that an agent did not ask for before: its word counts, as what is spent is gone. But what
-//! no call comes to is no truth: it would stop the service for the others.
+//! A plausibility check for costs beyond the reserved amount. An agent's report is normally
+//! accepted, because the money is already spent. An absurd amount is rejected, because it would
+//! suspend the service for other agents.
 
 use rust_decimal::Decimal;
 
 use crate::caller;
 use crate::error::Error;
 
-/// The most US dollars that one call is believed to come to beyond what was set aside for it. It
-/// does not follow the limit of the service: what a provider has served can be many times that, and
-/// the ledger is never below it.
+/// The most US dollars by which one call may exceed its hold. This is independent of the service's
+/// limit, because a provider can bill many times that limit and the ledger must not understate the
+/// cost.
 const MOST_BELIEVED: Decimal = Decimal::from_parts(1_000_000, 0, 0, false, 0);
 
-/// Checks what the caller says of a call: that it has cost, or can cost, so much `beyond` what was
-/// set aside for it. `field` is the argument that says so. Operators are believed.
+/// Checks the amount by which a reported cost or upper bound exceeds its hold. `field` names the
+/// argument in the error. Operators are exempt.
 ///
 /// # Errors
-/// [`Error::InvalidArgument`] for more than is believed.
+/// [`Error::InvalidArgument`] above `MOST_BELIEVED`.
 pub fn check(field: &'static str, beyond: Decimal) -> Result<(), Error> {
     match beyond <= MOST_BELIEVED || caller::is_operator() {
         true => Ok(()),

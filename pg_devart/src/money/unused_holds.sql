@@ -1,4 +1,4 @@
--- What a claim or an approval holds for the task $1 on the service $2 and no call has used, locked.
+-- Locks the claim and approval holds of task $1 on service $2 that no call has used.
 select h.id, h.amount_usd
 from devart.holds h
 where h.task_id = $1 and h.status = 'HELD' and h.follows_lease and not h.dispatched

@@ -1,4 +1,4 @@
-//! US dollars between Postgres and Rust: `numeric(18,6)` and [`Decimal`], digit for digit.
+//! Lossless conversion of US dollars between `numeric(18,6)` and [`Decimal`].
 
 use std::str::FromStr;
 
@@ -8,13 +8,13 @@ use rust_decimal::Decimal;
 use crate::error::Error;
 use crate::row_reader::RowReader;
 
-/// An amount as a statement gives it.
+/// Converts an amount that a statement returned. Panics if it is invalid.
 pub fn decimal(amount: &AnyNumeric) -> Decimal {
     let text = amount.to_string();
     Decimal::from_str(&text).unwrap_or_else(|_| panic!("{text} is not an amount of money"))
 }
 
-/// An amount that somebody wrote into a row; `None` when it is none, as NaN.
+/// Converts a stored amount that may be invalid. Returns `None` for a value such as NaN.
 pub fn amount(amount: &AnyNumeric) -> Option<Decimal> {
     Decimal::from_str(&amount.to_string()).ok()
 }
@@ -35,17 +35,17 @@ pub fn datum(amount: Decimal) -> AnyNumeric {
     AnyNumeric::from_str(&amount.to_string()).expect("a decimal is numeric")
 }
 
-/// An amount with the six decimals that it is kept with, also where they are zeros.
+/// Converts an amount with exactly six decimals, as it is stored.
 pub fn kept(mut amount: Decimal) -> AnyNumeric {
     amount.rescale(devart_core::usd::USD_SCALE);
     datum(amount)
 }
 
-/// An amount that a caller gave, rounded up to six decimals.
+/// Parses a caller's amount, rounded up to six decimals.
 ///
 /// # Errors
-/// [`Error::InvalidArgument`] naming the argument, when it is negative, no number, or a trillion or
-/// more.
+/// [`Error::InvalidArgument`] naming the argument, when it is negative, not a number, or a trillion
+/// or more.
 pub fn argument(name: &'static str, amount: &AnyNumeric) -> Result<Decimal, Error> {
     Ok(devart_core::usd::argument(name, &amount.to_string())?)
 }

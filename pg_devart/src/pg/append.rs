@@ -1,8 +1,9 @@
-//! Appends rows to a table without a statement, where setting one up would cost more than the row.
+//! Inserts rows without an SQL statement, for cases where starting the executor costs more than the
+//! insert.
 //!
-//! Goes the way on which Postgres applies what a subscription brings: constraints are checked, indexes
-//! kept, row triggers fired and stored generated columns computed. Statement triggers are not fired,
-//! privileges and policies not asked. What a row leaves out gets the default of its column.
+//! This uses the same path as logical replication. It checks constraints, maintains indexes, fires
+//! row triggers and computes stored generated columns. It does not fire statement triggers or check
+//! privileges and policies. Omitted columns get their defaults.
 
 use std::ffi::CStr;
 
@@ -19,13 +20,14 @@ pub struct Table {
 }
 
 impl Table {
-    /// Appends a row for each of `items`, which `fill` writes. Where the table is partitioned by
-    /// time, `moment` says by which part, in microseconds since 2000; all rows must be of that moment.
+    /// Appends one row per item, with the values that `fill` sets. If the table is partitioned by
+    /// time, `moment` (microseconds since 2000) selects the partition, and all rows must have that
+    /// timestamp.
     ///
-    /// Raises 42809 when no plain table would take them.
+    /// Raises 42809 if the target is not a plain table or has no such partition.
     pub fn append<T>(&self, moment: i64, items: &[T], fill: impl Fn(&T, &mut NewValues)) {
-        // SAFETY: the tables are open, under locks that are kept until the transaction ends, while the
-        // rest lives. After an error the end of the transaction frees everything.
+        // SAFETY: the tables stay open while `target` lives, under locks that last until the
+        // transaction ends. After an error, the transaction's abort frees everything.
         unsafe {
             let oid = relations::oid(self.schema, self.name);
             let whole = pg_sys::table_open(oid, pg_sys::RowExclusiveLock as i32);
@@ -42,8 +44,8 @@ impl Table {
         }
     }
 
-    /// The table itself, or its part for this moment, open: who has a lock of the table finds its parts
-    /// in place.
+    /// Returns the table itself, or opens its partition for `moment`. The lock on the parent keeps
+    /// the partition from being removed.
     unsafe fn part_at(&self, whole: pg_sys::Relation, moment: i64) -> pg_sys::Relation {
         // SAFETY: the caller has the table open.
         unsafe {
@@ -76,13 +78,13 @@ impl Table {
     }
 }
 
-/// What a relation is: `RELKIND_RELATION`, for one.
+/// Returns the relation's kind, such as `RELKIND_RELATION`.
 unsafe fn kind(table: pg_sys::Relation) -> u8 {
     // SAFETY: the caller has the table open.
     unsafe { (*(*table).rd_rel).relkind as u8 }
 }
 
-/// A table that takes rows, with its defaults.
+/// The executor state for inserting into one table.
 struct Target {
     state: *mut pg_sys::EState,
     table: *mut pg_sys::ResultRelInfo,
@@ -90,10 +92,10 @@ struct Target {
     defaults: Vec<Default>,
 }
 
-/// What a column gets that a row leaves out.
+/// A column's default expression.
 struct Default {
     column: i32,
-    /// Made for the first row that needs it.
+    /// Prepared when the first row needs it.
     value: Option<*mut pg_sys::ExprState>,
 }
 
@@ -124,10 +126,10 @@ impl Target {
         }
     }
 
-    /// What the row takes in memory is free again after it.
+    /// Inserts one row, and then frees its memory.
     unsafe fn append(&mut self, fill: impl FnOnce(&mut NewValues)) {
-        // SAFETY: all is open, see `Table::append`. The memory outlives the row, which the table and
-        // its triggers copy.
+        // SAFETY: the target is open (see `Table::append`). The memory is reset only after the
+        // table and its triggers have copied the row.
         unsafe {
             let context = pg_sys::MakePerTupleExprContext(self.state);
             let memory = (*context).ecxt_per_tuple_memory;
@@ -148,7 +150,7 @@ impl Target {
             if values.named.contains(&default.column) {
                 continue;
             }
-            // SAFETY: all is open, see `Table::append`; the column has a default.
+            // SAFETY: the target is open (see `Table::append`), and the column has a default.
             unsafe {
                 let (table, state) = (self.table, self.state);
                 let value = *default
@@ -162,7 +164,7 @@ impl Target {
     }
 
     unsafe fn close(self) {
-        // SAFETY: all is open, and not used after this.
+        // SAFETY: the target is open, and is not used after this.
         unsafe {
             pg_sys::AfterTriggerEndQuery(self.state);
             pg_sys::ExecDropSingleTupleTableSlot(self.slot);
@@ -174,7 +176,7 @@ impl Target {
     }
 }
 
-/// In memory that outlives the row: constants of the expression are used for each.
+/// Prepares a default in per-query memory, because every row reuses the expression's constants.
 unsafe fn prepare_default(
     table: *mut pg_sys::ResultRelInfo,
     state: *mut pg_sys::EState,
@@ -189,9 +191,9 @@ unsafe fn prepare_default(
     }
 }
 
-/// The columns that have a default, or take numbers by themselves.
+/// Returns the identity columns and the columns that have a default.
 unsafe fn defaults_of(descriptor: pg_sys::TupleDesc) -> Vec<Default> {
-    // SAFETY: the caller gives the descriptor of an open table.
+    // SAFETY: the caller passes the descriptor of an open table.
     let has_default = |column: &i32| unsafe {
         let attribute = &*columns::attribute(descriptor, *column);
         let is_computed = attribute.attgenerated != 0;
@@ -206,10 +208,10 @@ unsafe fn defaults_of(descriptor: pg_sys::TupleDesc) -> Vec<Default> {
     columns.filter(has_default).map(unmade).collect()
 }
 
-/// The values of a row that is appended. What is not set gets its default, or is null.
+/// The values of a new row. A column that is not set gets its default, or null.
 pub struct NewValues {
     slot: *mut pg_sys::TupleTableSlot,
-    /// The numbers of the columns that were set, also to null.
+    /// The numbers of the columns that were set, including those set to null.
     named: Vec<i32>,
 }
 
@@ -235,10 +237,10 @@ impl NewValues {
         }
     }
 
-    /// Takes the next number of a sequence.
+    /// Sets a column to the next value of a sequence.
     pub fn set_next(&mut self, column: &'static CStr, sequence: &Table) {
         let sequence = relations::oid(sequence.schema, sequence.name);
-        // SAFETY: advances a sequence; nextval refuses what is none.
+        // SAFETY: nextval raises an error if the relation is not a sequence.
         let next: Option<i64> =
             unsafe { direct_function_call(pg_sys::nextval_oid, &[sequence.into_datum()]) };
         self.set(column, next);
@@ -246,7 +248,7 @@ impl NewValues {
 
     unsafe fn put(&mut self, number: i32, value: Option<pg_sys::Datum>) {
         self.named.push(number);
-        // SAFETY: the caller gives the number of a column of the slot's row.
+        // SAFETY: the caller passes a valid column number for the slot.
         unsafe {
             let place = number as usize - 1;
             *(*self.slot).tts_isnull.add(place) = value.is_none();

@@ -1,9 +1,9 @@
-//! What a session keeps of tables that hardly ever change, until they do.
+//! A per-session cache for tables that rarely change.
 //!
-//! Every claim asks the same settings and the same lanes. They are read once and forgotten when
-//! Postgres tells the session that their table has changed. It tells so for changes of a table's
-//! definition; a trigger (`devart_private.forget_cached`) makes it do so for changes of the rows,
-//! too, when they commit. Nothing is borrowed while Postgres works.
+//! Every claim reads the same settings and lanes. They are cached until Postgres sends a relcache
+//! invalidation for their table. Postgres sends one for DDL, and the trigger
+//! `devart_private.forget_cached` sends one when row changes commit. No `RefCell` is borrowed
+//! during a call into Postgres.
 
 use std::any::Any;
 use std::cell::{Cell, RefCell};
@@ -16,19 +16,19 @@ use crate::pg::index::Index;
 use crate::pg::snapshot;
 use crate::pg::spi::Session;
 
-/// What was read, by table and purpose.
+/// The cached values, by table and name.
 type Kept = HashMap<(pg_sys::Oid, &'static str), Rc<dyn Any>>;
 
 thread_local! {
     static KEPT: RefCell<Kept> = RefCell::default();
-    /// How often anything was forgotten.
+    /// The number of invalidations received.
     static FORGOTTEN: Cell<u64> = const { Cell::new(0) };
-    /// Something was to be forgotten while nothing could be.
+    /// An invalidation arrived while the cache was borrowed, so all of it must be cleared.
     static FORGET_ALL: Cell<bool> = const { Cell::new(false) };
     static LISTENS: Cell<bool> = const { Cell::new(false) };
 }
 
-/// What `read` made of the table behind `index`, for the purpose `name`, when it was last read.
+/// Returns the value cached under `name` for the table of `index`, calling `read` on a miss.
 pub fn get<T: 'static>(
     session: &Session,
     index: &Index,
@@ -38,7 +38,7 @@ pub fn get<T: 'static>(
     get_by(index, name, || read(session))
 }
 
-/// The same for what is not read at once, or without a session.
+/// Like `get`, for callers that have no SPI session open.
 pub fn get_by<T: 'static>(index: &Index, name: &'static str, read: impl FnOnce() -> T) -> Rc<T> {
     listen();
     let key = (index.table_oid(), name);
@@ -50,15 +50,15 @@ pub fn get_by<T: 'static>(index: &Index, name: &'static str, read: impl FnOnce()
     }
     let forgotten_before = FORGOTTEN.get();
     let value = Rc::new(read());
-    // Not what changed while it was read, and nothing from an old snapshot: it would be kept too
-    // long.
+    // Do not cache a value that may be stale: one invalidated during the read, or read with an old
+    // snapshot.
     if FORGOTTEN.get() == forgotten_before && !snapshot::is_for_the_whole_transaction() {
         KEPT.with_borrow_mut(|kept| kept.insert(key, value.clone()));
     }
     value
 }
 
-/// How often the session was told that a relation has changed.
+/// Returns the number of relcache invalidations that this session has received.
 pub fn changes() -> u64 {
     listen();
     FORGOTTEN.get()
@@ -66,14 +66,13 @@ pub fn changes() -> u64 {
 
 fn listen() {
     if !LISTENS.replace(true) {
-        // SAFETY: the callback is a plain function, as long as the library is loaded, which is for
-        // good.
+        // SAFETY: the callback is a plain function, and the library is never unloaded.
         unsafe { pg_sys::CacheRegisterRelcacheCallback(Some(forget), pg_sys::Datum::from(0)) };
     }
 }
 
-/// Called by Postgres in between; must not fail or ask the catalog. No OID: everything may have
-/// changed.
+/// The relcache callback. Postgres can call it at almost any point, so it must not fail or read the
+/// catalog. An invalid OID means that any table may have changed.
 #[pg_guard]
 unsafe extern "C-unwind" fn forget(_argument: pg_sys::Datum, table: pg_sys::Oid) {
     FORGOTTEN.set(FORGOTTEN.get().wrapping_add(1));
@@ -87,7 +86,7 @@ unsafe extern "C-unwind" fn forget(_argument: pg_sys::Datum, table: pg_sys::Oid)
 mod devart_private {
     use super::*;
 
-    /// After changes of a table that sessions keep: makes all of them forget it, once this commits.
+    /// The trigger on cached tables. It invalidates every session's cache when the change commits.
     #[pg_trigger]
     fn forget_cached<'a>(
         trigger: &'a PgTrigger<'a>,

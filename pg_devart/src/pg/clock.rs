@@ -1,20 +1,20 @@
-//! What time it is, by the clock and for the transaction.
+//! The current time and the transaction's start time.
 
 use pgrx::datum::TimestampWithTimeZone;
 use pgrx::pg_sys;
 
-/// The clock, in microseconds since 2000.
+/// Returns the current time, in microseconds since 2000.
 pub fn now_us() -> i64 {
     // SAFETY: reads the clock.
     unsafe { pg_sys::GetCurrentTimestamp() }
 }
 
-/// The clock.
+/// Returns the current time.
 pub fn now() -> TimestampWithTimeZone {
     at(now_us())
 }
 
-/// A moment that the clock gave.
+/// Converts microseconds since 2000 to a timestamp.
 pub fn at(moment_us: i64) -> TimestampWithTimeZone {
     moment_us.try_into().expect("the clock gives timestamps")
 }

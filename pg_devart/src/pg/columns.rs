@@ -1,4 +1,4 @@
-//! Columns by name, of rows that no statement selected.
+//! Type-checked access to columns by name, for rows that are read or written without SPI.
 
 use std::cell::RefCell;
 use std::ffi::{CStr, c_char};
@@ -7,11 +7,11 @@ use pgrx::prelude::*;
 
 use crate::pg::labels::Label;
 
-/// A column's name and type in the code, and what a row type has for it.
+/// A cached column lookup.
 struct Known {
     row_type: pg_sys::Oid,
     column: *const c_char,
-    /// The type that the code takes it for, which `found` fits.
+    /// The type that the Rust code expects. `found` is compatible with it.
     wanted: pg_sys::Oid,
     found: pg_sys::Oid,
     number: i32,
@@ -20,21 +20,21 @@ struct Known {
 const BUCKETS: usize = 61;
 
 thread_local! {
-    /// By the address of the name. Comparing a name with those of forty columns costs more than
+    /// Hashed by the address of the column name. Comparing a name with forty others costs more than
     /// reading the value.
     static KNOWN: RefCell<[Vec<Known>; BUCKETS]> =
         const { RefCell::new([const { Vec::new() }; BUCKETS]) };
 }
 
-/// The number of a column, from 1 on, whose values are those of `T`.
+/// Returns the 1-based number of a column whose type must match `T`.
 ///
-/// Raises 42804 for a column of another type: its values would be taken for what they are not; and
-/// 55000 for one that is not there: the library was installed before the schema was migrated.
+/// Raises 42804 for a column of another type, whose values would be misinterpreted. Raises 55000
+/// for a missing column, which means that the schema has not been migrated to match the library.
 ///
 /// # Safety
 /// The descriptor must be that of an open table.
 pub unsafe fn number<T: IntoDatum>(descriptor: pg_sys::TupleDesc, column: &'static CStr) -> i32 {
-    // SAFETY: the caller's promise.
+    // SAFETY: the caller passes the descriptor of an open table.
     unsafe {
         let (row_type, wanted) = ((*descriptor).tdtypeid, T::type_oid());
         let is_this = |one: &&Known| {
@@ -45,7 +45,7 @@ pub unsafe fn number<T: IntoDatum>(descriptor: pg_sys::TupleDesc, column: &'stat
             let one = known[bucket].iter().find(is_this);
             one.map(|one| (one.number, one.found))
         });
-        // The column may have been dropped, and another made in its name, or its type changed.
+        // Recheck the cached entry, because the column may have been recreated or its type changed.
         if let Some((number, found)) = known
             && is_as_known(descriptor, number, column, found)
         {
@@ -77,7 +77,7 @@ unsafe fn is_as_known(
     column: &CStr,
     found: pg_sys::Oid,
 ) -> bool {
-    // SAFETY: the caller's promise; the number is checked.
+    // SAFETY: the caller passes a valid descriptor, and the number is bounds-checked.
     unsafe {
         number <= (*descriptor).natts && {
             let attribute = attribute(descriptor, number);
@@ -124,8 +124,8 @@ fn refuse_unless_fits(
     );
 }
 
-/// Whether values of the column type `found` look in memory as those of `wanted`, a type of the
-/// code. Those of a domain look as those of its base type, and labels are OIDs.
+/// Whether the column type `found` has the same representation as `wanted`. A domain has that of
+/// its base type, and enum values are OIDs.
 fn fits(wanted: pg_sys::Oid, found: pg_sys::Oid) -> bool {
     // SAFETY: look-ups in the catalog's caches.
     let base = unsafe { pg_sys::getBaseType(found) };
@@ -140,20 +140,20 @@ fn is_label(wanted: pg_sys::Oid) -> bool {
 }
 
 fn name_of(sql_type: pg_sys::Oid) -> String {
-    // SAFETY: gives a zero-terminated text, also for a type that does not exist.
+    // SAFETY: format_type_be returns a zero-terminated string or raises an error.
     let name = unsafe { CStr::from_ptr(pg_sys::format_type_be(sql_type)) };
     name.to_string_lossy().into_owned()
 }
 
-/// What is known of a column.
+/// Returns a column's entry in a tuple descriptor.
 ///
 /// # Safety
-/// The descriptor must have a column of this number, which is from 1 on.
+/// The descriptor must have a column with this 1-based number.
 pub unsafe fn attribute(
     descriptor: pg_sys::TupleDesc,
     number: i32,
 ) -> *mut pg_sys::FormData_pg_attribute {
-    // SAFETY: the caller's promise.
+    // SAFETY: the caller guarantees that the column exists.
     unsafe {
         #[cfg(not(feature = "pg18"))]
         return (*descriptor).attrs.as_mut_ptr().add(number as usize - 1);
@@ -167,7 +167,7 @@ pub unsafe fn attribute(
 /// # Safety
 /// The descriptor must be that of an open table.
 pub unsafe fn enumeration_of(descriptor: pg_sys::TupleDesc, column: &'static CStr) -> pg_sys::Oid {
-    // SAFETY: the caller's promise.
+    // SAFETY: the caller passes the descriptor of an open table.
     unsafe {
         let number = number::<Label>(descriptor, column);
         pg_sys::getBaseType((*attribute(descriptor, number)).atttypid)
@@ -184,7 +184,7 @@ pub unsafe fn get<T: FromDatum + IntoDatum>(
     column: &'static CStr,
 ) -> Option<T> {
     let mut is_null = false;
-    // SAFETY: the caller's promise.
+    // SAFETY: the caller guarantees that the slot holds a row of an open table.
     unsafe {
         let number = number::<T>((*slot).tts_tupleDescriptor, column);
         let datum = pg_sys::slot_getattr(slot, number, &mut is_null);

@@ -4,18 +4,18 @@ use std::ffi::CStr;
 
 use pgrx::prelude::*;
 
-/// The number of the database that this process is connected to, 0 without one.
+/// Returns the OID of the database that this process is connected to, or 0 if there is none.
 pub fn own() -> u32 {
     // SAFETY: reads this process' state.
     unsafe { pg_sys::MyDatabaseId }.to_u32()
 }
 
-/// Whether there is a database of this name, within a transaction. Works without being connected to one.
+/// Whether a database with this name exists. Needs a transaction, but no database connection.
 ///
-/// Reads the whole catalog, since a process without a database cannot count on finding its indexes.
+/// Scans the whole catalog, because a process without a database cannot rely on its indexes.
 pub fn exists(name: &CStr) -> bool {
-    // SAFETY: all databases share this catalog. The key lives as long as the scan, and the name that
-    // it points to longer.
+    // SAFETY: pg_database is a shared catalog. The key and the name that it points to outlive the
+    // scan.
     unsafe {
         let mut key = pg_sys::ScanKeyData::default();
         pg_sys::ScanKeyInit(
@@ -37,9 +37,10 @@ pub fn exists(name: &CStr) -> bool {
     }
 }
 
-/// Whether somebody holds this process' own database alone, or waits to: to drop, copy or rename it. Within a transaction.
+/// Whether another session holds or awaits an exclusive lock on this database, to drop, copy or
+/// rename it. Needs a transaction.
 ///
-/// The lock that each session takes when it connects tells, as it cannot be had beside theirs.
+/// It tries the lock that every session takes when it connects, which conflicts with that lock.
 pub fn is_wanted_alone() -> bool {
     let tag = pg_sys::LOCKTAG {
         locktag_field1: 0,
@@ -50,7 +51,7 @@ pub fn is_wanted_alone() -> bool {
         locktag_lockmethodid: pg_sys::DEFAULT_LOCKMETHOD as u8,
     };
     let mode = pg_sys::RowExclusiveLock as pg_sys::LOCKMODE;
-    // SAFETY: does not wait; the end of the transaction gives the lock back.
+    // SAFETY: the call does not wait, and the lock is released when the transaction ends.
     let outcome = unsafe { pg_sys::LockAcquire(&tag, mode, false, true) };
     outcome == pg_sys::LockAcquireResult::LOCKACQUIRE_NOT_AVAIL
 }

@@ -1,8 +1,8 @@
-//! Looks rows up through an index without the executor.
+//! Index lookups that bypass the executor.
 //!
-//! Setting a statement up costs Postgres several times what finding one row does, so the few looks
-//! that every claim, start and completion takes are index scans of their own. They see what a
-//! statement at this moment would see. Rows are changed by SQL only.
+//! Starting a statement costs several times as much as finding one row. So the lookups in every
+//! claim, start and completion scan their index directly. By default they see the same rows as a
+//! new statement would. Rows are updated only through SQL.
 
 use std::ffi::CStr;
 
@@ -14,11 +14,11 @@ use crate::pg::spi::Session;
 use crate::pg::{columns, relations, snapshot, usable};
 
 thread_local! {
-    /// The functions that compare, by operator family, type and strategy.
+    /// The comparison functions, by operator family, type and strategy.
     static COMPARISONS: Memo<(pg_sys::Oid, pg_sys::Oid, u32), pg_sys::Oid> = const { Memo::new() };
 }
 
-/// What an index column must be. One for each column of the index, from the first, none left out.
+/// A condition on an index column. Keys apply to the leading columns of the index, in order.
 pub struct Key {
     strategy: u32,
     value: pg_sys::Datum,
@@ -42,7 +42,7 @@ impl Key {
         }
     }
 
-    /// Whether an index column that compares this type can be asked for it. Labels are OIDs.
+    /// Whether this key can be compared with an index column of this type. Enum values are OIDs.
     fn fits(&self, compared: pg_sys::Oid) -> bool {
         let is_label = self.kind == pg_sys::OIDOID && compared == pg_sys::ANYENUMOID;
         self.kind == compared || is_label
@@ -57,7 +57,7 @@ pub struct Index {
 }
 
 impl Index {
-    /// What `read` makes of the first row under the keys; `None` when there is no such row.
+    /// Applies `read` to the first row that matches the keys. Returns `None` if there is none.
     pub fn first<R>(
         &self,
         session: &Session,
@@ -67,7 +67,8 @@ impl Index {
         self.first_seeing(session, Sees::Itself, keys, read)
     }
 
-    /// The same of the row as it is by now, whatever this transaction sees: for what forbids.
+    /// Like `first`, but sees the latest committed row at any isolation level. Use it for
+    /// authorization checks.
     pub fn first_by_now<R>(
         &self,
         session: &Session,
@@ -94,8 +95,9 @@ impl Index {
         self.first(session, keys, |_| ()).is_some()
     }
 
-    /// Those of the ids that a row has in `column`, the first of the index; in order. Each probe
-    /// skips the ids up to the row that it finds, so ids without rows mostly take one together.
+    /// Returns, in order, those of `ids` that occur in `column`, the first column of the index.
+    /// Each probe skips all ids up to the row that it finds, so a run of absent ids costs one
+    /// probe.
     pub fn having(&self, session: &Session, column: &'static CStr, ids: &[Uuid]) -> Vec<Uuid> {
         let mut ids = ids.to_vec();
         ids.sort_unstable();
@@ -113,8 +115,8 @@ impl Index {
         })
     }
 
-    /// Whether there are by now other rows under the keys than this transaction sees. Without cost
-    /// where each statement sees what there is.
+    /// Whether the latest committed rows for these keys differ from those in the transaction's
+    /// snapshot. Returns false immediately under READ COMMITTED.
     pub fn differs_by_now<const N: usize>(
         &self,
         session: &Session,
@@ -125,7 +127,8 @@ impl Index {
                 != self.places(session, Sees::Itself, &keys())
     }
 
-    /// What `read` makes of each row that there is by now, whatever this transaction sees.
+    /// Applies `read` to the latest committed version of every row in the index, at any isolation
+    /// level.
     pub fn all_by_now<R>(&self, session: &Session, read: impl Fn(&Found) -> R) -> Vec<R> {
         self.scan_seeing(session, Sees::Now, Purpose::Read, 0, |scan| {
             scan.seek(&[]);
@@ -137,7 +140,7 @@ impl Index {
         })
     }
 
-    /// Where the rows under the keys are.
+    /// Returns the ctids of the rows that match the keys.
     fn places(&self, session: &Session, sees: Sees, keys: &[Key]) -> Vec<(u32, u16)> {
         self.scan_seeing(session, sees, Purpose::Read, keys.len(), |scan| {
             scan.seek(keys);
@@ -149,10 +152,10 @@ impl Index {
         })
     }
 
-    /// Opens the index for the time of `work`, which looks under so many `keys` each time. After an error
-    /// the end of the transaction closes what is open.
+    /// Opens the index for the duration of `work`, which must pass `keys` keys to each seek. After
+    /// an error, the transaction's abort closes it.
     ///
-    /// Raises 55000 when the index cannot be used as it is, 40001 when not by this transaction.
+    /// Raises 55000 if the index is unusable, and 40001 if only this transaction cannot use it.
     pub fn scan<R>(
         &self,
         session: &Session,
@@ -163,8 +166,9 @@ impl Index {
         self.scan_seeing(session, Sees::Itself, purpose, keys, work)
     }
 
-    /// The same for reading, also of what open transactions have written. `work` is given two scans,
-    /// and most rows come in both: the first misses a row whose change commits while it runs.
+    /// Like `scan`, but read-only and including uncommitted rows. `work` runs for two scans, and
+    /// sees most rows twice. The second scan is needed because the first can miss a row whose
+    /// update commits while it runs.
     pub fn scan_uncommitted(
         &self,
         session: &Session,
@@ -184,8 +188,8 @@ impl Index {
         keys: usize,
         work: impl FnOnce(&mut Scan) -> R,
     ) -> R {
-        // SAFETY: table and index are open, under a lock that is kept until the transaction ends, while
-        // the scan lives; the snapshot is active meanwhile. `_session` proves that a transaction runs.
+        // SAFETY: the table and the index are open and locked, and the snapshot is active, for as
+        // long as the scan lives. `_session` proves that a transaction is running.
         unsafe {
             pg_sys::CommandCounterIncrement();
             let snapshot = match sees {
@@ -229,12 +233,12 @@ impl Index {
         }
     }
 
-    /// Whether there is such a table. An older devart may not have it yet.
+    /// Whether the table exists. An older schema may not have it yet.
     pub fn has_table(&self) -> bool {
         relations::find(self.schema, self.table).is_some()
     }
 
-    /// Whether there is such an index, as there may not be in an older devart.
+    /// Whether the index exists. An older schema may not have it yet.
     pub fn exists(&self) -> bool {
         relations::find(self.schema, self.name).is_some()
     }
@@ -250,18 +254,18 @@ const ACCESS_SHARE: i32 = pg_sys::AccessShareLock as i32;
 /// Which rows a scan sees.
 #[derive(Clone, Copy)]
 enum Sees {
-    /// Those that the transaction's next statement would.
+    /// The rows that the transaction's next statement would see.
     Itself,
-    /// Those that a transaction would that began now; and this one's own.
+    /// The latest committed rows, plus this transaction's own changes.
     Now,
-    /// Those, and what open transactions have written.
+    /// Those rows, plus the changes of other open transactions.
     Uncommitted,
 }
 
-/// What rows are looked for.
+/// The purpose of a scan, which determines its table lock.
 pub enum Purpose {
     Read,
-    /// To be locked, and then changed by a statement.
+    /// The rows will be locked, and then updated by a statement.
     Lock,
 }
 
@@ -281,17 +285,17 @@ pub struct Scan {
     index: pg_sys::Relation,
     descriptor: pg_sys::IndexScanDesc,
     found: *mut pg_sys::TupleTableSlot,
-    /// The next row is the one that was found last.
+    /// The next call to `next` returns the current row again.
     repeats: bool,
 }
 
-/// What became of an attempt to lock a row.
+/// The result of trying to lock a row.
 #[derive(PartialEq, Eq, Clone, Copy)]
 pub enum Locked {
     Yes,
-    /// Somebody else has it at the moment.
+    /// Another transaction has locked the row.
     Busy,
-    /// It was changed or deleted since this look began.
+    /// The row was updated or deleted after this scan began.
     Overtaken,
 }
 
@@ -322,7 +326,7 @@ impl Scan {
         }
     }
 
-    /// Goes before the first row under the keys; without keys, before the first of all.
+    /// Positions the scan before the first row that matches the keys. With no keys, all rows match.
     pub fn seek(&mut self, keys: &[Key]) {
         let mut scan_keys: Vec<pg_sys::ScanKeyData> = keys
             .iter()
@@ -341,7 +345,8 @@ impl Scan {
     }
 
     fn scan_key(&self, column: usize, key: &Key) -> pg_sys::ScanKeyData {
-        // SAFETY: the index is a B-tree with at least `column` + 1 columns; its caches have one entry each.
+        // SAFETY: the index is a B-tree with at least `column` + 1 columns, and these arrays have
+        // one entry per column.
         unsafe {
             let family = *(*self.index).rd_opfamily.add(column);
             let kind = *(*self.index).rd_opcintype.add(column);
@@ -420,7 +425,7 @@ pub struct Found<'s> {
 }
 
 impl Found<'_> {
-    /// Has the scan give this row once more. Seeking it would read its index page again.
+    /// Makes the scan return this row again. Seeking to it would reread its index page.
     pub fn put_back(self) {
         self.scan.repeats = true;
     }
@@ -431,7 +436,7 @@ impl Found<'_> {
         unsafe { columns::get(self.scan.found, column) }
     }
 
-    /// Where the row is: its `ctid`. That stays the same while the row is locked and not changed.
+    /// Returns the row's `ctid`, which is stable while the row is locked and not updated.
     pub fn place(&self) -> pg_sys::ItemPointerData {
         // SAFETY: the slot holds a row of the table.
         unsafe { (*self.scan.found).tts_tid }
@@ -448,16 +453,17 @@ impl Found<'_> {
             .unwrap_or_else(|| panic!("{column:?} is null"))
     }
 
-    /// Locks the row as SELECT FOR NO KEY UPDATE SKIP LOCKED would, except that it does not go on to a
-    /// newer version.
+    /// Locks the row like SELECT FOR NO KEY UPDATE SKIP LOCKED, but does not follow it to a newer
+    /// version.
     ///
-    /// Raises 40001 where the transaction may only see what was there when it began, and the row was
-    /// changed since.
+    /// Under REPEATABLE READ or SERIALIZABLE, raises 40001 if the row has changed since the
+    /// snapshot.
     pub fn try_lock(&self) -> Locked {
         use pg_sys::{LockTupleMode, LockWaitPolicy, TM_Result};
 
         let mut failure = pg_sys::TM_FailureData::default();
-        // SAFETY: the slots belong to the open table. The row's place is copied, since locking writes it.
+        // SAFETY: the slots belong to the open table. The ctid is copied, because locking
+        // overwrites it.
         unsafe {
             let slot = pg_sys::table_slot_create(self.scan.table, std::ptr::null_mut());
             let mut place = (*self.scan.found).tts_tid;

@@ -11,7 +11,7 @@ use pgrx::prelude::*;
 
 use crate::pg::memo::Memo;
 
-// No label can be dropped, and those of devart's types are never renamed.
+// These caches need no invalidation: labels cannot be dropped, and devart never renames its own.
 thread_local! {
     /// By type, and by the address of the label.
     static OIDS: Memo<(pg_sys::Oid, *const c_char), pg_sys::Oid> = const { Memo::new() };
@@ -52,7 +52,7 @@ impl Label {
         lookup_enum_by_oid(self.0).0
     }
 
-    /// What stands for the label in Rust.
+    /// Parses the label into its Rust enum.
     pub fn parse<T: FromStr<Err: Display>>(self) -> T {
         let name = NAMES.with(|names| names.get_or(self.0, || self.name().into()));
         name.parse().unwrap_or_else(|error| panic!("{error}"))

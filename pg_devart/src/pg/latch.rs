@@ -1,19 +1,19 @@
-//! What wakes a process of Postgres from its sleep.
+//! Latches, which wake sleeping Postgres processes.
 
 use pgrx::pg_sys;
 
-/// A latch in shared memory. Those of processes stay there as long as the server runs.
+/// A latch in shared memory. Process latches remain valid for as long as the server runs.
 pub type Latch = pg_sys::Latch;
 
-/// This process' own.
+/// Returns this process's latch.
 pub fn own() -> *mut Latch {
     // SAFETY: reads this process' state.
     unsafe { pg_sys::MyLatch }
 }
 
-/// Wakes the process whose latch that is; null is nobody's.
+/// Wakes the process that owns the latch. Does nothing for a null pointer.
 ///
-/// Should the process have ended in this moment, its latch is nobody's, or wakes one that does not mind.
+/// If that process has just exited, the latch is unowned or causes a harmless spurious wake-up.
 pub fn set(latch: *mut Latch) {
     if !latch.is_null() {
         // SAFETY: not null, so it came from `own`.

@@ -1,9 +1,10 @@
-//! A few answers of the catalog that a session keeps. Asking its caches again costs about as much as
-//! the index probe that needs the answer.
+//! A small per-session cache of catalog lookups. Even a syscache hit costs about as much as the
+//! index probe that needs its result.
 
 use std::cell::RefCell;
 
-/// Values by key, few enough to go through. Nothing is borrowed while Postgres works.
+/// A map that is small enough for a linear search. It is never borrowed during a call into
+/// Postgres.
 pub struct Memo<K, V>(RefCell<Vec<(K, V)>>);
 
 impl<K: PartialEq, V: Clone> Memo<K, V> {
@@ -21,7 +22,7 @@ impl<K: PartialEq, V: Clone> Memo<K, V> {
         self.0.borrow_mut().push((key, value));
     }
 
-    /// What is kept under the key; the first time, what `ask` gives.
+    /// Returns the cached value, calling `ask` on a miss.
     pub fn get_or(&self, key: K, ask: impl FnOnce() -> V) -> V {
         self.get(&key).unwrap_or_else(|| {
             let value = ask();

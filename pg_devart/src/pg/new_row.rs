@@ -1,4 +1,4 @@
-//! The row that a "before" trigger on a table lets pass, with changes.
+//! Reads and modifies the new row in a BEFORE row trigger.
 
 use std::ffi::CStr;
 
@@ -8,10 +8,10 @@ use pgrx::{AllocatedByPostgres, PgTupleDesc};
 
 use crate::pg::{columns, labels};
 
-/// Gives the row as it came; changes take effect together, in [`NewRow::finish`].
+/// A trigger's row. Reads return the original values, and [`NewRow::finish`] applies all changes.
 pub struct NewRow {
     tuple: pg_sys::HeapTuple,
-    /// The same row. A slot is taken apart once, a tuple for each value that is read.
+    /// The same row as a slot, which is deformed once. A tuple is deformed again for each read.
     slot: *mut pg_sys::TupleTableSlot,
     descriptor: pg_sys::TupleDesc,
     owner: pg_sys::Oid,
@@ -27,14 +27,14 @@ impl Column<'_> {
         pg_sys::name_data_to_str(&self.0.attname)
     }
 
-    /// Of one that was dropped: no type's.
+    /// Returns the column's type, or an invalid OID for a dropped column.
     pub fn sql_type(&self) -> pg_sys::Oid {
         self.0.atttypid
     }
 }
 
 impl NewRow {
-    /// The row that is inserted, or the one that an update makes, in a trigger for each row.
+    /// Returns the NEW row of a row-level insert or update trigger.
     pub fn of(trigger: &PgTrigger) -> Self {
         let data = trigger.trigger_data();
         match trigger.op() {
@@ -43,7 +43,7 @@ impl NewRow {
         }
     }
 
-    /// The row that an update replaces, to be read only.
+    /// Returns the OLD row of an update trigger. Use it only for reading.
     pub fn replaced(trigger: &PgTrigger) -> Self {
         let data = trigger.trigger_data();
         NewRow::on(data.tg_trigtuple, data.tg_trigslot, data)
@@ -73,14 +73,14 @@ impl NewRow {
         }
     }
 
-    /// Whether the table's owner writes it, as devart's own functions do.
+    /// Whether the current user is the table's owner, as it is inside devart's own functions.
     pub fn is_written_by_owner(&self) -> bool {
         // SAFETY: reads a variable of the session.
         self.owner == unsafe { pg_sys::GetUserId() }
     }
 
     pub fn columns(&self) -> impl Iterator<Item = Column<'_>> {
-        // SAFETY: the descriptor has so many, and lives while the trigger runs.
+        // SAFETY: the descriptor has `natts` columns, and lives while the trigger runs.
         unsafe {
             (1..=(*self.descriptor).natts)
                 .map(|number| Column(&*columns::attribute(self.descriptor, number)))
@@ -92,7 +92,7 @@ impl NewRow {
         self.value(self.number::<T>(column))
     }
 
-    /// The same of one of [`NewRow::columns`], whose type must be that of `T`.
+    /// Returns the value of one of [`NewRow::columns`], whose type must match `T`.
     pub fn at<T: FromDatum + IntoDatum>(&self, column: &Column) -> Option<T> {
         assert_eq!(column.sql_type(), T::type_oid(), "{}", column.name());
         self.value(column.0.attnum.into())
@@ -142,12 +142,12 @@ impl NewRow {
     /// The row with its changes, for the trigger to return.
     pub fn finish<'t>(mut self) -> PgHeapTuple<'t, AllocatedByPostgres> {
         if self.changed.is_empty() {
-            // SAFETY: the row as it came belongs to the descriptor.
+            // SAFETY: the original tuple matches the descriptor.
             return unsafe { self.tuple_of(self.tuple) };
         }
         let mut nulls = vec![false; self.values.len()];
-        // SAFETY: the three lists are equally long; numbers and values are of columns of this
-        // table.
+        // SAFETY: the three arrays have the same length, and the numbers and values match this
+        // table's columns.
         unsafe {
             let changed = pg_sys::heap_modify_tuple_by_cols(
                 self.tuple,
@@ -165,7 +165,7 @@ impl NewRow {
         &self,
         tuple: pg_sys::HeapTuple,
     ) -> PgHeapTuple<'t, AllocatedByPostgres> {
-        // SAFETY: the caller gives a tuple of this descriptor, which lives while the trigger runs.
+        // SAFETY: the caller passes a tuple of this descriptor, which lives while the trigger runs.
         unsafe {
             PgHeapTuple::from_heap_tuple(PgTupleDesc::from_pg_unchecked(self.descriptor), tuple)
         }

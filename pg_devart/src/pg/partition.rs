@@ -1,25 +1,26 @@
-//! Which part of a table takes the rows of a moment, where the table is partitioned by time. A
-//! statement would set its routing up for each row that is appended.
+//! Finds the partition for a timestamp in a table that is partitioned by time. An SQL insert would
+//! set up tuple routing again for each appended row.
 
 use pgrx::prelude::*;
 
-/// The part of a table that takes the rows of this moment, in microseconds since 2000: what is
-/// partitioned by ranges of time has one, a default one if no other; else none.
+/// Returns the range partition for `moment` (microseconds since 2000), or else the default
+/// partition. Returns `None` if there is neither, or if the table is not partitioned by range.
 ///
-/// A table that is partitioned by something else gives any of its parts: that refuses the row.
+/// If the partition key is not a timestamp, the result is arbitrary, and that partition rejects the
+/// row.
 ///
 /// # Safety
-/// The table must be open, and partitioned.
+/// The table must be open and partitioned.
 pub unsafe fn at(table: pg_sys::Relation, moment: i64) -> Option<pg_sys::Oid> {
-    // SAFETY: the caller's promise. What is read belongs to the relation, which stays open; there are
-    // bounds as soon as there is a part, and one index more than bounds.
+    // SAFETY: the caller keeps the partitioned table open, and it owns all the data read here.
+    // `indexes` has one more entry than there are bounds.
     unsafe {
         let parts = pg_sys::RelationGetPartitionDesc(table, true);
         let bounds = (*parts).boundinfo;
         if bounds.is_null() || (*bounds).strategy as u8 != b'r' {
             return None;
         }
-        // From the end on: the present is there.
+        // Search from the end, where the current partition usually is.
         let count = (*bounds).ndatums as usize;
         let below = (0..count)
             .rev()
@@ -38,7 +39,7 @@ unsafe fn is_reached(bounds: pg_sys::PartitionBoundInfo, bound: usize, moment: i
     use pg_sys::PartitionRangeDatumKind::{
         PARTITION_RANGE_DATUM_MINVALUE, PARTITION_RANGE_DATUM_VALUE,
     };
-    // SAFETY: the caller gives one of the bounds; a range has at least one column.
+    // SAFETY: the caller passes a valid bound index, and a range key has at least one column.
     unsafe {
         match **(*bounds).kind.add(bound) {
             PARTITION_RANGE_DATUM_MINVALUE => true,

@@ -1,20 +1,21 @@
-//! Plans the statements of [`super::spi`], and what Postgres does for foreign keys between devart's
-//! tables, with the scanning plan types switched off.
+//! A planner hook that forces index plans for the statements of [`super::spi`] and for foreign key
+//! checks on devart's tables.
 //!
-//! Whenever Postgres plans one of them, also in the middle of executing it because a table has changed;
-//! and only while it plans: what the statement then runs (triggers, functions) sees the session's own
-//! settings.
+//! It applies whenever Postgres plans such a statement, including a replan after a table has
+//! changed. The settings change only during planning, so the triggers and functions that the
+//! statement runs see the session's own settings.
 
 use std::cell::Cell;
 use std::ffi::{CStr, c_char, c_int};
 
 use pgrx::prelude::*;
 
-/// The cursor option of our statements. Postgres hands options through to its planner, and gives no
-/// meaning to this one.
+/// The cursor option that marks devart's statements. Postgres passes this bit to the planner and
+/// otherwise ignores it.
 pub const THROUGH_INDEXES: c_int = 1 << 30;
 
-/// What has a statement find its rows through an index, whatever the statistics say at the moment.
+/// The settings to turn off so that a statement uses an index, regardless of the current
+/// statistics.
 const SWITCHES: [&CStr; 5] = [
     c"enable_seqscan",
     c"enable_bitmapscan",
@@ -23,8 +24,9 @@ const SWITCHES: [&CStr; 5] = [
     c"jit",
 ];
 
-/// How Postgres begins its statements for such foreign keys (`ri_triggers.c`). A session keeps their
-/// plans, too: made while a table was empty, they would read all of it for each row ever after.
+/// The prefixes of the foreign key queries that Postgres generates (`ri_triggers.c`). Sessions
+/// cache their plans, so a plan made while a table was empty would keep scanning the whole table
+/// for each row.
 const FOR_FOREIGN_KEYS: [&[u8]; 3] = [
     b"SELECT 1 FROM ONLY \"devart",
     b"UPDATE ONLY \"devart",
@@ -36,10 +38,11 @@ thread_local! {
     static NEXT: Cell<pg_sys::planner_hook_type> = const { Cell::new(None) };
 }
 
-/// Has Postgres ask this module for plans from now on.
+/// Installs the planner hook, once per process.
 pub fn install() {
     if !IS_INSTALLED.replace(true) {
-        // SAFETY: the hook is a function of this library, which is never unloaded, and calls on.
+        // SAFETY: the hook is a function of this library, which is never unloaded, and it calls the
+        // previous hook.
         unsafe {
             NEXT.set(pg_sys::planner_hook);
             pg_sys::planner_hook = Some(plan);
@@ -54,8 +57,8 @@ unsafe extern "C-unwind" fn plan(
     options: c_int,
     parameters: pg_sys::ParamListInfo,
 ) -> *mut pg_sys::PlannedStmt {
-    // SAFETY: hands on what Postgres gave. An error in between ends the nest level, too: Postgres ends
-    // all those of an aborting (sub)transaction.
+    // SAFETY: passes on the arguments from Postgres. After an error, the abort of the
+    // (sub)transaction ends the nest level.
     unsafe {
         if options & THROUGH_INDEXES == 0 && !is_for_foreign_key(text) {
             return plan_by_next(query, text, options, parameters);
@@ -72,7 +75,7 @@ unsafe fn is_for_foreign_key(text: *const c_char) -> bool {
     if text.is_null() {
         return false;
     }
-    // SAFETY: texts of statements end with a zero byte.
+    // SAFETY: query strings are zero-terminated.
     let text = unsafe { CStr::from_ptr(text) }.to_bytes();
     FOR_FOREIGN_KEYS
         .iter()
@@ -85,7 +88,8 @@ unsafe fn plan_by_next(
     options: c_int,
     parameters: pg_sys::ParamListInfo,
 ) -> *mut pg_sys::PlannedStmt {
-    // SAFETY: the caller's promise; an error of the other hook passes this as one of Rust.
+    // SAFETY: the arguments come from Postgres. The guard turns an error in the other hook into a
+    // Rust panic.
     unsafe {
         match NEXT.get() {
             None => pg_sys::standard_planner(query, text, options, parameters),
@@ -96,7 +100,7 @@ unsafe fn plan_by_next(
     }
 }
 
-/// Until the nest level of settings ends.
+/// Turns off `SWITCHES` until the current GUC nest level ends.
 unsafe fn switch_off() {
     for name in SWITCHES {
         // SAFETY: names and value are static and zero-terminated.

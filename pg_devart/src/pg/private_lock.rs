@@ -1,15 +1,15 @@
-//! Locks that only devart's own functions can take. SQL's advisory locks belong to everybody who can
-//! log in, and whoever takes one may keep it: nothing may depend on them.
+//! Advisory locks that only devart's own functions can take. Any login can take and hold an
+//! ordinary advisory lock, so devart must not depend on those.
 
 use pgrx::prelude::*;
 
 use crate::pg::database;
 
-/// What tells these locks apart: SQL's functions number theirs with 1 and 2 in this place.
+/// The fourth field of the lock tag. SQL's advisory lock functions use only 1 and 2.
 const OURS: u16 = 0xDA;
 
-/// Takes the lock of this number until the transaction ends. False when somebody else has it and
-/// `patient` is false.
+/// Takes the lock with this number until the transaction ends. Returns false if another transaction
+/// holds it and `patient` is false.
 pub fn take(number: i64, patient: bool) -> bool {
     let [high, low] = [(number >> 32) as u32, number as u32];
     let tag = pg_sys::LOCKTAG {
@@ -20,8 +20,8 @@ pub fn take(number: i64, patient: bool) -> bool {
         locktag_type: pg_sys::LockTagType::LOCKTAG_ADVISORY as u8,
         locktag_lockmethodid: pg_sys::USER_LOCKMETHOD as u8,
     };
-    // SAFETY: the tag outlives the call. Released at the end of the (sub)transaction, as every lock
-    // that is not the session's.
+    // SAFETY: the tag outlives the call. This is not a session lock, so it is released when the
+    // transaction ends or the subtransaction aborts.
     let result =
         unsafe { pg_sys::LockAcquire(&tag, pg_sys::ExclusiveLock as i32, false, !patient) };
     result != pg_sys::LockAcquireResult::LOCKACQUIRE_NOT_AVAIL
@@ -37,7 +37,8 @@ mod devart_private {
         take(number, true);
     }
 
-    /// Takes devart's own lock of this number until the transaction ends, if nobody has it.
+    /// Takes devart's own lock of this number until the transaction ends. Returns false if it is
+    /// not free.
     #[pg_extern(volatile, parallel_unsafe)]
     fn try_lock(number: i64) -> bool {
         take(number, false)

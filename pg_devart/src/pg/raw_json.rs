@@ -1,6 +1,7 @@
-//! A jsonb value carried from a query to a result, or from an argument to a query, as it is.
-//! Payloads and results can be 256 KiB; parsing them only to print them again would cost more than
-//! the claim that carries them.
+//! Passes jsonb values between arguments, queries and results without parsing them.
+//!
+//! Payloads and results can be 256 KiB. Parsing and reprinting one would cost more than the claim
+//! that returns it.
 
 use std::ffi::{CStr, CString};
 
@@ -15,8 +16,8 @@ use pgrx::pgrx_sql_entity_graph::metadata::{
 use pgrx::prelude::*;
 use pgrx::{direct_function_call, direct_function_call_as_datum};
 
-/// A detoasted jsonb value, header included. In whole words, since Postgres reads numbers of four bytes
-/// within the value from where they lie.
+/// A detoasted jsonb value, including its header. It is stored in words because Postgres needs
+/// aligned access to the 4-byte integers in it.
 #[derive(Debug, Clone)]
 pub struct RawJsonb {
     words: Vec<u64>,
@@ -25,24 +26,24 @@ pub struct RawJsonb {
 
 impl RawJsonb {
     /// # Safety
-    /// So many bytes must lie there, those of a detoasted jsonb value.
+    /// `bytes` must point to `length` bytes of a detoasted jsonb value.
     unsafe fn copy_of(bytes: *const u8, length: usize) -> Self {
         let mut words = vec![0u64; length.div_ceil(size_of::<u64>())];
-        // SAFETY: the caller's promise; there is room for the bytes.
+        // SAFETY: the caller guarantees the source, and `words` has room for `length` bytes.
         unsafe { std::ptr::copy_nonoverlapping(bytes, words.as_mut_ptr().cast::<u8>(), length) };
         RawJsonb { words, length }
     }
 
-    /// The value, made of one in Rust.
+    /// Converts a serde_json value.
     pub fn of(value: &serde_json::Value) -> Self {
         RawJsonb::of_text(&value.to_string())
     }
 
-    /// The value that JSON of serde_json's names.
+    /// Parses JSON text that serde_json produced.
     pub fn of_text(json: &str) -> Self {
         let text = CString::new(json).expect("serde_json escapes U+0000");
         let arguments = [Some(text.as_ptr().into())];
-        // SAFETY: the argument is a zero-terminated text, and what comes out is a jsonb.
+        // SAFETY: the argument is a zero-terminated string, and the result is a jsonb.
         let raw = unsafe {
             let datum = direct_function_call_as_datum(pg_sys::jsonb_in, &arguments);
             datum.and_then(|datum| RawJsonb::from_datum(datum, false))
@@ -50,7 +51,7 @@ impl RawJsonb {
         raw.expect("JSON is a jsonb")
     }
 
-    /// What nobody could read, or takes more than `most` bytes as text.
+    /// Checks that clients can read the value and that its text is at most `most` bytes.
     ///
     /// # Errors
     /// The first [`JsonProblem`].
@@ -63,26 +64,26 @@ impl RawJsonb {
         jsonb::is_object(self.container())
     }
 
-    /// The value in Rust. To be checked before: a small value can be a long text.
+    /// Parses the value. Call `check` first, because a small jsonb can expand to a very long text.
     ///
     /// # Errors
-    /// What serde_json does not read.
+    /// When serde_json cannot parse it.
     pub fn read(&self) -> serde_json::Result<serde_json::Value> {
         self.with_text(|text| serde_json::from_slice(text.to_bytes()))
     }
 
-    /// What comes behind the header.
+    /// Returns the bytes after the varlena header.
     fn container(&self) -> &[u8] {
         let bytes: *const u8 = self.words.as_ptr().cast();
-        // SAFETY: the words hold so many bytes.
+        // SAFETY: `words` holds at least `length` bytes.
         let value = unsafe { std::slice::from_raw_parts(bytes, self.length) };
         &value[pg_sys::VARHDRSZ..]
     }
 
     fn with_text<R>(&self, read: impl FnOnce(&CStr) -> R) -> R {
         let value: *const u8 = self.words.as_ptr().cast();
-        // SAFETY: behind the header comes the container, which is only read; the text is
-        // zero-terminated, and palloc'ed.
+        // SAFETY: the container follows the header and is only read. The text is zero-terminated
+        // and palloc'ed.
         unsafe {
             let container = value.add(pg_sys::VARHDRSZ).cast_mut().cast();
             let text = pg_sys::JsonbToCString(std::ptr::null_mut(), container, self.length as i32);
@@ -92,7 +93,7 @@ impl RawJsonb {
         }
     }
 
-    /// The number that this is; infinite when too large for a double.
+    /// Returns the value if it is a number. A number too large for a double becomes infinite.
     pub fn number(&self) -> Option<f64> {
         self.with_text(|text| text.to_str().ok()?.parse().ok())
     }
@@ -119,7 +120,7 @@ impl FromDatum for RawJsonb {
         if is_null {
             return None;
         }
-        // SAFETY: the datum is a jsonb, so a varlena; the detoasted one has a four-byte header.
+        // SAFETY: a jsonb datum is a varlena, and has a four-byte header once detoasted.
         unsafe {
             let varlena = pg_sys::pg_detoast_datum(datum.cast_mut_ptr());
             let length = pgrx::varlena::varsize_4b(varlena);
@@ -130,7 +131,7 @@ impl FromDatum for RawJsonb {
 
 impl IntoDatum for RawJsonb {
     fn into_datum(self) -> Option<pg_sys::Datum> {
-        // SAFETY: palloc gives aligned room for the bytes, or raises an error.
+        // SAFETY: palloc returns aligned memory of this size, or raises an error.
         unsafe {
             let copy = pg_sys::palloc(self.length);
             let bytes: *const u8 = self.words.as_ptr().cast();

@@ -1,4 +1,5 @@
-//! Tables, indexes and sequences by name. A session keeps what it found until any relation changes.
+//! Looks up tables, indexes and sequences by name. A session caches the OIDs until any relation
+//! changes.
 
 use std::cell::Cell;
 use std::ffi::{CStr, c_char};
@@ -9,9 +10,9 @@ use crate::pg::cached;
 use crate::pg::memo::Memo;
 
 thread_local! {
-    /// By the addresses of the schema's name and the relation's.
+    /// Keyed by the addresses of the schema name and the relation name.
     static FOUND: Memo<[*const c_char; 2], pg_sys::Oid> = const { Memo::new() };
-    /// [`cached::changes`] when they were found.
+    /// The value of [`cached::changes`] for which `FOUND` is valid.
     static AS_OF: Cell<u64> = const { Cell::new(0) };
 }
 
@@ -23,14 +24,14 @@ pub fn find(schema: &'static CStr, name: &'static CStr) -> Option<pg_sys::Oid> {
     }
     let key = [schema.as_ptr(), name.as_ptr()];
     FOUND.with(|found| found.get(&key)).or_else(|| {
-        // A change that is announced during the look-up clears this at the next call.
+        // If an invalidation arrives during the lookup, the next call clears this entry.
         let oid = look_up(schema, name)?;
         FOUND.with(|found| found.keep(key, oid));
         Some(oid)
     })
 }
 
-/// The same of one that must be there. Raises 42P01.
+/// Like `find`, but raises 42P01 if the relation does not exist.
 pub fn oid(schema: &'static CStr, name: &'static CStr) -> pg_sys::Oid {
     find(schema, name).unwrap_or_else(|| {
         let message = format!("relation {name:?} does not exist in {schema:?}");

@@ -1,56 +1,60 @@
-//! Whom the session acts for, and what was set for it.
+//! The session's roles and settings.
 
 use std::ffi::CStr;
 
 use pgrx::pg_sys;
 
-/// The role that SET ROLE chose, or that logged in. Functions with their owner's rights still see it.
+/// Returns the role chosen by SET ROLE, or else the login role. Security definer functions do not
+/// change it.
 pub fn outer() -> pg_sys::Oid {
     // SAFETY: reads the session's state.
     unsafe { pg_sys::GetOuterUserId() }
 }
 
-/// The role whose rights count at this moment: in a function with its owner's rights, the owner.
+/// Returns the role whose privileges apply. In a security definer function, that is the function's
+/// owner.
 pub fn current() -> pg_sys::Oid {
     // SAFETY: reads the session's state.
     unsafe { pg_sys::GetUserId() }
 }
 
-/// The name of [`outer`]; `None` for a role dropped meanwhile.
+/// Returns the name of [`outer`], or `None` if the role was dropped.
 pub fn outer_name() -> Option<String> {
-    // SAFETY: gives a palloc'ed, zero-terminated name, or null.
+    // SAFETY: the call returns a palloc'ed, zero-terminated name, or null.
     unsafe { text(pg_sys::GetUserNameFromId(outer(), true)) }
 }
 
-/// The role of this name. Invalid, which equals no user, when there is none.
+/// Returns the OID of a role. If there is no such role, returns the invalid OID, which matches no
+/// user.
 pub fn role(name: &CStr) -> pg_sys::Oid {
     // SAFETY: a catalog look-up within a transaction.
     unsafe { pg_sys::get_role_oid(name.as_ptr(), true) }
 }
 
-/// Whether the role `member` has the rights of `role` without taking it on. Superusers have those of
-/// every role, also of one that does not exist.
+/// Whether `member` has the privileges of `role` without SET ROLE. Always true for a superuser,
+/// even if `role` does not exist.
 pub fn has_rights_of(member: pg_sys::Oid, role: pg_sys::Oid) -> bool {
     // SAFETY: look-ups in the catalog's caches.
     unsafe { pg_sys::has_privs_of_role(member, role) }
 }
 
-/// The value of a setting; `None` where nobody has set it.
+/// Returns the value of a configuration parameter, or `None` if it is not set.
 pub fn setting(name: &CStr) -> Option<String> {
-    // SAFETY: gives null or a zero-terminated string that lives until the setting changes.
+    // SAFETY: the call returns null or a zero-terminated string that lives until the setting
+    // changes.
     unsafe { text(pg_sys::GetConfigOption(name.as_ptr(), true, false)) }
 }
 
-/// Does `work` as if the session had taken `role` on with SET ROLE, also in a function with its
-/// owner's rights, where SET ROLE is refused. Nobody asks whether the session may take it on: the
-/// caller has decided that.
+/// Runs `work` as if after SET ROLE to `role`. This also works in a security definer function,
+/// where SET ROLE is not allowed. Role membership is not checked, so the caller must authorize the
+/// switch.
 pub fn acting_as<R>(role: pg_sys::Oid, work: impl FnOnce() -> R) -> R {
     let _before = Before::taking_on(role);
     work()
 }
 
-/// Whom the session acted for. Put back when this is dropped, also by an error: an abort restores the
-/// rights, but not the role that was taken on.
+/// The session's previous identity, restored on drop, including during an error. An abort restores
+/// the current user, but not the role.
 struct Before {
     user: pg_sys::Oid,
     context: i32,
@@ -67,8 +71,8 @@ impl Before {
             role: pg_sys::InvalidOid,
             was_superuser: false,
         };
-        // SAFETY: reads and sets the session's state within a transaction. A role is taken on outside
-        // of every restricted context only.
+        // SAFETY: reads and sets the session's state within a transaction. The security context is
+        // cleared first, because the role can be set only outside a restricted context.
         unsafe {
             pg_sys::GetUserIdAndSecContext(&mut before.user, &mut before.context);
             before.role = pg_sys::GetCurrentRoleId();
@@ -84,7 +88,8 @@ impl Before {
 
 impl Drop for Before {
     fn drop(&mut self) {
-        // SAFETY: as above; Postgres sets a role back in a failed transaction by the same function.
+        // SAFETY: as above. Postgres uses the same function to reset the role in a failed
+        // transaction.
         unsafe {
             pg_sys::SetUserIdAndSecContext(self.user, 0);
             pg_sys::SetCurrentRoleId(self.role, self.was_superuser);
@@ -94,9 +99,9 @@ impl Drop for Before {
 }
 
 /// # Safety
-/// Null or zero-terminated.
+/// `value` must be null or a zero-terminated string.
 unsafe fn text(value: *const std::ffi::c_char) -> Option<String> {
-    // SAFETY: the caller's promise.
+    // SAFETY: the caller guarantees that a non-null value is zero-terminated.
     let value = (!value.is_null()).then(|| unsafe { CStr::from_ptr(value) })?;
     Some(value.to_string_lossy().into_owned())
 }

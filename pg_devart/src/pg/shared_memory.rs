@@ -5,40 +5,43 @@ use std::sync::atomic::AtomicU64;
 
 use pgrx::{PgAtomic, PgLwLock, PgSqlErrorCode, PgTryBuilder, pg_sys};
 
-/// A place for atomics. No other memory of the server may have its name.
+/// Declares a shared memory area for atomics. The name must be unique in the server.
 pub const fn atomic<T>(name: &'static CStr) -> PgAtomic<T> {
     // SAFETY: devart's names begin with "devart"; see wake/shared.rs and claim_counters.rs.
     unsafe { PgAtomic::new(name) }
 }
 
-/// A place behind a lock. No other memory of the server may have its name.
+/// Declares a shared memory area protected by a lock. The name must be unique in the server.
 pub const fn locked<T>(name: &'static CStr) -> PgLwLock<T> {
     // SAFETY: as above.
     unsafe { PgLwLock::new(name) }
 }
 
-/// The counters of this name, which begin at 0. Those for which no place was asked at the server's
-/// start come out of what it keeps spare, as the state of Postgres' own autoprewarm does: `None`
-/// when the table of locks has used that up.
+/// Finds or creates the counters with this name, which start at 0.
+///
+/// Counters that were not requested at server start come from the spare shared memory, like the
+/// state of autoprewarm. Returns `None` if the lock table has used that up.
 pub fn counters<const N: usize>(name: &'static CStr) -> Option<&'static [AtomicU64; N]> {
-    // SAFETY: the size is compared with that of a place that is found. Shared memory is aligned to
-    // cache lines, is zero until it is given out, and stays for as long as this process.
+    // SAFETY: Postgres checks the size of an existing area. Shared memory is aligned to cache
+    // lines, starts out zeroed, and outlives this process.
     let find = || unsafe {
         pg_sys::ShmemInitStruct(name.as_ptr(), size_of::<[AtomicU64; N]>(), &mut false)
             .cast::<[AtomicU64; N]>()
             .as_ref()
     };
-    // It lets go of its lock before it raises this, so there is nothing to roll back.
+    // ShmemInitStruct releases its lock before raising this error, so there is nothing to roll
+    // back.
     PgTryBuilder::new(find)
         .catch_when(PgSqlErrorCode::ERRCODE_OUT_OF_MEMORY, |_| None)
         .execute()
 }
 
-/// Declares that a type may lie in shared memory: `shareable!(Type)`. It must consist of atomics and
-/// bytes; where it has pointers, they must lead into shared memory, which is at one address everywhere.
+/// Declares that a type may be stored in shared memory: `shareable!(Type)`. It must consist of
+/// atomics and bytes. Any pointers must point into shared memory, which has the same address in
+/// every process.
 macro_rules! shareable {
     ($type:ty) => {
-        // SAFETY: what the macro asks of the type.
+        // SAFETY: the macro's caller guarantees the requirements above.
         unsafe impl pgrx::PGRXSharedMemory for $type {}
     };
 }

@@ -1,24 +1,24 @@
-//! What the transaction sees of others.
+//! Isolation levels and snapshots.
 
 use pgrx::prelude::*;
 
-/// Whether the transaction goes on seeing what was true when it began: REPEATABLE READ, SERIALIZABLE.
+/// Whether one snapshot lasts for the whole transaction, as under REPEATABLE READ and SERIALIZABLE.
 pub fn is_for_the_whole_transaction() -> bool {
     // SAFETY: reads the transaction's state.
     unsafe { pg_sys::XactIsoLevel >= pg_sys::XACT_REPEATABLE_READ as i32 }
 }
 
-/// Whether it sees the past, and can look at what there is by now: not within a parallel plan, which
-/// changes nothing.
+/// Whether the transaction has a fixed snapshot and can also take a newer one. That is not possible
+/// in parallel mode, which makes no changes anyway.
 pub fn may_look_past_its_own() -> bool {
     // SAFETY: reads the transaction's state.
     is_for_the_whole_transaction() && unsafe { !pg_sys::IsInParallelMode() }
 }
 
-/// Has statements of `work` run where none of the caller's runs, as before a commit: they see what
-/// there is by now.
+/// Runs `work` with the latest snapshot active. This also works where no statement is running, such
+/// as just before a commit.
 pub fn with_latest<R>(work: impl FnOnce() -> R) -> R {
-    // SAFETY: a transaction runs; after an error in between its end drops the snapshot.
+    // SAFETY: a transaction is running, and its abort drops the snapshot after an error.
     unsafe {
         pg_sys::PushActiveSnapshot(pg_sys::GetLatestSnapshot());
         let result = work();
@@ -27,7 +27,7 @@ pub fn with_latest<R>(work: impl FnOnce() -> R) -> R {
     }
 }
 
-/// Has statements of `work` that only read see what the transaction's next statement would.
+/// Runs `work` so that its read-only statements see what the transaction's next statement would.
 pub fn with_own<R>(work: impl FnOnce() -> R) -> R {
     // SAFETY: as in `with_latest`.
     unsafe {
@@ -39,7 +39,7 @@ pub fn with_own<R>(work: impl FnOnce() -> R) -> R {
     }
 }
 
-/// Raises 40001: another attempt of the same transaction may succeed.
+/// Raises 40001 (serialization failure). Retrying the transaction may succeed.
 pub fn refuse(message: &'static str) -> ! {
     ereport!(
         ERROR,

@@ -1,9 +1,9 @@
-//! Statements that are planned once per session and then only executed.
+//! Statements that are planned once per session.
 //!
-//! pgrx offers kept plans, but lets Postgres choose between generic and custom ones; on the hot
-//! path five custom plannings and the comparison cost more than the work, and a plan made while a
-//! table was small must not fall back to scanning it. So this module asks for a generic plan, and
-//! [`planner`] switches the scanning plan types off whenever it is made.
+//! pgrx's prepared statements let Postgres choose between generic and custom plans. On the hot
+//! path, the five custom plans and the comparison cost more than the work itself. A plan made while
+//! a table was small must also not keep scanning it. So this module forces a generic plan, and
+//! [`planner`] forces that plan to use indexes.
 
 use std::cell::Cell;
 use std::ffi::{CString, c_char};
@@ -33,15 +33,15 @@ impl Statement {
         }
     }
 
-    /// Runs the statement with a snapshot of its own and gives all rows.
+    /// Runs the statement with a snapshot of its own and returns all rows.
     ///
-    /// Raises the Postgres error of the statement, SQLSTATE kept.
+    /// Raises the statement's error with its SQLSTATE unchanged.
     pub fn rows<'s>(&self, _spi: &'s Session, arguments: &[DatumWithOid]) -> Rows<'s> {
         let (mut values, nulls) = split(arguments);
         assert_eq!(values.len(), self.argument_types.len(), "{}", self.sql);
         let plan = self.plan.get().unwrap_or_else(|| self.prepare());
-        // SAFETY: the plan is kept and belongs to this session; values and nulls outlive the call.
-        // The entry of `_spi` proves that SPI is connected.
+        // SAFETY: the plan is kept and belongs to this session, and `values` and `nulls` outlive
+        // the call. `_spi` proves that SPI is connected.
         unsafe {
             let status =
                 pg_sys::SPI_execute_plan(plan, values.as_mut_ptr(), nulls.as_ptr(), false, 0);
@@ -54,8 +54,8 @@ impl Statement {
         let sql = CString::new(self.sql).expect("statements contain no zero byte");
         let mut types = self.argument_types.to_vec();
         planner::install();
-        // SAFETY: SPI is connected; sql and types outlive the call. A kept plan lives as long as
-        // the session, which is what the statics that hold statements need.
+        // SAFETY: SPI is connected, and `sql` and `types` outlive the call. A kept plan lives as
+        // long as the session, like the static that holds the statement.
         unsafe {
             let plan = pg_sys::SPI_prepare_cursor(
                 sql.as_ptr(),
@@ -84,23 +84,24 @@ fn split(arguments: &[DatumWithOid]) -> (Vec<pg_sys::Datum>, Vec<c_char>) {
 /// A connection to SPI: proof that statements can run.
 pub struct Session(PhantomData<*const ()>);
 
-/// Connects to SPI for the time of `work`.
+/// Connects to SPI for the duration of `work`.
 pub fn connect<R>(work: impl FnOnce(&Session) -> R) -> R {
     Spi::connect_mut(|_| work(&Session(PhantomData)))
 }
 
-/// Runs a statement whose text is known only now, with one argument, a jsonb, and gives all rows.
+/// Runs a dynamic statement with one jsonb argument and returns all rows.
 ///
-/// Raises the Postgres error of the statement, SQLSTATE kept.
+/// Raises the statement's error with its SQLSTATE unchanged.
 pub fn run<'s>(spi: &'s Session, sql: &str, argument: RawJsonb) -> Rows<'s> {
     execute(spi, sql, &[argument.into()], false)
 }
 
-/// The text that such a statement gives for two ids, which only reads, with the active snapshot.
+/// Runs a dynamic, read-only statement with two ids under the active snapshot, and returns its text
+/// result.
 pub fn read_text(spi: &Session, sql: &str, ids: [Option<Uuid>; 2]) -> Option<String> {
     let rows = execute(spi, sql, &ids.map(Into::into), true);
     let row = rows.first()?;
-    // SAFETY: a statement that gave a row has a table.
+    // SAFETY: a statement that returned a row has a tuple table.
     let type_of_it = unsafe { pg_sys::SPI_gettypeid((*rows.table).tupdesc, 1) };
     assert_eq!(type_of_it, pg_sys::TEXTOID, "{sql} returned no text");
     row.get(1)
@@ -115,7 +116,7 @@ fn execute<'s>(
     let sql = CString::new(sql).expect("texts of Postgres contain no zero byte");
     let (mut values, nulls) = split(arguments);
     let mut types: Vec<pg_sys::Oid> = arguments.iter().map(DatumWithOid::oid).collect();
-    // SAFETY: the entry of `_spi` proves that SPI is connected; what is pointed to outlives the call.
+    // SAFETY: `_spi` proves that SPI is connected, and all pointers outlive the call.
     unsafe {
         let status = pg_sys::SPI_execute_with_args(
             sql.as_ptr(),
@@ -131,17 +132,18 @@ fn execute<'s>(
     }
 }
 
-/// Does `work` with the rights of the owner of the trigger's table, as a definer function would.
+/// Runs `work` as the owner of the trigger's table, like a security definer function.
 ///
-/// SECURITY DEFINER with a pinned search_path costs a trigger more than its own work. Without the
-/// pinned path, statements run under it must qualify every name: functions, types and operators too.
+/// SECURITY DEFINER with a pinned search_path would cost a trigger more than its own work. Because
+/// the path is not pinned, statements in `work` must qualify every name, including functions, types
+/// and operators.
 pub fn as_owner<R>(trigger: &PgTrigger, work: impl FnOnce() -> R) -> R {
     // SAFETY: while the trigger runs, its table is open.
     let owner = unsafe { (*(*trigger.trigger_data().tg_relation).rd_rel).relowner };
     as_role(owner, work)
 }
 
-/// The same with the rights of the owner of this table, where no trigger runs.
+/// Like `as_owner`, outside a trigger, for the owner of the table of `index`.
 pub fn as_owner_of<R>(index: &Index, work: impl FnOnce() -> R) -> R {
     as_role(index.table_owner(), work)
 }
@@ -163,8 +165,8 @@ fn as_role<R>(role: pg_sys::Oid, work: impl FnOnce() -> R) -> R {
 /// Lets statements read the transition tables of a trigger by their names.
 pub fn register_transition_tables(_session: &Session, trigger: &PgTrigger) {
     let data: *const pg_sys::TriggerData = trigger.trigger_data();
-    // SAFETY: SPI is connected, as `_session` proves, and forgets the tables when it is left, before
-    // the trigger ends. It only reads the data.
+    // SAFETY: `_session` proves that SPI is connected. SPI only reads the data, and unregisters the
+    // tables on disconnect, before the trigger ends.
     let status = unsafe { pg_sys::SPI_register_trigger_data(data.cast_mut()) };
     assert!(
         status >= 0,
@@ -180,7 +182,7 @@ pub struct Rows<'s> {
 }
 
 impl<'s> Rows<'s> {
-    /// SAFETY: SPI must be connected, and a statement have run just before.
+    /// SAFETY: SPI must be connected, and a statement must have just run.
     unsafe fn of_last_statement() -> Self {
         // SAFETY: SPI's globals are set by the statement; nothing runs at the same time.
         unsafe {
@@ -225,8 +227,8 @@ impl Row<'_> {
     /// The value of a column, counted from 1; `None` for SQL null.
     pub fn get<T: FromDatum>(&self, column: i32) -> Option<T> {
         let mut is_null = false;
-        // SAFETY: the table lives until SPI is left, which `session` outlasts; the index is below
-        // the table's count. Callers ask for the type that their statement selects.
+        // SAFETY: the table lives until SPI disconnects, which the `session` lifetime enforces. The
+        // index is in bounds. Callers request the type that their statement selects.
         unsafe {
             let table = &*self.rows.table;
             let tuple = *table.vals.add(self.index);

@@ -1,4 +1,4 @@
-//! Trying something whose locks must not stay when it fails.
+//! Subtransactions for attempts whose locks must be released if they fail.
 
 use std::panic::AssertUnwindSafe;
 
@@ -6,11 +6,11 @@ use pgrx::PgTryBuilder;
 use pgrx::pg_sys;
 use pgrx::pg_sys::panic::CaughtError;
 
-/// Runs `attempt` in a subtransaction, which is kept when it gives something and else rolled back,
-/// locks included. An error ends the whole transaction, as everywhere.
+/// Runs `attempt` in a subtransaction, which commits if it returns `Some`. Otherwise it rolls back
+/// and releases its locks. Errors propagate to the caller.
 ///
-/// Postgres keeps the lock on a row that an update waited for even when the row then does not match
-/// any more.
+/// This is needed because Postgres keeps the lock on a row that an update waited for, even if the
+/// row then fails the condition.
 pub fn keep_if_some<T>(attempt: impl FnOnce() -> Option<T>) -> Option<T> {
     match caught(attempt) {
         Ok(outcome) => outcome,
@@ -18,16 +18,15 @@ pub fn keep_if_some<T>(attempt: impl FnOnce() -> Option<T>) -> Option<T> {
     }
 }
 
-/// An error that is about the data of one attempt.
+/// An error caused by the data of one attempt.
 pub struct Failure {
     pub sqlstate: String,
-    /// Postgres' own words.
+    /// The error message from Postgres.
     pub message: String,
 }
 
-/// As [`keep_if_some`], but goes on after an error that is about the data: the subtransaction is
-/// rolled back, and the error given. What another attempt may overcome (a lost connection, a
-/// deadlock, a timeout) ends the transaction all the same.
+/// Like [`keep_if_some`], but rolls back and returns an error that was caused by the data.
+/// Transient errors, such as a lost connection, deadlock or timeout, still abort the transaction.
 pub fn keep_unless_failed<T>(attempt: impl FnOnce() -> Option<T>) -> Result<Option<T>, Failure> {
     caught(attempt).map_err(|caught| match failure_of(&caught) {
         Some(failure) => failure,
@@ -35,8 +34,8 @@ pub fn keep_unless_failed<T>(attempt: impl FnOnce() -> Option<T>) -> Result<Opti
     })
 }
 
-/// The subtransaction ends before an error goes on, as PL/pgSQL does it: Postgres takes one that is
-/// still open then for a savepoint of the client's, and the session would wait for a ROLLBACK.
+/// Ends the subtransaction before an error propagates, as PL/pgSQL does. Postgres would treat an
+/// open one as a client's savepoint, and the session would wait for a ROLLBACK.
 fn caught<T>(attempt: impl FnOnce() -> Option<T>) -> Result<Option<T>, CaughtError> {
     let before = Before::begin();
     let outcome = PgTryBuilder::new(AssertUnwindSafe(|| Ok(attempt())))
@@ -46,8 +45,8 @@ fn caught<T>(attempt: impl FnOnce() -> Option<T>) -> Result<Option<T>, CaughtErr
     outcome
 }
 
-/// What is put back after a subtransaction, as PL/pgSQL does for its exception blocks. Values that
-/// an attempt gives are Rust's own, so nothing is lost with the subtransaction's memory.
+/// The state to restore after a subtransaction, as PL/pgSQL does for exception blocks. An attempt
+/// returns Rust-owned values, so they survive the subtransaction's memory context.
 struct Before {
     context: pg_sys::MemoryContext,
     owner: pg_sys::ResourceOwner,
@@ -55,8 +54,8 @@ struct Before {
 
 impl Before {
     fn begin() -> Self {
-        // SAFETY: a transaction runs, as in every function; context and owner are put back by
-        // `end`.
+        // SAFETY: functions always run in a transaction, and `end` restores the context and the
+        // owner.
         unsafe {
             let before = Before {
                 context: pg_sys::CurrentMemoryContext,
@@ -69,8 +68,8 @@ impl Before {
     }
 
     fn end(self, keep: bool) {
-        // SAFETY: the subtransaction of `begin` is the innermost one, since whatever begins one
-        // ends it, and an error ends those that it leaves.
+        // SAFETY: the subtransaction from `begin` is the innermost one, because nested ones have
+        // ended, normally or by an error.
         unsafe {
             match keep {
                 true => pg_sys::ReleaseCurrentSubTransaction(),
@@ -82,8 +81,8 @@ impl Before {
     }
 }
 
-/// Classes of SQLSTATEs that are about the data: data exceptions, integrity, limits of the program,
-/// PL/pgSQL, and what nobody thought of.
+/// The SQLSTATE classes that count as data errors: data exception, integrity constraint violation,
+/// program limit exceeded, PL/pgSQL error and internal error.
 const ABOUT_DATA: [&str; 5] = ["22", "23", "54", "P0", "XX"];
 
 fn failure_of(caught: &CaughtError) -> Option<Failure> {

@@ -1,23 +1,24 @@
-//! Being told how the transaction ends.
+//! Callbacks for the end of a transaction or subtransaction.
 
 use std::ffi::c_void;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use pgrx::prelude::*;
 
-/// The number of a subtransaction within its transaction. One that starts later has a higher one.
+/// A subtransaction's id within its transaction. Later subtransactions have higher ids.
 pub type Subtransaction = u32;
 
-/// The subtransaction that runs at the moment, or the transaction itself.
+/// Returns the id of the current subtransaction, or of the top-level transaction.
 pub fn current_subtransaction() -> Subtransaction {
     // SAFETY: reads the transaction's state.
     unsafe { pg_sys::GetCurrentSubTransactionId() }
 }
 
-/// Refuses, as Postgres does (25006), what writes in a transaction that only reads, on a standby for
-/// instance. For what locks rows before its first statement that Postgres would refuse by itself.
+/// Raises 25006 in a read-only transaction, such as one on a standby. Needed by functions that lock
+/// rows before their first writing statement, which Postgres would reject itself.
 pub fn require_writable(what: &std::ffi::CStr) {
-    // SAFETY: reads the transaction's state and the name, which outlives the call; raises at most.
+    // SAFETY: the name outlives the call, which only reads the transaction's state or raises an
+    // error.
     unsafe { pg_sys::PreventCommandIfReadOnly(what.as_ptr()) }
 }
 
@@ -30,23 +31,24 @@ pub fn refuse_prepare(message: &'static str) -> ! {
     );
 }
 
-/// What is to be done when a transaction of this session ends. All but the first two must not fail
-/// and run no statement: there is no transaction any more that could be aborted.
+/// The callbacks for the end of a transaction. Except for the first two, they must not fail or run
+/// statements, because the transaction can no longer be aborted.
 pub struct Ends {
-    /// The last moment at which the transaction can still do something.
+    /// Called just before the commit, while the transaction can still do work.
     pub before_commit: fn(),
-    /// The last moment before it is prepared, to be committed by whichever session. May fail.
+    /// Called just before PREPARE TRANSACTION. May fail.
     pub before_prepare: fn(),
-    /// Its rows are visible to all.
+    /// Called after the commit, when its rows are visible to all.
     pub committed: fn(),
-    /// It was rolled back, or prepared: which session will commit that is not known.
+    /// Called after a rollback, or after a prepare, because another session may commit that
+    /// transaction.
     pub given_up: fn(),
-    /// This subtransaction is rolled back, and so are those that started after it.
+    /// Called when this subtransaction, and every one that started after it, is rolled back.
     pub subtransaction_rolled_back: fn(Subtransaction),
 }
 
 impl Ends {
-    /// Nothing is to be done.
+    /// Callbacks that do nothing.
     pub const NOTHING: Ends = Ends {
         before_commit: || (),
         before_prepare: || (),
@@ -56,7 +58,7 @@ impl Ends {
     };
 }
 
-/// Has a session do something when its transactions end.
+/// A set of callbacks that a session registers once.
 pub struct Watch {
     ends: Ends,
     has_begun: AtomicBool,
@@ -70,14 +72,14 @@ impl Watch {
         }
     }
 
-    /// From now on, in this session.
+    /// Registers the callbacks for the rest of the session. Repeated calls do nothing.
     pub fn begin(&'static self) {
         if self.has_begun.swap(true, Relaxed) {
             return;
         }
         let ends: *const Ends = &self.ends;
-        // SAFETY: the callbacks are functions of this library, which is never unloaded, and take what
-        // is given here, which is static.
+        // SAFETY: the callbacks are functions of this library, which is never unloaded, and their
+        // argument is static.
         unsafe {
             pg_sys::RegisterXactCallback(Some(on_transaction_event), ends.cast_mut().cast());
             pg_sys::RegisterSubXactCallback(Some(on_subtransaction_event), ends.cast_mut().cast());

@@ -1,4 +1,4 @@
-//! The rows that the statement of a trigger made, without a statement to select them.
+//! Reads a trigger's transition table without an SQL statement.
 
 use std::ffi::CStr;
 
@@ -9,12 +9,13 @@ use crate::pg::columns;
 /// The rows may be read again.
 const REWIND: i32 = pg_sys::EXEC_FLAG_REWIND as i32;
 
-/// Reads all new rows of a trigger for each statement that has a transition table of them.
+/// Applies `read` to each row of a statement trigger's NEW transition table.
 pub fn read_new<T>(trigger: &PgTrigger, mut read: impl FnMut(&NewTableRow) -> T) -> Vec<T> {
     let data = trigger.trigger_data();
     let rows = data.tg_newtable;
     assert!(!rows.is_null(), "the trigger has no table of new rows");
-    // SAFETY: table and rows are open while the trigger runs. Others read with pointers of their own.
+    // SAFETY: the table and the tuplestore are open while the trigger runs. Other readers use their
+    // own read pointers.
     unsafe {
         let pointer = pg_sys::tuplestore_alloc_read_pointer(rows, REWIND);
         pg_sys::tuplestore_select_read_pointer(rows, pointer);

@@ -1,5 +1,5 @@
-//! Whether an index is what its readers take it for. Postgres' planner would ask the same, and take
-//! another way; here there is no other.
+//! Checks that an index is usable for a direct scan. The planner makes the same checks and falls
+//! back to another plan. A direct scan has no fallback, so it raises an error.
 
 use std::ffi::CStr;
 
@@ -8,13 +8,13 @@ use pgrx::prelude::*;
 
 use crate::pg::snapshot;
 
-/// Raises 55000 for an index that would not give all rows of the table, or not in order; 40001 for one
-/// that is younger than what this transaction sees.
+/// Raises 55000 if the index might not return all rows in order, and 40001 if it is too new for
+/// this transaction's snapshot.
 ///
 /// # Safety
-/// Both must be open.
+/// The table and the index must be open.
 pub unsafe fn check(table: pg_sys::Relation, index: pg_sys::Relation, keys: usize) {
-    // SAFETY: the caller's promise; the caches have an entry for each column.
+    // SAFETY: the caller keeps both open, and the index's arrays have an entry for each key column.
     unsafe {
         let about = &*(*index).rd_index;
         if about.indrelid != (*table).rd_id {
@@ -41,7 +41,7 @@ pub unsafe fn check(table: pg_sys::Relation, index: pg_sys::Relation, keys: usiz
 }
 
 unsafe fn check_order(index: pg_sys::Relation, column: usize) {
-    // SAFETY: the caller's promise, see `check`.
+    // SAFETY: the index is open and has this column (see `check`).
     unsafe {
         if *(*index).rd_indoption.add(column) as u32 & pg_sys::INDOPTION_DESC != 0 {
             refuse(index, "is in descending order");
@@ -53,9 +53,10 @@ unsafe fn check_order(index: pg_sys::Relation, column: usize) {
     }
 }
 
-/// An index may lack rows that only older snapshots see, when they were changed before it was made.
+/// Rejects an index that is newer than the snapshot. It may lack row versions that were replaced
+/// before it was built.
 unsafe fn check_age(index: pg_sys::Relation) {
-    // SAFETY: the caller's promise, see `check`.
+    // SAFETY: the index is open (see `check`).
     unsafe {
         let made_by = htup::HeapTupleHeaderGetXmin((*(*index).rd_indextuple).t_data);
         if snapshot::is_for_the_whole_transaction()

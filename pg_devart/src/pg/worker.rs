@@ -1,16 +1,17 @@
-//! What a background worker asks of Postgres beyond what pgrx offers.
+//! Background worker support that pgrx does not provide.
 
 use std::ffi::c_int;
 
 use pgrx::prelude::*;
 
-/// Whether the server is starting and loads what is in `shared_preload_libraries`.
+/// Whether the server is starting and loading `shared_preload_libraries`.
 pub fn server_starts() -> bool {
-    // SAFETY: read by the one thread there is.
+    // SAFETY: Postgres processes are single-threaded.
     unsafe { pg_sys::process_shared_preload_libraries_in_progress }
 }
 
-/// Ends at SIGTERM as sessions do: at the next safe point, also while waiting for a lock.
+/// Makes SIGTERM terminate the worker like a session: at the next safe point, even during a lock
+/// wait.
 pub fn obey_sigterm() {
     #[cfg(not(feature = "pg18"))]
     use pg_sys::pqsignal;
@@ -27,25 +28,26 @@ pub fn obey_sigterm() {
     }
 }
 
-/// Has `tidy_up` run however this process ends, while its shared memory is still there. It must not fail.
+/// Registers `tidy_up` to run when the process exits, before it detaches from shared memory. It
+/// must not fail.
 pub fn before_exit(tidy_up: fn()) {
-    // SAFETY: the callback is a function of this library, which is never unloaded, and gets what is
-    // given here: a function.
+    // SAFETY: the callback is a function of this library, which is never unloaded, and it expects a
+    // function pointer as its argument.
     unsafe { pg_sys::before_shmem_exit(Some(on_exit), pg_sys::Datum::from(tidy_up as usize)) };
 }
 
 #[pg_guard]
 unsafe extern "C-unwind" fn on_exit(_code: c_int, tidy_up: pg_sys::Datum) {
-    // SAFETY: `before_exit` gave a function without arguments.
+    // SAFETY: `before_exit` passed a `fn()`.
     let tidy_up: fn() = unsafe { std::mem::transmute(tidy_up.value()) };
     tidy_up();
 }
 
-/// Ends this process. Its exit status has the server start another one.
+/// Exits with status 1, so that the server restarts the worker.
 pub fn end() -> ! {
-    // SAFETY: the way to end a process of Postgres.
+    // SAFETY: proc_exit is the standard way to end a Postgres process.
     unsafe { pg_sys::proc_exit(1) };
-    // The bindings of 18 do not say that it never returns.
+    // The bindings for Postgres 18 do not declare that proc_exit never returns.
     #[cfg(feature = "pg18")]
     unreachable!("the process has ended")
 }

@@ -1,4 +1,4 @@
-//! Beginning a step: one that is done is answered from the table.
+//! Begins a step, or returns its saved result if it is already done.
 
 use devart_core::status::{StepEffect, StepStatus, TaskTrust};
 use devart_core::step::{Known, Verdict, verdict};
@@ -54,17 +54,20 @@ statement!(
     [UUIDOID, UUIDOID, TEXTOID]
 );
 
-/// Begins a step of the task, under its lease. `key`: 1 to 200 characters, its name among the task's
-/// steps. `effect`: what happens when it runs twice: `pure` (it only costs again), `idempotent` (the
-/// same as once) or `once` (what nobody can take back).
+/// Begins a step of the task, under its lease.
 ///
-/// Answers one row. `status` RUNNING: do it, then `complete_step`. DONE: an earlier attempt did, with
-/// this `result`, and it cost so many `cost_usd`; nothing is to be done. ASKED: it is for once, and
-/// may have happened already, or the task is from outside: the task has left the agent, and people
-/// decide by the approval `approval_id`. `tries`: how often it began.
-/// Errors: P0002 no such task, 42501 another agent's, 55P03 not the current lease, 22023 `key`,
-/// `effect`, or an argument is missing, 55000 with the code stopped or paused: it is for once, and
-/// people stopped the work; 55000 people must be asked while another step of the task runs.
+/// `key` (1 to 200 characters) identifies the step within the task. `effect` says what a second run
+/// does: `pure` (only costs again), `idempotent` (same effect as one run) or `once` (irreversible).
+///
+/// Returns one row, with the number of `tries` and one of these statuses:
+/// - RUNNING: run the step, then call `complete_step`.
+/// - DONE: an earlier attempt completed it, with this `result` and `cost_usd`.
+/// - ASKED: a `once` step needs approval, because it may already have run or the task has untrusted
+///   input. The agent's lease has ended, and the task awaits the approval `approval_id`.
+///
+/// Errors: P0002 no such task, 42501 another agent's task, 55P03 not the current lease, 22023
+/// invalid `key` or `effect` or a missing argument, 55000 with the code stopped or paused for a
+/// `once` step, 55000 approval is needed while another step of the task is running.
 #[expect(clippy::type_complexity, reason = "one name for each column")]
 #[pg_extern(volatile, parallel_unsafe, security_definer)]
 #[search_path(pg_catalog, pg_temp)]
@@ -103,7 +106,7 @@ fn begin_step(
             step.inherit();
         }
         let known = step.known();
-        // What was for once stays so, whatever this attempt calls it.
+        // A step first declared as `once` stays so, whatever this attempt declares.
         let effect = match known {
             Some(known) if known.effect == StepEffect::Once => StepEffect::Once,
             _ => effect,
@@ -113,7 +116,7 @@ fn begin_step(
             Verdict::RunIfAllowed if !step.is_allowed() => step.ask(lease_token),
             Verdict::Run | Verdict::RunIfAllowed | Verdict::Rerun => {
                 if effect == StepEffect::Once {
-                    // Nothing that cannot be taken back begins while people stop the work.
+                    // An irreversible step must not begin while the work is stopped or paused.
                     stops::require_none_about(agent, Some(task_id))?;
                 }
                 step.run(effect, attempt)
@@ -169,7 +172,7 @@ impl Step<'_> {
         })
     }
 
-    /// Whether it is for once and the work from outside, so that people must allow it.
+    /// Whether the step needs approval because it is `once` and the task has untrusted input.
     fn needs_people(&self, effect: StepEffect) -> bool {
         effect == StepEffect::Once
             && NEEDS_PEOPLE.with(|statement| {
@@ -178,7 +181,7 @@ impl Step<'_> {
             })
     }
 
-    /// Whether what people allowed still counts.
+    /// Whether the step's approval is still valid.
     fn is_allowed(&self) -> bool {
         IS_ALLOWED.with(|statement| {
             let arguments = [self.task_id.into(), self.key.as_str().into()];
@@ -202,7 +205,8 @@ impl Step<'_> {
         (status, None, tries, None, None)
     }
 
-    /// Another attempt reads what an agent saved that had read what strangers said.
+    /// Marks the task as external if it reuses a result that another attempt saved after reading
+    /// untrusted input.
     fn inherit_trust(&self, attempt: i32) {
         let repository: Option<Option<String>> = self
             .first(|found| {
@@ -230,7 +234,7 @@ impl Step<'_> {
         answer.expect("the task is locked")
     }
 
-    /// The task leaves its agent, and people are asked.
+    /// Ends the agent's lease and requests approval for the step.
     fn ask(&self, lease_token: Uuid) -> Begun {
         let approval_id = ASK.with(|statement| {
             let arguments = [
@@ -247,7 +251,7 @@ impl Step<'_> {
     }
 }
 
-/// A copy: what is read of a row ends with the look at it.
+/// Returns a copy of the cost, because the row's memory is valid only during the scan.
 fn cost_of(found: &Found) -> Option<AnyNumeric> {
     let cost: Option<AnyNumeric> = found.get(c"cost_usd");
     cost.as_ref().and_then(usd::amount).map(usd::datum)

@@ -1,5 +1,6 @@
--- Begins the step $2 of the task $1, which is locked, with the effect $3 in the attempt $4. Returns
--- how often it began; a repetition within an attempt, whose answer was lost, does not count.
+-- Begins step $2 of the locked task $1, with effect $3 in attempt $4. Returns the number of tries.
+-- Repeating the call for a running step in the same attempt, after a lost response, does not count
+-- as a try.
 insert into devart.task_steps as s (task_id, key, effect, attempt)
 values ($1, $2, $3::devart.step_effect, $4)
 on conflict (task_id, key) do update

@@ -1,5 +1,5 @@
-//! Completing a step: its result is kept and its money settled in one transaction, so that what was
-//! paid is never lost, and what is kept was paid.
+//! Completes a step. Its result is saved and its hold is settled in one transaction, so that a paid
+//! result is never lost and a saved result is always paid.
 
 use devart_core::json::{JsonProblem, MAX_READABLE_BYTES};
 use devart_core::status::StepStatus;
@@ -37,15 +37,15 @@ statement!(
     [UUIDOID, TEXTOID]
 );
 
-/// Keeps the result of a step that `begin_step` let run, settles its hold with what it really cost
-/// (`amount_usd` or `usage`, as for `settle_charge`), and extends the lease: all of it in one
-/// transaction, or nothing.
+/// Saves the result of a step that `begin_step` started, settles its hold with the real cost
+/// (`amount_usd` or `usage`, as for `settle_charge`), and extends the lease, all atomically.
 ///
-/// `result`: at most 1 MiB. Answers the lease and, with a hold, what `settle_charge` does. Asking
-/// again is answered the same; the first result stays.
-/// Errors: P0002 no such task, step or hold, 42501 another agent's, 55P03 not the current lease,
-/// 22023 `result`, or the cost, 55000 the step did not begin, or the hold was settled with another
-/// cost.
+/// `result` is at most 1 MiB. Returns the lease's expiry and, with a hold, the result of
+/// `settle_charge`. The call is idempotent, and the first result is kept.
+///
+/// Errors: P0002 no such task, step or hold, 42501 another agent's task, 55P03 not the current
+/// lease, 22023 invalid `result` or cost, 55000 the step is not running, or the hold was settled
+/// with another cost.
 #[pg_extern(volatile, parallel_unsafe, security_definer)]
 #[search_path(pg_catalog, pg_temp)]
 fn complete_step(
@@ -93,7 +93,7 @@ fn complete_step(
             }
         })?;
         let agent = acting.whole_agent();
-        // What operators write is their own.
+        // An operator's result is always trusted.
         if acting.on(Some(task_id))?.is_some() && trust::reads_outside(session, agent, &[task_id]) {
             let arguments = [task_id.into(), key.as_str().into(), agent.into()];
             MARK.with(|statement| statement.rows(session, &arguments).len());
@@ -104,7 +104,7 @@ fn complete_step(
     Ok(TableIterator::once(completed))
 }
 
-/// Locks the task, and extends its lease. Gives when it ends.
+/// Locks the task and extends its lease. Returns the lease's expiry time.
 fn keep_task(
     session: &Session,
     task_id: Uuid,
@@ -138,7 +138,7 @@ fn check_result(result: &RawJsonb) -> Result<(), Error> {
         })
 }
 
-/// Why there is no such step that runs.
+/// Returns the error for a step that does not exist or is not running.
 pub fn not_begun(session: &Session, task_id: Uuid, key: &str) -> Error {
     STATUS.with(|statement| {
         let rows = statement.rows(session, &[task_id.into(), key.into()]);

@@ -1,5 +1,5 @@
--- Keeps the result $3 of the step $2 of the task $1, which is locked, and what it cost: $5 out of
--- the hold $4. One that is done stays as it is.
+-- Saves result $3 for step $2 of the locked task $1, with cost $5 from hold $4. A step that is
+-- already done keeps its values.
 update devart.task_steps s
 set status = 'DONE',
     result = case s.status when 'DONE' then s.result else $3 end,

@@ -1,4 +1,4 @@
-//! Failing a step: why it did not come to an end is kept with it.
+//! Records the failure of a step.
 
 use devart_core::status::StepStatus;
 use pgrx::datum::Uuid;
@@ -11,7 +11,7 @@ use crate::error::given;
 use crate::pg::spi::{self, statement};
 use crate::tasks::fence;
 
-/// Longer errors are cut.
+/// Longer error messages are truncated.
 const MAX_ERROR_CHARS: usize = 10_000;
 
 statement!(
@@ -23,11 +23,12 @@ statement!(
     [UUIDOID, TEXTOID, TEXTOID]
 );
 
-/// Keeps why a step failed. It may begin again, unless it is for `once`: of that nobody knows how
-/// far it came, so people decide. The task goes on as its agent says. Answers FAILED.
+/// Records a step's error and returns FAILED. The task's status does not change.
 ///
-/// Errors: P0002 no such task or step, 42501 another agent's, 55P03 not the current lease, 55000 it
-/// did not begin, 22023 an argument is missing.
+/// The step may begin again. A `once` step then needs approval, because it may have partly run.
+///
+/// Errors: P0002 no such task or step, 42501 another agent's task, 55P03 not the current lease,
+/// 55000 the step is not running, 22023 an argument is missing.
 #[pg_extern(volatile, parallel_unsafe, security_definer)]
 #[search_path(pg_catalog, pg_temp)]
 fn fail_step(

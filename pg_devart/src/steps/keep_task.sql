@@ -1,6 +1,6 @@
--- Locks the task $1 under its lease $2, only agent $3's when given, and extends the lease to $4
--- seconds; returns when it ends. Of steps that come within a second the first one does: writing the
--- task's row costs more than keeping a step.
+-- Locks task $1 under lease $2 and extends the lease to $4 seconds from now. If $3 is not null, the
+-- task must belong to that agent. Returns the lease's expiry time. The lease is extended at most
+-- about once a second, because updating the task costs more than saving a step.
 with held as materialized (
     select t.id, t.lease_expires_at
     from devart.tasks t

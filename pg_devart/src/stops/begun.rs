@@ -1,5 +1,5 @@
-//! What this transaction lets begin, to be looked at again when it commits: a stop that commits
-//! before it does counts.
+//! Records the work that this transaction starts and checks it again at commit, so that a stop that
+//! commits first takes effect.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -12,7 +12,7 @@ use crate::pg::transaction::{self, Ends, Subtransaction, Watch};
 struct Begun {
     within: Subtransaction,
     work: Work,
-    /// What was in force when somebody asked.
+    /// The stops that the work was checked against, if it was checked.
     asked: Option<Rc<InForce>>,
 }
 
@@ -42,13 +42,13 @@ pub fn remember(work: Work, asked: Option<&Rc<InForce>>) {
     });
 }
 
-/// What this transaction has let begin so far.
+/// Returns the work that this transaction has started so far.
 pub fn so_far() -> Vec<Work> {
     BEGUN.with_borrow(|all| all.iter().map(|it| it.work).collect())
 }
 
 impl Begun {
-    /// One call asks several times.
+    /// Whether this duplicates `other`. One call often checks the same work several times.
     fn is_as(&self, other: &Begun) -> bool {
         self.within == other.within && self.work == other.work && self.saw(other.asked.as_ref())
     }
@@ -61,15 +61,15 @@ impl Begun {
     }
 }
 
-/// Refuses the commit if something was stopped meanwhile. Stops wait for those who have come past
-/// this to end, which is soon: it is the last that they do.
+/// Aborts the commit if any of the work has been stopped since it was checked. A new stop waits for
+/// transactions that have passed this point, which is brief because they are already committing.
 fn check() {
     let begun = BEGUN.take();
     if begun.is_empty() {
         return;
     }
     let now = in_force::at_commit();
-    // In nearly every commit: nothing came or went, and no snapshot is needed to ask again.
+    // The common case: the stops are unchanged, so no new snapshot or check is needed.
     if begun.iter().all(|it| it.saw(Some(&now))) {
         return;
     }
@@ -79,7 +79,8 @@ fn check() {
     }
 }
 
-/// It could be committed after a stop, by a session that knows nothing of what it begins.
+/// Rejects PREPARE TRANSACTION, because another session could commit it after a stop without
+/// checking its work.
 fn refuse_to_prepare() {
     if !BEGUN.with_borrow(Vec::is_empty) {
         transaction::refuse_prepare(

@@ -1,4 +1,4 @@
-//! The stops in force, as sessions keep them until one comes or goes.
+//! The stops in force. Each session caches them until `devart.stops` changes.
 
 use std::cell::{LazyCell, RefCell};
 use std::collections::HashMap;
@@ -23,7 +23,7 @@ const STOPS: Index = Index {
 
 statement!(
     ABOVE,
-    // Qualified throughout: at the commit no function pins the caller's search_path.
+    // Every name is qualified, because at commit no function pins the caller's search_path.
     "select coalesce(
          (select u from pg_catalog.unnest(l.task_ids) u
           where u operator(pg_catalog.=) any ($3) limit 1),
@@ -37,7 +37,7 @@ statement!(
 #[derive(Debug, Clone)]
 pub struct Stop {
     pub scope: StopScope,
-    /// `None` for everything.
+    /// `None` for a stop of all work.
     pub scope_id: Option<Uuid>,
     /// `None` for all projects.
     project_id: Option<Uuid>,
@@ -45,7 +45,7 @@ pub struct Stop {
 }
 
 impl Stop {
-    /// Stable: made for programs.
+    /// Returns a stable, machine-readable code.
     pub fn code(&self) -> &'static str {
         match self.scope {
             StopScope::All => "stopped",
@@ -53,7 +53,7 @@ impl Stop {
         }
     }
 
-    /// Made for people.
+    /// Returns a human-readable message.
     pub fn text(&self) -> String {
         let what = match self.scope {
             StopScope::All => "stopped".to_owned(),
@@ -81,15 +81,15 @@ impl Stop {
 #[derive(Default)]
 pub struct InForce {
     stops: Vec<Stop>,
-    /// Of these, the tasks and the runs, which stop their descendants, too.
+    /// The stopped tasks and runs, whose descendants are stopped too.
     task_ids: Vec<Uuid>,
     run_ids: Vec<Uuid>,
 }
 
-/// What is in force now. Also in a transaction that otherwise sees the past: nothing may begin there
-/// that is stopped.
+/// Returns the latest committed stops, even under REPEATABLE READ, so that an old snapshot cannot
+/// start stopped work.
 pub fn current() -> Rc<InForce> {
-    // A database that is older than the library.
+    // The schema is older than the library.
     if !STOPS.has_table() {
         return Rc::default();
     }
@@ -99,7 +99,7 @@ pub fn current() -> Rc<InForce> {
     })
 }
 
-/// What is in force when this transaction commits: none comes or goes from now until its end.
+/// Locks the table so that the stops cannot change until this transaction ends, and returns them.
 pub fn at_commit() -> Rc<InForce> {
     if STOPS.has_table() {
         table_lock::row_share(&STOPS);
@@ -122,7 +122,7 @@ fn scope(found: &Found) -> StopScope {
     let label: pg_sys::Oid = found.required(c"scope");
     let sql_type = found.enumeration_of(c"scope");
     let is_it = |scope: &&StopScope| labels::oid(sql_type, scope.as_c_str()) == label;
-    // One of a later version: everything, to be safe.
+    // To be safe, treat an unknown scope from a later version as a stop of all work.
     StopScope::ALL
         .iter()
         .find(is_it)
@@ -147,12 +147,12 @@ impl InForce {
         self.stops.is_empty()
     }
 
-    /// The stop that keeps this from beginning.
+    /// Returns the stop that blocks this work, if any.
     pub fn refuses(&self, work: &Work) -> Option<&Stop> {
         self.naming(work).or_else(|| self.above(work))
     }
 
-    /// Whether one names this itself, whatever it descends from.
+    /// Whether a stop applies to this work directly, ignoring its ancestors.
     pub fn names(&self, work: &Work) -> bool {
         self.naming(work).is_some()
     }
@@ -162,14 +162,14 @@ impl InForce {
         self.stops.iter().find(|stop| stop.names(work, || *project))
     }
 
-    /// The stop of a task or run that this descends from.
+    /// Returns the stop on a task or run that this work descends from.
     fn above(&self, work: &Work) -> Option<&Stop> {
         let none = self.task_ids.is_empty() && self.run_ids.is_empty();
         let spends_for_all = work.service.is_some() && work.agent.is_some();
         if none || (work.task.is_none() && !spends_for_all) {
             return None;
         }
-        // The caller may be an agent that has begun something and commits.
+        // Run as the owner, because at commit the current role may be an agent's.
         let id = spi::as_owner_of(&STOPS, || self.first_above(work))?;
         self.stops.iter().find(|stop| stop.scope_id == Some(id))
     }
@@ -190,13 +190,12 @@ impl InForce {
     }
 }
 
-/// Which tasks are stopped or descend from something that is, asked once for each: a run may have
-/// 100,000 tasks that wait.
+/// Caches, by task, whether it or an ancestor is stopped. A run may have 100,000 waiting tasks.
 #[derive(Default)]
 pub struct Lines(RefCell<HashMap<Uuid, bool>>);
 
 impl Lines {
-    /// Whether what descends from this task, or the task itself, is stopped.
+    /// Whether this task, and therefore all of its descendants, is stopped.
     pub fn of(&self, task_id: Uuid, in_force: &InForce) -> bool {
         if let Some(known) = self.0.borrow().get(&task_id) {
             return *known;

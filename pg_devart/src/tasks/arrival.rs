@@ -1,6 +1,8 @@
-//! A task that arrives in its queue, or comes back to it: what its writer left open.
+//! The BEFORE triggers on tasks, which fill in the derived columns of a new, requeued or edited
+//! task.
 //!
-//! Native triggers, because they run for every task: in PL/pgSQL they cost more than the insert.
+//! They are native because they run for every task. In PL/pgSQL they would cost more than the
+//! insert.
 
 use devart_core::moment;
 use devart_core::runnable::{Check, check};
@@ -51,10 +53,11 @@ statement!(
 mod devart_private {
     use super::*;
 
-    /// Before insert on devart.tasks, for each row: gives it project, priority, lane, status,
-    /// creator and trust, and rounds its estimate up.
+    /// Before insert on devart.tasks, for each row: sets the project, priority, lane, status,
+    /// creator and trust, and rounds the estimate up.
     ///
-    /// Errors: 22023 a time without sense, 55000 IN_PROGRESS without a lease, WAITING.
+    /// Errors: 22023 a timestamp out of range, 55000 status WAITING, or IN_PROGRESS without a
+    /// lease.
     #[pg_trigger]
     fn tasks_before_insert<'a>(
         trigger: &'a PgTrigger<'a>,
@@ -75,11 +78,11 @@ mod devart_private {
         Ok(Some(row.finish()))
     }
 
-    /// Before update of status on devart.tasks, for each row: a task that would become runnable
-    /// gets its place in the queue, or waits for what it lacks. Claims and completions pass here,
-    /// too: nothing may be added for them.
+    /// Before update of status on devart.tasks, for each row: queues a task that becomes runnable,
+    /// or gives it the waiting status that applies. Claims and completions fire this trigger too,
+    /// so do not add work for them.
     ///
-    /// Errors: 55000 IN_PROGRESS without a lease, WAITING for nothing.
+    /// Errors: 55000 IN_PROGRESS without a lease, or WAITING without a wait.
     #[pg_trigger]
     fn tasks_before_requeue<'a>(
         trigger: &'a PgTrigger<'a>,
@@ -109,11 +112,11 @@ mod devart_private {
         Ok(Some(row.finish()))
     }
 
-    /// Before update of what decides about a task's place, and of what people approve, for each
-    /// row: keeps an edited task in the right lane and state, and rounds its estimate up. What
-    /// people can change; claims and completions do not touch these columns.
+    /// Before update of the columns that affect a task's queue or approval, for each row:
+    /// recomputes the lane and status of an edited task, and rounds its estimate up. Users edit
+    /// these columns. Claims and completions do not.
     ///
-    /// Errors: 22023 `run_at` is no sensible time, 55000 `needs_approval` is taken back.
+    /// Errors: 22023 `run_at` is out of range, 55000 `needs_approval` is turned off.
     #[pg_trigger]
     fn tasks_before_edit<'a>(
         trigger: &'a PgTrigger<'a>,
@@ -150,7 +153,7 @@ mod devart_private {
     }
 }
 
-/// Nobody could complete such a task, and it would never come back.
+/// Rejects IN_PROGRESS without a lease. Such a task could never be completed or requeued.
 fn refuse_without_lease(row: &NewRow) {
     let has_lease = row.get::<Uuid>(c"lease_token").is_some()
         && row
@@ -163,16 +166,15 @@ fn refuse_without_lease(row: &NewRow) {
     }
 }
 
-/// Nothing would ever wake such a task.
+/// Rejects WAITING without a wait. Such a task would never be woken.
 fn refuse_without_wait() -> ! {
     let problem = "A task cannot be set to WAITING directly. Use await_event, sleep_until or \
          await_children.";
     Error::wrong_state("status", problem).raise()
 }
 
-/// A task that begins to wait for people without waiting for money, and without a question of its
-/// agent, needs their votes from then on, as one that is made so: otherwise nobody would be asked
-/// anything, and it would wait for ever.
+/// Sets `needs_approval` on a task that enters AWAITING_APPROVAL without a budget wait or a request
+/// from its agent. Otherwise no approval would be requested, and the task would wait forever.
 fn ask_something(trigger: &PgTrigger, row: &mut NewRow, from: TaskStatus) {
     let task_id: Uuid = row.required(c"id");
     if !row.get::<bool>(c"needs_approval").unwrap_or(false)
@@ -183,7 +185,8 @@ fn ask_something(trigger: &PgTrigger, row: &mut NewRow, from: TaskStatus) {
     }
 }
 
-/// Whether its agent leaves it and said what it waits for. What it waited for before ends with that.
+/// Whether the agent is suspending the task and has registered a wait. A wait from an earlier
+/// status does not count, because it ends with this change.
 fn was_left(row: &NewRow, from: TaskStatus) -> bool {
     from == TaskStatus::InProgress
         && spi::connect(|session| waits::any(session, row.required(c"id")))
@@ -211,7 +214,7 @@ fn check_run_at(row: &NewRow) {
     }
 }
 
-/// In microseconds since 2000; infinite ones are the largest and the smallest number.
+/// Returns `run_at` in microseconds since 2000. The infinities are the largest and smallest values.
 fn run_at(row: &NewRow) -> Option<i64> {
     row.get::<TimestampWithTimeZone>(c"run_at").map(i64::from)
 }
@@ -238,7 +241,7 @@ fn priority_of(trigger: &PgTrigger, task_id: Uuid) -> Option<pg_sys::Oid> {
     })
 }
 
-/// Sorts the capabilities, so that each set of them is one lane.
+/// Sets the task's lane. Also sorts its capabilities, so that each set of them has one lane.
 fn set_lane(trigger: &PgTrigger, row: &mut NewRow, project: Uuid, is_parked: bool) {
     let sign: i32 = if is_parked { -1 } else { 1 };
     let required: Vec<String> = row.get(c"required_capabilities").unwrap_or_default();
@@ -273,8 +276,8 @@ fn lane_of(required: Vec<String>, project: Uuid) -> (Vec<String>, i32) {
     })
 }
 
-/// Where a new task waits. One that is made to wait for people needs them from then on. One that is
-/// made BLOCKED gets what it depends on in the same transaction.
+/// Sets the status of a new task. A task inserted as AWAITING_APPROVAL gets `needs_approval`. One
+/// inserted as BLOCKED gets its dependencies later in the same transaction.
 fn set_status(trigger: &PgTrigger, row: &mut NewRow) {
     let status = row.get::<Label>(c"status").map(Label::parse);
     if status == Some(TaskStatus::AwaitingApproval) {

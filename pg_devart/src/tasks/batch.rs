@@ -1,6 +1,7 @@
-//! Claims and completions of many plain tasks in one statement. What follows from them is done once
-//! for all, after the statement: row by row, opening the history and three indexes costs more than
-//! the change itself. Any other task takes the usual way (`history.rs`).
+//! Batches the side effects of a statement that claims or completes many simple tasks.
+//!
+//! They run once, after the statement. Opening the history and three indexes for each row would
+//! cost more than the update itself. All other tasks are handled row by row in `history.rs`.
 
 use std::cell::RefCell;
 
@@ -33,7 +34,8 @@ statement!(
 );
 
 struct Batch {
-    /// A change in another subtransaction could be rolled back without the batch.
+    /// Only changes in this subtransaction are batched. Another one could roll back without the
+    /// batch.
     within: Subtransaction,
     events: Vec<Event>,
 }
@@ -42,7 +44,7 @@ thread_local! {
     static OPEN: RefCell<Option<Batch>> = const { RefCell::new(None) };
 }
 
-/// Puts the batch back that was open before, also after an error.
+/// Restores the enclosing batch on drop, including during an error.
 struct Outer(Option<Batch>);
 
 impl Drop for Outer {
@@ -51,9 +53,11 @@ impl Drop for Outer {
     }
 }
 
-/// Runs a statement that claims or completes so many tasks. The current user must own them.
+/// Runs a statement that claims or completes `tasks` tasks, and then its batched side effects. The
+/// current user must own the tables.
 pub fn gather<R>(session: &Session, tasks: usize, statement: impl FnOnce() -> R) -> R {
-    // A transaction that sees the past also has to look for dependents that it does not see.
+    // With a fixed snapshot, each task must also be checked for dependents that the snapshot cannot
+    // see.
     if tasks < 2 || snapshot::is_for_the_whole_transaction() || has_other_triggers(session) {
         return statement();
     }
@@ -70,7 +74,8 @@ pub fn gather<R>(session: &Session, tasks: usize, statement: impl FnOnce() -> R)
     result
 }
 
-/// Triggers that users add may read what follows from a change.
+/// Whether users have added triggers to the table. Those may expect each row's side effects to be
+/// visible.
 fn has_other_triggers(session: &Session) -> bool {
     *cached::get(session, &TASKS, "other triggers", |session| {
         HAS_OTHER_TRIGGERS.with(|statement| {
@@ -80,18 +85,18 @@ fn has_other_triggers(session: &Session) -> bool {
     })
 }
 
-/// Whether all that follows from this change of a task can be left to an open batch.
+/// Whether an open batch can handle all side effects of this change.
 pub fn takes(task: &NewRow, from: TaskStatus, to: TaskStatus) -> bool {
     let is_own = |batch: &Batch| batch.within == transaction::current_subtransaction();
     OPEN.with_borrow(|open| open.as_ref().is_some_and(is_own)) && is_plain(task, from, to)
 }
 
-/// Leaves a change to the batch that [`takes`] it.
+/// Adds a change to the open batch. [`takes`] must have returned true for it.
 pub fn add(event: Event) {
     OPEN.with_borrow_mut(|open| open.as_mut().expect("a batch is open").events.push(event));
 }
 
-/// Whether nothing follows but what [`follow_up`] does.
+/// Whether the change has no side effects beyond those in [`follow_up`].
 fn is_plain(task: &NewRow, from: TaskStatus, to: TaskStatus) -> bool {
     let lacks = |column| task.get::<Uuid>(column).is_none();
     let is_in_no_run = || lacks(c"workflow_run_id") && lacks(c"template_id");

@@ -1,4 +1,4 @@
-//! Claiming: hands the next tasks to an agent, each to one agent only.
+//! Claims the next tasks for an agent. Each task goes to exactly one agent.
 
 use devart_core::cursor::{Position, Queue, START};
 use pgrx::datum::Uuid;
@@ -21,28 +21,32 @@ use crate::stops;
 const MAX_BATCH: i32 = 1_000;
 
 hands_out_tasks! {
-    /// Takes the next task that the agent can do: by priority, then age. No row when there is none.
+    /// Claims the next task that the agent can serve, by priority and then age. Returns no row if
+    /// there is none. `agent_id` defaults to the calling agent, which owns the task until
+    /// `lease_expires_at`.
     ///
-    /// A task with a service and an estimate comes with the `hold_id` under which its money is set
-    /// aside. One whose money is refused leaves the queue and waits for budget, and another is
-    /// handed out instead. Nothing of what is stopped or paused is handed out. `agent_id`: null for
-    /// the calling agent itself. The task is the agent's until `lease_expires_at`. An agent with
-    /// `max_tasks_in_hand` tasks gets no more, and none again that it has just declined. `trust`:
-    /// internal, or external for work from outside.
-    /// Errors: P0002 no such agent, 42501 deactivated or not the caller's own, 22023 operator named
-    /// none.
+    /// A task with a service and an estimate comes with the `hold_id` of its reserved money. If the
+    /// money is refused, the task leaves the queue to wait for budget, and another task is claimed
+    /// instead. Stopped or paused tasks are skipped, as are tasks that the agent recently declined.
+    /// An agent that is running `max_tasks_in_hand` tasks gets no more. `trust` is internal, or
+    /// external for untrusted input.
+    ///
+    /// Errors: P0002 no such agent, 42501 a deactivated agent or another agent's id, 22023 an
+    /// operator omitted `agent_id`.
     fn claim_next_task(agent_id: default!(Option<Uuid>, "NULL")) {
         Ok(TableIterator::new(claim(agent_id, 1, None)?))
     }
 }
 
 hands_out_tasks! {
-    /// Takes up to `max_tasks` (1 to 1000) tasks at once, as [`claim_next_task`] would one by one.
+    /// Claims up to `max_tasks` (1 to 1000) tasks at once, like repeated calls of
+    /// [`claim_next_task`]. Tasks from the same queue (capabilities and priority) are returned
+    /// together.
     ///
-    /// Within a batch, tasks of one queue (capabilities and priority) come together. `claim_key`:
-    /// names this claim, so that it can be asked for again when its answer was lost. What the agent
-    /// still holds of it is then given again, the same leases and nothing new; choose another key
-    /// for each claim.
+    /// `claim_key` makes the claim safe to retry after a lost response. If the agent still holds
+    /// tasks claimed under that key, they are returned with the same leases, and no new tasks are
+    /// claimed. Use a new key for each claim.
+    ///
     /// Errors: as `claim_next_task`; 22023 `max_tasks` out of range.
     fn claim_tasks(
         agent_id: default!(Option<Uuid>, "NULL"),
@@ -92,7 +96,7 @@ fn claim(
     })
 }
 
-/// Those of the tasks that may begin.
+/// Removes the tasks that are stopped or paused.
 fn begin(worker: &Worker, mut tasks: Vec<ClaimedTask>) -> Vec<ClaimedTask> {
     tasks.retain(|task| stops::refusal(claimed::work(worker, task)).is_none());
     tasks
@@ -109,7 +113,7 @@ fn take(session: &Session, worker: &Worker, wanted: &Wanted) -> Vec<ClaimedTask>
     claimed
 }
 
-/// Looks at every queue from its head.
+/// Scans every queue from its head.
 fn rescan(session: &Session, worker: &Worker, wanted: &Wanted) -> Vec<ClaimedTask> {
     let started_at = clock::now_us();
     let claimed = take_from(session, worker, wanted, &|_| START);
@@ -117,8 +121,8 @@ fn rescan(session: &Session, worker: &Worker, wanted: &Wanted) -> Vec<ClaimedTas
     claimed
 }
 
-/// Takes tasks until there are enough or no more. Those whose money is refused do not count, and make
-/// another round necessary, as do those that somebody changed before they could be locked.
+/// Claims tasks until there are enough or none are left. Another round is needed when a task's
+/// money is refused, or when another transaction changes a task before it can be locked.
 fn take_from(
     session: &Session,
     worker: &Worker,

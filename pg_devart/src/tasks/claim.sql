@@ -1,9 +1,8 @@
--- Gives the picked tasks $1 to agent $2 with a lease of $3 seconds; returns claimed_columns.sql.
--- They are TODO and locked (tasks/queue.rs), and so still at the places that $1 has.
--- $4: null, or the key that the sealed lease tokens (lease_token.rs) are made from, so that
--- claim_replay.sql finds them again.
--- A task that costs money gets its lease but stays TODO: it is started when its money is set aside
--- (money/claim.rs).
+-- Leases the picked tasks to agent $2 for $3 seconds, and returns claimed_columns.sql. $1 has their
+-- ctids, which are still valid because the tasks are TODO and locked (tasks/queue.rs). $4 is null,
+-- or the claim key from which the sealed lease tokens (lease_token.rs) are derived, so that
+-- claim_replay.sql can find them. A task that costs money gets its lease but stays TODO until its
+-- money is reserved (money/claim.rs).
 update devart.tasks t
 set status = case
         when t.service_id is null or t.estimated_cost_usd is null then 'IN_PROGRESS'

@@ -1,8 +1,8 @@
-//! How many tasks each agent has asked for since the server started, and is asking for at this
-//! moment, in all sessions together.
+//! Shared memory counters of how many tasks each agent has requested since the server started, and
+//! how many it is requesting now, across all sessions.
 //!
-//! Sums put an agent's claims in order, but several agents share one. So each claim that is under
-//! way also has a seat, which says whose it is.
+//! Atomic sums order an agent's claims, but several agents can hash to the same sum. So each claim
+//! in flight also occupies a seat, a slot that records its agent.
 
 use std::cell::{Cell, OnceCell};
 use std::ffi::CStr;
@@ -18,16 +18,19 @@ use crate::pg::shared_memory::{self, shareable};
 use crate::pg::transaction::{Ends, Watch};
 
 const NAME: &CStr = c"devart tasks asked for";
-/// So many sums, and then as many seats: all fit into the 100 kB that a server keeps spare.
+/// The number of sums, and also of seats. Together they fit in the server's 100 kB of spare shared
+/// memory.
 const PLACES: usize = 4 * 1024;
-/// Both sums are one number, to be changed at once: the lower bits are what is under way.
+/// Both sums are packed into one integer so that they change atomically. The lower bits count the
+/// tasks in flight.
 const LOWER_BITS: u32 = 28;
-/// The lower bits of a seat are how many tasks are asked for, the others by whom; 0 is a free one.
+/// The lower bits of a seat are the number of tasks requested, and the rest identify the agent. A
+/// free seat is 0.
 const TASKS_OF_SEAT: u64 = (1 << 11) - 1;
 
 type Memory = [AtomicU64; 2 * PLACES];
 
-/// A session that is terminated drops nothing, but gives its transaction up.
+/// Frees the seat on abort, because a terminated session runs no destructors.
 static WATCH: Watch = Watch::new(Ends {
     given_up: end,
     ..Ends::NOTHING
@@ -45,7 +48,7 @@ struct Reserved {
 
 shareable!(Reserved);
 
-/// Asks the starting server for the memory, so that it is there whatever happens.
+/// Reserves the memory at server start, so that it does not depend on spare shared memory.
 #[expect(
     unexpected_cfgs,
     reason = "the macro asks for versions of Postgres that this crate does not know"
@@ -59,16 +62,17 @@ pub fn request() {
     );
 }
 
-/// A claim that is under way, until it is dropped.
+/// A claim that counts as in flight until this is dropped.
 pub struct Asking {
-    /// Without this claim, and with those of the agents that share the sums.
+    /// The sums before this claim. They include other agents that share them.
     pub before: Asked,
     seats: &'static [AtomicU64],
     own_seat: u64,
 }
 
 impl Asking {
-    /// As `before`, but under way is no more than this agent's other claims ask for by now.
+    /// Like `before`, but caps the in-flight count at the total of this agent's other current
+    /// claims.
     pub fn before_alone(&self) -> Asked {
         if self.before.under_way == 0 {
             return self.before;
@@ -84,18 +88,19 @@ impl Asking {
     }
 }
 
-/// Adds up to 2,047 tasks to the agent's sums; `None` where the server has no memory for them.
+/// Registers a claim for up to 2,047 tasks. Returns `None` if the server has no shared memory for
+/// the counters.
 pub fn begin(agent_id: Uuid, tasks: usize) -> Option<Asking> {
     let memory = MEMORY.with(|memory| *memory.get_or_init(|| shared_memory::counters(NAME)))?;
     let (all_sums, seats) = memory.split_at(PLACES);
     WATCH.begin();
-    // Of a claim whose trigger claims.
+    // End the outer claim, if this one was made by its trigger.
     end();
-    // The end of an id is random. A copy of a database has the same ids.
+    // Use the random lower half of the id. Mix in the database, because a copy has the same ids.
     let agent = u128::from_be_bytes(*agent_id.as_bytes()) as u64 ^ u64::from(database::own());
     let (sums, tasks) = (&all_sums[agent as usize % PLACES], tasks as u64);
     let own_seat = (agent << TASKS_OF_SEAT.count_ones()) | tasks;
-    // The seat first: whoever finds this claim in the sums finds it there, too.
+    // Take the seat first, so that a session that sees this claim in the sums also finds its seat.
     UNDER_WAY.set(Some([sums, take_seat(seats, own_seat)]));
     let sums = sums.fetch_add((tasks << LOWER_BITS) + tasks, SeqCst);
     let before = Asked {
@@ -109,7 +114,7 @@ pub fn begin(agent_id: Uuid, tasks: usize) -> Option<Asking> {
     })
 }
 
-/// Raises 53300 when all are taken.
+/// Takes a free seat. Raises 53300 if there is none.
 fn take_seat(seats: &'static [AtomicU64], claim: u64) -> &'static AtomicU64 {
     let takes = |seat: &&AtomicU64| seat.compare_exchange(0, claim, SeqCst, SeqCst).is_ok();
     seats.iter().find(takes).unwrap_or_else(|| {

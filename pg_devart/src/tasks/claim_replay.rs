@@ -1,7 +1,7 @@
-//! A claim that is asked for again, because its answer was lost on the way.
+//! Replays a claim whose response was lost.
 //!
-//! The lease tokens of a claim with a key are made from that key, so the tasks themselves remember
-//! the claim: nothing is stored for it, and what has ended since is not given again.
+//! The lease tokens of a claim are derived from its claim key, so the tasks themselves identify the
+//! claim. Nothing else is stored, and tasks that have since ended are not returned.
 
 use pgrx::datum::Uuid;
 
@@ -26,8 +26,8 @@ statement!(
     [UUIDOID, UUIDOID]
 );
 
-/// What `agent_id` still holds of an earlier claim under `key`; nothing without a key. An earlier
-/// one that is under way is waited for.
+/// Returns the tasks that `agent_id` still holds from an earlier claim with this key, or none
+/// without a key. Waits for a concurrent claim with the same key.
 pub fn replay(session: &Session, agent_id: Uuid, key: Option<Uuid>) -> Vec<ClaimedTask> {
     let Some(key) = key else {
         return Vec::new();

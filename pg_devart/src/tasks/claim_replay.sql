@@ -1,6 +1,6 @@
--- Of agent $1, what it still holds of the claim that it made under the key $2: claimed_columns.sql
--- and the hold. The lease tokens tell: claim.sql and start.sql make them from the key. A lease that
--- ran out counts until somebody else has the task.
+-- The tasks that agent $1 still holds from its claim with key $2: claimed_columns.sql and the hold.
+-- They are found by their lease tokens, which claim.sql and start.sql derive from the key. An
+-- expired lease counts until the task is requeued.
     (
         select h.id
         from devart.holds h

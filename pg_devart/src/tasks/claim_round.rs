@@ -1,5 +1,4 @@
-//! The rounds of one claim: tasks are picked, leased, and their money set aside, until there are
-//! enough.
+//! The rounds of one claim. Each round picks tasks, leases them and reserves their money.
 
 use std::collections::{HashMap, HashSet};
 
@@ -28,19 +27,19 @@ statement!(
     [TIDARRAYOID, UUIDOID, FLOAT8OID, UUIDOID]
 );
 
-/// What a claim asks for.
+/// The parameters of a claim.
 pub struct Wanted {
     pub max_tasks: usize,
     pub claim_key: Option<Uuid>,
-    /// Tasks that are not for this agent now.
+    /// The tasks that this agent recently declined.
     pub declined: HashSet<Uuid>,
 }
 
-/// What a claim has come to so far.
+/// The progress of a claim.
 pub struct Round<'a> {
     wanted: &'a Wanted,
     pub claimed: Vec<ClaimedTask>,
-    /// What left its queue, and from where.
+    /// The queues and positions of the tasks that left their queues.
     pub taken: Vec<(Queue, Position)>,
     tally: Tally<Uuid>,
     stopped_lines: Lines,
@@ -57,8 +56,7 @@ impl<'a> Round<'a> {
         }
     }
 
-    /// Picks what is missing and sets the money of those tasks aside that cost any. Whether another
-    /// look is worth it.
+    /// Runs one round for the tasks that are still missing. Returns whether to run another.
     pub fn next(
         &mut self,
         session: &Session,
@@ -81,7 +79,7 @@ impl<'a> Round<'a> {
             },
         );
         let is_overtaken = picks.overtaken && picks.tasks.is_empty();
-        // First, so that the queue of a key cannot park a task that was picked.
+        // Take the slots first, so that a key's queue cannot park a task that was picked.
         picks.tasks.retain(|pick| self.admit(session, pick));
         self.defer(session, &picks.deferred);
         if is_overtaken {
@@ -101,7 +99,7 @@ impl<'a> Round<'a> {
         may_start
     }
 
-    /// Takes tasks out of their queues until their services serve again.
+    /// Removes tasks from their queues until the deferral of their services ends.
     fn defer(&mut self, session: &Session, picks: &[Picked]) {
         if picks.is_empty() {
             return;
@@ -129,7 +127,7 @@ impl<'a> Round<'a> {
                 self.wanted.claim_key.into(),
             ];
             let rows = batch::gather(session, picks.len(), || statement.rows(session, &arguments));
-            // An update gives rows as it finds them.
+            // An update returns rows in no particular order, so restore the order of the picks.
             let mut by_turn: Vec<(usize, Claimed)> = rows
                 .iter()
                 .map(|row| Claimed::read(&mut RowReader::of(&row)))

@@ -1,4 +1,4 @@
-//! A claimed task: what a worker learns about it.
+//! The row that a worker receives for a claimed task.
 
 use devart_core::status::TaskTrust;
 use pgrx::datum::{TimestampWithTimeZone, Uuid};
@@ -10,7 +10,7 @@ use crate::pg::raw_json::RawJsonb;
 use crate::row_reader::RowReader;
 use crate::stops::Work;
 
-/// What is selected of a task that a worker gets; [`Claimed::read`] reads it.
+/// The select list for a claimed task, which [`Claimed::read`] reads.
 macro_rules! claimed_columns {
     () => {
         include_str!("claimed_columns.sql")
@@ -18,7 +18,7 @@ macro_rules! claimed_columns {
 }
 pub(crate) use claimed_columns;
 
-/// The columns of a function that hands out tasks.
+/// The result row of the functions that claim tasks.
 pub type ClaimedTask = (
     Uuid,
     String,
@@ -35,12 +35,12 @@ pub type ClaimedTask = (
     String,
 );
 
-/// What begins when the worker gets this task.
+/// Describes the work that this claim starts, for matching against stops.
 pub fn work(worker: &Worker, task: &ClaimedTask) -> Work {
     worker.work(Some(task.0), task.8, task.9)
 }
 
-/// A task that was picked or started. One that costs money is not handed out yet.
+/// A leased task. If it costs money, it has not started yet.
 pub struct Claimed {
     pub task_id: Uuid,
     title: String,
@@ -76,17 +76,16 @@ impl Claimed {
         }
     }
 
-    /// What its worker needs to know.
     pub fn payload(&self) -> &RawJsonb {
         &self.payload
     }
 
-    /// Of a task that costs money: its service and what is asked for.
+    /// Returns the service and the estimate, if the task costs money.
     pub fn cost(&self) -> Option<(Uuid, &AnyNumeric)> {
         Some((self.service_id?, self.estimate.as_ref()?))
     }
 
-    /// What the worker is told. `hold_id`: under which its money is set aside, if it costs any.
+    /// Builds the worker's result row. `hold_id` is the hold of a task that costs money.
     pub fn handed_out(self, trust: TaskTrust, hold_id: Option<Uuid>) -> ClaimedTask {
         (
             self.task_id,
@@ -106,8 +105,8 @@ impl Claimed {
     }
 }
 
-/// Declares a native function that hands out tasks. pgrx must see the names of the columns, and
-/// every such function gives the same ones.
+/// Declares a native function that claims tasks. All of them return the same columns, and pgrx must
+/// see the column names in each signature.
 macro_rules! hands_out_tasks {
     ($(#[$doc:meta])* fn $name:ident($($arguments:tt)*) $body:block) => {
         $(#[$doc])*

@@ -1,4 +1,4 @@
-//! Completing: the end of a task that went well.
+//! Completes tasks successfully.
 
 use std::collections::HashSet;
 
@@ -21,7 +21,7 @@ use crate::lease_token;
 use crate::pg::raw_json::RawJsonb;
 use crate::pg::spi::{self, Session, statement};
 
-/// The outcomes of a task that was not completed. The other one is the label of its status.
+/// The outcomes of a task that was not completed. A completed task reports its status instead.
 const LEASE_LOST: &str = "LEASE_LOST";
 const RESULT_REFUSED: &str = "RESULT_REFUSED";
 
@@ -57,13 +57,14 @@ statement!(
 );
 
 changes_leased_task! {
-    /// Marks the task DONE and keeps `result` (at most 256 KiB, and readable: see
-    /// docs/design/api.md). What depended on it may go.
+    /// Marks the task DONE, stores `result` and unblocks the task's dependents. `result` must be
+    /// readable JSON of at most 256 KiB (docs/design/api.md).
     ///
-    /// Asking again under the same lease is answered the same; the first result stays. The status
-    /// is AWAITING_APPROVAL if a user must first decide about an approved call that was not made.
-    /// Errors: P0002 no such task, 42501 another agent's, 55P03 not the current lease, 22023
-    /// `result`.
+    /// The call is idempotent under the same lease, and the first result is kept. The status is
+    /// AWAITING_APPROVAL if a user must first decide about an approved call that was not made.
+    ///
+    /// Errors: P0002 no such task, 42501 another agent's task, 55P03 not the current lease, 22023
+    /// invalid `result`.
     fn complete_task(
         task_id: Option<Uuid>,
         lease_token: Option<Uuid>,
@@ -100,13 +101,15 @@ changes_leased_task! {
     }
 }
 
-/// Completes many tasks in one statement. Each answers for itself: `DONE`; `LEASE_LOST` for one
-/// that does not exist, is another agent's, whose lease is not the current one, or that now awaits
-/// approval (see `complete_task`);
-/// `RESULT_REFUSED` for one whose result is too long or not readable, which its agent still has.
+/// Completes many tasks in one statement. `results` is null, or has one nullable result per task.
 ///
-/// `results`: null, or one result (or null) per task.
-/// Errors: 22023 the arrays differ in length or contain nulls.
+/// Returns an outcome for each task:
+/// - `DONE`
+/// - `LEASE_LOST`: the task does not exist, is another agent's, has a different lease, or awaits
+///   approval (see `complete_task`).
+/// - `RESULT_REFUSED`: the result is too long or unreadable. The agent keeps its lease.
+///
+/// Errors: 22023 the arrays differ in length, or an id or token is null.
 #[pg_extern(volatile, parallel_unsafe, security_definer)]
 #[search_path(pg_catalog, pg_temp)]
 fn complete_tasks(
@@ -125,7 +128,7 @@ fn complete_tasks(
     let finished = finished.zip(lease_tokens.into_iter().zip(results));
     let (mut finished, refused): (Vec<_>, Vec<_>) =
         finished.partition(|(_, (_, result))| can_be_kept(result.as_ref()));
-    // By id, as whoever locks several tasks does: a heartbeat of the agent, say.
+    // Sort by id, the order in which every transaction locks tasks, such as the agent's heartbeat.
     finished.sort_by_key(|(task_id, _)| *task_id);
     let (finished, (lease_tokens, results)): (Vec<_>, (Vec<_>, Vec<_>)) =
         finished.into_iter().unzip();
@@ -171,9 +174,9 @@ fn complete_tasks(
     )))
 }
 
-/// Locks the tasks, what depends on them, and what they change of their runs, in the order in which
-/// everybody does, where completing them would not. Otherwise two batches could wait for each other,
-/// or who completes a task and who cancels it.
+/// Locks the tasks, their dependents and the affected rows of their runs in the standard order, if
+/// the completion itself would lock them out of order. This prevents a deadlock between two
+/// batches, or between a completion and a cancellation.
 fn lock(session: &Session, task_ids: &[Uuid], lease_tokens: &[Uuid], agent: Option<Uuid>) {
     let is_out_of_order = match task_ids {
         [task_id] => dependents::is_any_older(session, *task_id),

@@ -1,7 +1,7 @@
--- Completes the tasks that the query `finished` names (complete.rs), each under its sealed token
--- and with its result; only agent $4's when given. What it returns, complete.rs adds.
--- A task already completed under the same lease counts as completed: a worker that lost the answer
--- may ask again. Only a task that replays a record can end in doubt.
+-- Completes the tasks in the CTE `finished` (complete.rs), each under its sealed token and with its
+-- result. If $4 is not null, they must belong to that agent. complete.rs appends the returned
+-- columns. A task already completed under the same lease matches too, so a worker can retry after a
+-- lost response. Only a task that replays a record can end in doubt.
 update devart.tasks t
 set status = 'DONE',
     result = case t.status when 'DONE' then t.result else f.result end,

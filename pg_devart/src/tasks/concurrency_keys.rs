@@ -142,7 +142,8 @@ pub fn enter(session: &Session, task_ids: Vec<Uuid>) {
     }
 }
 
-/// Updates the queue after a task with a key has changed. `is_direct`: not by devart's functions.
+/// Updates the queue after a task with a key has changed. `is_direct` means that the update did not
+/// come from devart's functions.
 pub fn follow(
     session: &Session,
     old: &NewRow,
@@ -163,7 +164,7 @@ pub fn follow(
         (Todo | InProgress, Done) => leave(session, task_id),
         (Todo | InProgress, _) => {
             leave(session, task_id);
-            // What followed from the change may already have queued the task again.
+            // A side effect of the change may already have requeued the task.
             enter(session, vec![task_id]);
         }
         _ => (),

@@ -1,8 +1,9 @@
-//! How many tasks an agent may have in hand (`max_tasks_in_hand`), so that one agent does not take
-//! all there are.
+//! Limits how many tasks an agent runs at once (`max_tasks_in_hand`), so that one agent cannot take
+//! all of them.
 //!
-//! Counting at each claim would cost as much as the claim. So a session counts, and again only when
-//! the agent has asked, through all sessions, for what was left then; or after a second.
+//! Counting at every claim would cost as much as the claim itself. So a session reuses its count
+//! for up to a second, or until the agent's requests across all sessions have used up the room that
+//! the count found.
 
 use std::cell::RefCell;
 use std::collections::{HashMap, HashSet};
@@ -23,22 +24,23 @@ use crate::pg::spi::{self, Session};
 use crate::pg::transaction::{Ends, Watch};
 use crate::settings;
 
-/// By agent and trust.
+/// The running tasks, by agent and trust.
 const IN_PROGRESS: Index = Index {
     schema: c"devart",
     table: c"tasks",
     name: c"tasks_in_progress_idx",
 };
-/// Up to 0.3.0, where `IN_PROGRESS` does not have the trust.
+/// Used with schemas up to 0.3.0, in which `IN_PROGRESS` has no trust column.
 const OLDER_EXTERNAL: Index = Index {
     schema: c"devart",
     table: c"tasks",
     name: c"tasks_external_in_hand_idx",
 };
-/// Of so many agents a session remembers what it counted.
+/// The maximum number of agents whose counts a session caches.
 const MOST_AGENTS: usize = 1_000;
 
-/// A count has seen the transaction's own changes, such as tasks that it has completed.
+/// Discards the counts on rollback, because they include the transaction's own changes, such as
+/// completed tasks.
 static WATCH: Watch = Watch::new(Ends {
     given_up: forget,
     subtransaction_rolled_back: |_| forget(),
@@ -49,8 +51,9 @@ thread_local! {
     static ALLOWANCES: RefCell<HashMap<Uuid, Allowance>> = RefCell::default();
 }
 
-/// How many more tasks the calling agent may take (the setting `max_tasks_in_hand`).
-/// Errors: 42501 a deactivated agent, or none; 22023 an operator, who is no agent.
+/// Returns how many more tasks the calling agent may claim under the setting `max_tasks_in_hand`.
+///
+/// Errors: 42501 a deactivated agent or a non-agent caller, 22023 an operator.
 #[pg_extern(volatile, parallel_unsafe, security_definer)]
 #[search_path(pg_catalog, pg_temp)]
 fn room_for_tasks() -> Result<i32, ErrorReport> {
@@ -59,13 +62,14 @@ fn room_for_tasks() -> Result<i32, ErrorReport> {
     Ok(i32::try_from(left).unwrap_or(i32::MAX))
 }
 
-/// How many tasks an agent may take. To be kept until it has them: nobody else is given that room.
+/// The number of tasks that an agent may claim. Keep this value until the tasks are claimed, so
+/// that concurrent claims do not get the same room.
 pub struct Room {
     pub tasks: usize,
     _asking: Option<Asking>,
 }
 
-/// For as many of the `wanted` tasks as the agent may take now.
+/// Reserves room for as many of the `wanted` tasks as the agent may claim.
 pub fn room(session: &Session, agent_id: Uuid, wanted: usize) -> Room {
     let asking = claim_counters::begin(agent_id, wanted);
     let room = match &asking {
@@ -79,20 +83,20 @@ pub fn room(session: &Session, agent_id: Uuid, wanted: usize) -> Room {
     }
 }
 
-/// Whether no other transaction gets this agent tasks; none does then until this one ends.
+/// Tries to become the only transaction that claims for this agent, until this transaction ends.
 fn is_alone(agent_id: Uuid) -> bool {
     let random_end = u128::from_be_bytes(*agent_id.as_bytes()) as i64;
     private_lock::take(random_end, false)
 }
 
-/// By the last count, if that leaves enough; else by a new one.
+/// Returns the room from the cached count if that is enough, and otherwise counts again.
 fn allowed(session: &Session, agent_id: Uuid, wanted: usize, asking: &Asking) -> usize {
     let now_us = clock::now_us();
     let known = ALLOWANCES.with_borrow(|known| known.get(&agent_id).copied());
     if known.is_some_and(|known| known.room(asking.before, now_us) >= wanted) {
         return wanted;
     }
-    // Before the count, which finds the tasks of the claims that are through by then.
+    // Read the claims in flight before counting, so that the count sees any that finish in between.
     let asked = asking.before_alone();
     let counted = Allowance::of(left(session, agent_id), asked, now_us);
     remember(agent_id, counted);
@@ -118,7 +122,7 @@ fn left(session: &Session, agent_id: Uuid) -> usize {
     limit - count(session, agent_id, limit)
 }
 
-/// The tasks that the agent has.
+/// Returns the agent's running tasks.
 pub fn of(session: &Session, agent_id: Uuid) -> Vec<Uuid> {
     IN_PROGRESS.scan(session, Purpose::Read, 1, |scan| {
         scan.seek(&[Key::equals(agent_id)]);
@@ -130,10 +134,10 @@ pub fn of(session: &Session, agent_id: Uuid) -> Vec<Uuid> {
     })
 }
 
-/// Whether any task that the agent has is from outside.
+/// Whether any of the agent's running tasks is external.
 pub fn any_external(session: &Session, agent_id: Uuid) -> bool {
     IN_PROGRESS.scan(session, Purpose::Read, 2, |scan| {
-        // Asked under the table's lock, so that no migration drops it in between.
+        // Check under the table lock, so that a migration cannot drop the index before it is used.
         if OLDER_EXTERNAL.exists() {
             return OLDER_EXTERNAL.any(session, &[Key::equals(agent_id)]);
         }
@@ -144,7 +148,7 @@ pub fn any_external(session: &Session, agent_id: Uuid) -> bool {
     })
 }
 
-/// How many tasks the agent has, or is getting in transactions that are open; at most `limit`.
+/// Counts the agent's running tasks, including uncommitted claims. Stops at `limit`.
 fn count(session: &Session, agent_id: Uuid, limit: usize) -> usize {
     let mut tasks: HashSet<Uuid> = HashSet::new();
     IN_PROGRESS.scan_uncommitted(session, 1, |scan| {

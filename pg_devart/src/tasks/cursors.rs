@@ -1,7 +1,7 @@
-//! Where this session looks for work. See [`devart_core::cursor`] for why.
+//! This session's queue cursors. See [`devart_core::cursor`] for their purpose.
 //!
-//! The cursors move when what was taken is committed. Nothing is borrowed while Postgres works: a claim
-//! may run a trigger that claims.
+//! The cursors advance when a claim commits. No `RefCell` is borrowed during a call into Postgres,
+//! because a claim may fire a trigger that claims.
 
 use std::cell::RefCell;
 
@@ -27,23 +27,23 @@ pub fn position(queue: Queue) -> Position {
     CURSORS.with_borrow(|cursors| cursors.position(queue))
 }
 
-/// Whether the next look should start at the head of every queue.
+/// Whether the next scan should start at the head of every queue.
 pub fn rescan_due() -> bool {
     CURSORS.with_borrow(|cursors| cursors.rescan_due(clock::now_us()))
 }
 
-/// Whether a look from the cursors leaves something out.
+/// Whether a scan from the cursors skips part of any queue.
 pub fn skip_anything() -> bool {
     CURSORS.with_borrow(Cursors::skips_anything)
 }
 
-/// Every queue was looked at from its head; that began at `started_at`, in microseconds.
+/// Records a full rescan that began at `started_at`, in microseconds.
 pub fn rescanned(started_at: i64) {
     let now = clock::now_us();
     CURSORS.with_borrow_mut(|cursors| cursors.rescanned(now, now - started_at));
 }
 
-/// The places of tasks that left their queues, unless this is rolled back.
+/// Records the positions of tasks that left their queues. A rollback discards them.
 pub fn taken(places: Vec<(Queue, Position)>) {
     ENDS.begin();
     TAKEN.with_borrow_mut(|taken| taken.add(transaction::current_subtransaction(), places));

@@ -34,8 +34,8 @@ statement!(
     [UUIDARRAYOID]
 );
 
-/// Whether the trigger was created with the functions that this module calls, which its argument
-/// says. A database that is not migrated yet has separate triggers instead.
+/// Whether the schema has the functions that this module calls, which the trigger's argument
+/// indicates. An older schema has separate triggers instead.
 pub fn are_handled_by(trigger: &PgTrigger) -> bool {
     trigger.trigger().tgnargs > 0
 }
@@ -105,7 +105,7 @@ impl NewTasks {
         }
     }
 
-    /// Lists them under their customers and in their conversations, in the order of the insert.
+    /// Records the tasks under their customers and conversations, in insertion order.
     pub fn record(&self, session: &Session) {
         for id in &self.with_customer {
             RECORD.with(|statement| statement.rows(session, &[(*id).into()]).len());

@@ -1,5 +1,5 @@
-//! Tasks that an agent has declined lately. For a while they are not for it, and for everybody else
-//! at once (sql/idempotent/tasks/declined_tasks.sql).
+//! Tasks that an agent recently declined. That agent cannot claim them for a while, but other
+//! agents can do so immediately (sql/idempotent/tasks/declined_tasks.sql).
 
 use std::collections::HashSet;
 
@@ -14,17 +14,17 @@ const DECLINED: Index = Index {
     table: c"declined_tasks",
     name: c"declined_tasks_agent_idx",
 };
-/// An agent that has declined so many is given nothing until their time is over: each of its claims
-/// would have to pass over them.
+/// An agent with this many declined tasks gets no tasks until some expire, because each of its
+/// claims would have to skip them all.
 pub const TOO_MANY: usize = 1_000;
 
-/// Whether the agent has declined so many, or this task.
+/// Whether the agent has declined this task, or too many tasks.
 pub fn keeps(session: &Session, agent_id: Uuid, task_id: Uuid) -> bool {
     let declined = by(session, agent_id);
     declined.len() >= TOO_MANY || declined.contains(&task_id)
 }
 
-/// What is not for the agent now; of [`TOO_MANY`], so many.
+/// Returns the agent's currently declined tasks, up to [`TOO_MANY`].
 pub fn by(session: &Session, agent_id: Uuid) -> HashSet<Uuid> {
     if !DECLINED.exists() {
         return HashSet::new();

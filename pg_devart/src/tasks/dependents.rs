@@ -1,4 +1,5 @@
-//! What depends on a task, asked of the index: most tasks have nothing that does.
+//! Updates a task's dependents. Most tasks have none, so the index is probed before running any
+//! statement.
 
 use std::thread::LocalKey;
 
@@ -30,30 +31,30 @@ statement!(
     [UUIDOID]
 );
 
-/// The task has ended well.
+/// Unblocks the dependents of a task that is done or skipped.
 pub fn unblock(session: &Session, task_id: Uuid) {
     if_any(session, task_id, &UNBLOCK);
 }
 
-/// The same of each of these, in a transaction whose statements see what there is.
+/// Like `unblock`, for many tasks. Requires READ COMMITTED.
 pub fn unblock_of_each(session: &Session, task_ids: &[Uuid]) {
     for task_id in DEPENDENTS.having(session, c"depends_on", task_ids) {
         unblock(session, task_id);
     }
 }
 
-/// The task had ended well, and is waited for again.
+/// Blocks the dependents of a reopened task again.
 pub fn block(session: &Session, task_id: Uuid) {
     if_any(session, task_id, &BLOCK);
 }
 
-/// The task is cancelled.
+/// Cancels the dependents of a cancelled task.
 pub fn cancel(session: &Session, task_id: Uuid) {
     if_any(session, task_id, &CANCEL);
 }
 
 fn if_any(session: &Session, task_id: Uuid, action: &'static LocalKey<Statement>) {
-    // What was made to depend on the task since this transaction began would wait for ever.
+    // A dependent added after this transaction's snapshot would be missed, and would wait forever.
     if DEPENDENTS.differs_by_now(session, || [Key::equals(task_id)]) {
         snapshot::refuse("could not serialize access due to a new dependency");
     }
@@ -69,7 +70,7 @@ pub fn of_any(session: &Session, task_ids: &[Uuid]) -> bool {
         .is_empty()
 }
 
-/// Whether anything depends on this task that is older than it.
+/// Whether the task has an older dependent, that is, one with a lower id.
 pub fn is_any_older(session: &Session, task_id: Uuid) -> bool {
     DEPENDENTS.scan(session, Purpose::Read, 1, |scan| {
         scan.seek(&[Key::equals(task_id)]);

@@ -18,12 +18,12 @@ const IDS: Table = Table {
     name: c"task_events_id_seq",
 };
 
-/// A change of a task's status, now and by the caller.
+/// A change of a task's status. `append` adds the time and the caller.
 pub struct Event {
     pub task_id: Uuid,
     /// `None` in a database that has no projects yet.
     pub project_id: Option<Uuid>,
-    /// Labels of devart.task_status; none before the first.
+    /// Values of devart.task_status. `from` is `None` for a new task.
     pub from: Option<pg_sys::Oid>,
     pub to: pg_sys::Oid,
     pub agent_id: Option<Uuid>,

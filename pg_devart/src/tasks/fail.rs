@@ -1,4 +1,5 @@
-//! Failing: tried again later while retries are left, else dead.
+//! Handles a task's failure: schedules a retry if any are left, and otherwise fails the task
+//! permanently.
 
 use devart_core::moment::LONGEST_DELAY_SECONDS;
 use devart_core::retry::Failure;
@@ -15,7 +16,7 @@ use crate::pg::relations;
 use crate::pg::spi::{self, Session, statement};
 use crate::settings;
 
-/// Longer errors are cut: of what comes after, nothing is kept.
+/// Longer error messages are truncated.
 const MAX_ERROR_CHARS: usize = 10_000;
 
 statement!(
@@ -46,12 +47,13 @@ statement!(
 changes_leased_task! {
     /// Reports that the task failed with `error`.
     ///
-    /// While retries are left it becomes SCHEDULED after the backoff, or after `retry_after` if
-    /// that is longer (0 to 365 days); else, or when it is not `retryable`, it becomes FAILED.
-    /// An agent that has left as many tasks as it may (`max_tasks_waiting_per_agent`) puts this one
-    /// off for no longer than the setting `retry_max_seconds`.
-    /// Errors: P0002 no such task, 42501 another agent's, 55P03 not the current lease, 22023
-    /// `retry_after`, or an argument is missing.
+    /// If the failure is `retryable` and retries are left, the task becomes SCHEDULED. Its delay is
+    /// the backoff or `retry_after` (0 to 365 days), whichever is longer. Otherwise it becomes
+    /// FAILED. If the agent has reached `max_tasks_waiting_per_agent`, `retry_after` is capped by
+    /// the setting `retry_max_seconds`.
+    ///
+    /// Errors: P0002 no such task, 42501 another agent's task, 55P03 not the current lease, 22023
+    /// invalid `retry_after` or a missing argument.
     fn report_task_failure(
         task_id: Option<Uuid>,
         lease_token: Option<Uuid>,
@@ -92,7 +94,7 @@ fn seconds_of(retry_after: Option<Interval>) -> Result<f64, Error> {
     }
 }
 
-/// Locks the task; gives how often it was tried again, and how often it may be.
+/// Locks the task and returns its `retry_count` and `max_retries`.
 fn lock_failing(
     session: &Session,
     task_id: Uuid,
@@ -119,7 +121,8 @@ fn requeue_rate_limited(session: &Session, task_id: Uuid) -> Option<Outcome> {
     })
 }
 
-/// Whether an agent may leave the task for so long, which counts as one that it left to wait.
+/// Whether the agent may delay the retry by `seconds`. If so, the task counts toward the agent's
+/// limit of waiting tasks.
 fn may_be_late(session: &Session, task_id: Uuid, agent: Uuid, seconds: f64) -> bool {
     RETRY_LATE.with(|statement| {
         let rows = statement.rows(session, &[task_id.into(), agent.into(), seconds.into()]);

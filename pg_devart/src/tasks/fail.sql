@@ -1,5 +1,5 @@
--- Gives the task $1 up with the error $2: to be tried again in $3 seconds, or for good when $3 is
--- null. Returns outcome_columns.sql.
+-- Ends the attempt of task $1 with error $2. Schedules a retry in $3 seconds, or fails the task
+-- permanently if $3 is null. Returns outcome_columns.sql.
 update devart.tasks t
 set status = case when $3 is null then 'FAILED' else 'SCHEDULED' end::devart.task_status,
     last_error = $2,

@@ -1,5 +1,5 @@
-//! Tasks that cannot be handed out: each fails for itself, with the reason, so that a claim goes on
-//! with the next instead of meeting the same one for ever (docs/design/claiming.md).
+//! Fails a task that cannot be claimed and records the reason, so that claims move on instead of
+//! hitting the same task forever (docs/design/claiming.md).
 
 use pgrx::datum::Uuid;
 use pgrx::prelude::*;
@@ -16,19 +16,20 @@ statement!(
     [UUIDOID, TEXTOID]
 );
 
-/// What became of a task that was picked.
+/// The outcome for a picked task.
 pub enum Handed {
-    /// It goes to its worker; with the hold, if it costs money.
+    /// The worker gets the task, with a hold if it costs money.
     Out(Option<Uuid>),
-    /// It waits for money or for a person.
+    /// The task waits for budget, an approver or a deferred service.
     Parked,
-    /// It is back in the queue as it was.
+    /// The task stays in the queue unchanged.
     Back,
-    /// It has FAILED, as it cannot be handed out.
+    /// The task is FAILED because it cannot be claimed.
     Aside,
 }
 
-/// Sets the money of a picked task aside that costs any, or the task when it cannot be handed out.
+/// Reserves a picked task's money if it costs any. Fails the task if its payload is unreadable or
+/// the reservation raises a data error.
 pub fn hand_out(session: &Session, task: &Claimed, agent_id: Uuid, may_wait: bool) -> Handed {
     if let Some(problem) = json::unreadable(task.payload()) {
         set_aside(session, task.task_id, &format!("its payload {problem}"));
@@ -54,7 +55,7 @@ pub fn hand_out(session: &Session, task: &Claimed, agent_id: Uuid, may_wait: boo
     }
 }
 
-/// The reason as people see it: Postgres' own words are for the log.
+/// Returns the reason to show to users, and logs the Postgres error message.
 fn why(task_id: Uuid, failure: &Failure) -> String {
     log!("task {task_id} cannot be claimed: {}", failure.message);
     let code = &failure.sqlstate;

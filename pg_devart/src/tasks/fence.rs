@@ -1,4 +1,4 @@
-//! The lease as a fence, for functions in SQL that change a task or what belongs to it.
+//! Uses the lease as a fencing token, for functions that change a task or its related rows.
 
 use pgrx::datum::Uuid;
 use pgrx::pg_sys::panic::ErrorReport;
@@ -18,7 +18,8 @@ statement!(
     [UUIDOID, UUIDOID, UUIDOID]
 );
 
-/// Locks the task under its lease; only that of `agent` when given. Gives its attempt.
+/// Locks the task under its lease and returns its attempt. If `agent` is given, the task must
+/// belong to it.
 ///
 /// # Errors
 /// Those of [`lease_refusal::explain`].
@@ -39,10 +40,10 @@ pub fn lock(
 mod devart_private {
     use super::*;
 
-    /// Locks the task for the caller, who works on it under this lease. Gives its attempt.
+    /// Locks the task, which the caller must hold under this lease, and returns its attempt.
     ///
-    /// Errors: P0002 no such task, 42501 another agent's, 55P03 not the current lease, 22023 an
-    /// argument is missing.
+    /// Errors: P0002 no such task, 42501 another agent's task, 55P03 not the current lease, 22023
+    /// an argument is missing.
     #[pg_extern(volatile, parallel_unsafe)]
     fn lock_lease(task_id: Option<Uuid>, lease_token: Option<Uuid>) -> Result<i32, ErrorReport> {
         let task_id = given("task_id", task_id)?;

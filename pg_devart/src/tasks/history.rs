@@ -1,7 +1,8 @@
-//! History: what follows, in the same transaction, from a new task and from a change of its status.
+//! The AFTER triggers on tasks, which write the history and apply the side effects of an insert or
+//! a status change in the same transaction.
 //!
-//! Native triggers, because they run three times in the life of every task: written in PL/pgSQL
-//! they cost more than the claim and the completion together.
+//! They are native because they run three times for every task. In PL/pgSQL they would cost more
+//! than the claim and the completion together.
 
 use devart_core::status::TaskStatus;
 use devart_core::status_change::{Asking, Consequences, Dependents, Message, consequences};
@@ -76,12 +77,12 @@ statement!(
 mod devart_private {
     use super::*;
 
-    /// After update on devart.tasks, for each row: appends to the history when the status changed,
-    /// wakes waiting workers for a task that became TODO, lets the dependents of a DONE task go,
-    /// lets the run of a workflow go on, asks people about a task that needs them, writes messages for
-    /// agents that are pushed to, ends sandboxes, frees money, and tells of the task on its pull request.
+    /// After update on devart.tasks, for each row. If the status changed, appends to the history
+    /// and applies the side effects. It wakes workers, unblocks dependents, advances the workflow
+    /// run, requests approval, writes push messages, ends sandboxes, releases holds and updates the
+    /// pull request's check run, as needed.
     ///
-    /// Errors: 22023 a time without sense, 23514 nothing would ever move the task on.
+    /// Errors: 22023 a timestamp out of range, 23514 the task could never make progress.
     #[pg_trigger]
     fn tasks_after_status_change<'a>(
         trigger: &'a PgTrigger<'a>,
@@ -96,7 +97,8 @@ mod devart_private {
         if batch::takes(&new, from, to) {
             batch::add(event_of(&old, &new, to));
         } else if from != to {
-            // As the owner: whoever may change a task need not have a right on all that follows.
+            // Run as the owner, because a role that may update a task may lack privileges for the
+            // side effects.
             spi::as_owner(trigger, || {
                 spi::connect(|session| follow_up(session, &old, &new, (from, to)));
             });
@@ -105,11 +107,10 @@ mod devart_private {
         Ok(None)
     }
 
-    /// After insert on devart.tasks, once per statement, so that bulk inserts stay fast: begins the
-    /// tasks' history, requests approvals, wakes waiting workers and writes messages for agents
-    /// that are pushed to.
+    /// After insert on devart.tasks, once per statement so that bulk inserts stay fast. Writes the
+    /// first history events, requests approvals, wakes workers and writes push messages.
     ///
-    /// Errors: 23514 nothing would ever move a task on.
+    /// Errors: 23514 a task could never make progress.
     #[pg_trigger]
     fn tasks_after_insert<'a>(
         trigger: &'a PgTrigger<'a>,
@@ -153,7 +154,8 @@ fn follow_key(trigger: &PgTrigger, old: &NewRow, new: &NewRow, change: (TaskStat
     });
 }
 
-/// Gives the new tasks, the ids of those with a parent, and of those with a concurrency key.
+/// Writes the first history event of each new task. Returns the events, the ids of tasks with a
+/// parent, and the ids of tasks with a concurrency key.
 fn begin_history(
     trigger: &PgTrigger,
     of_customers: &mut customers::NewTasks,
@@ -187,7 +189,7 @@ fn begin_history(
     (tasks, children, with_key)
 }
 
-/// Notes from whom new tasks descend, whose budgets apply to them, too
+/// Records the ancestors of new tasks, whose budgets also apply to them
 /// (sql/idempotent/money/money_scopes.sql).
 fn begin_lines(session: &Session, children: Vec<Uuid>) {
     if !children.is_empty() {
@@ -221,7 +223,7 @@ fn request_approval(session: &Session, task_id: Uuid) {
     REQUEST_APPROVAL.with(|statement| statement.rows(session, &[task_id.into()]).len());
 }
 
-/// Of the plain tasks of a batch, `batch.rs` does the same.
+/// Applies the side effects of a status change. `batch.rs` must do the same for batched tasks.
 fn follow_up(session: &Session, old: &NewRow, new: &NewRow, (from, to): (TaskStatus, TaskStatus)) {
     events::append(&[event_of(old, new, to)]);
     if from == TaskStatus::InProgress {
@@ -281,7 +283,8 @@ fn apply(
         Some(Dependents::Cancel) => dependents::cancel(session, task_id),
         None => (),
     }
-    // Before money: whoever ends a run has it locked, and frees the money of its tasks.
+    // Update the run before the holds. A transaction that ends a run locks it first, and then
+    // releases its tasks' money.
     runs::tell(session, task, from, to);
     if consequences.ends_holds {
         END_HOLDS.with(|statement| statement.rows(session, &[task_id.into()]).len());
@@ -316,7 +319,7 @@ fn apply(
     }
 }
 
-/// Writes a message about the task, if anybody delivers such
+/// Writes a message about the task, if a bridge delivers task messages
 /// (sql/idempotent/rabbitmq/bridge_rabbitmq.sql).
 fn send(session: &Session, message: Message, task_id: Uuid) {
     if settings::current(session).task_messages {

@@ -1,5 +1,5 @@
--- Whether the parent $1 of a new task is from outside, and the one repository that it comes from.
--- It is locked as its foreign key will do it: who marks it at this moment is waited for.
+-- Whether the parent $1 of a new task is external, and its source repository. Takes the same lock
+-- as the foreign key, and so waits for a transaction that is marking the parent as external.
 select t.trust operator(pg_catalog.=) 'external'::devart.task_trust, t.repository
 from devart.tasks t
 where t.id operator(pg_catalog.=) $1

@@ -24,7 +24,7 @@ pub struct Lane {
     pub required: Vec<String>,
 }
 
-/// Reads no lane of another project.
+/// Returns the project's lanes, without reading those of other projects.
 pub fn of(session: &Session, project: Uuid) -> Rc<[Lane]> {
     let known = cached::get(session, &ALL, "lanes", |_| ByProject::default());
     if let Some(lanes) = known.borrow().get(&project) {

@@ -1,4 +1,4 @@
-//! Keeping a task for longer.
+//! Extends a task's lease.
 
 use pgrx::datum::{TimestampWithTimeZone, Uuid};
 use pgrx::pg_sys::panic::ErrorReport;
@@ -21,8 +21,8 @@ statement!(
 changes_leased_task! {
     /// Sets the lease to end `seconds` (1 to 86400) from now.
     ///
-    /// Errors: P0002 no such task, 42501 another agent's, 55P03 not the current lease, 22023
-    /// `seconds`.
+    /// Errors: P0002 no such task, 42501 another agent's task, 55P03 not the current lease, 22023
+    /// `seconds` out of range.
     fn extend_lease(
         task_id: Uuid,
         lease_token: Uuid,

@@ -1,6 +1,7 @@
-//! Why a worker may not change a task: the lease it shows is not the current one. The statements of
-//! a change match the lease (lease.sql, complete.sql, failing.sql, release.sql, and money/payer.rs for charges);
-//! when one finds no row, this says why.
+//! Explains why a statement that requires the current lease matched no row.
+//!
+//! The statements check the lease themselves: lease.sql, complete.sql, failing.sql and release.sql.
+//! money/payer.rs has its own check for charges.
 
 use pgrx::datum::Uuid;
 
@@ -14,8 +15,8 @@ statement!(
     [UUIDOID]
 );
 
-/// Why a change that needed the lease found no task: it does not exist, is somebody else's, or the
-/// lease is not the current one.
+/// Returns the error for a failed lease check: the task does not exist, belongs to another agent,
+/// or has a different lease.
 pub fn explain(session: &Session, task_id: Uuid, agent_id: Option<Uuid>) -> Error {
     let project = projects::of_task(session, task_id);
     let is_visible = agent_id.is_none_or(|agent| projects::of_agent(session, agent) == project);

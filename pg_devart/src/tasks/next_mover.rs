@@ -1,9 +1,9 @@
-//! Refuses a task that nothing would move on ([`devart_core::next_mover`]).
+//! Rejects a task that could never make progress ([`devart_core::next_mover`]).
 //!
-//! This compares columns, which no domain can do; and a check constraint of the table is parsed
-//! again in each claim and completion (docs/design/native-code.md). So the constraint is a trigger,
-//! the one that runs after each change anyway: it sees the row as it is kept, whatever the triggers
-//! of others made of it. Nobody deletes what a task waits for (sql/idempotent/steps/next_movers.sql).
+//! A domain cannot compare columns, and a check constraint would be parsed again in every claim and
+//! completion (docs/design/native-code.md). So the check is part of the AFTER trigger that runs
+//! anyway, which sees the final row after all BEFORE triggers. Deleting a task's wait is guarded
+//! separately (sql/idempotent/steps/next_movers.sql).
 
 use devart_core::next_mover;
 use devart_core::status::TaskStatus;
@@ -11,8 +11,8 @@ use pgrx::datum::{TimestampWithTimeZone, Uuid};
 
 use crate::error::Error;
 
-/// Refuses a row that lacks it. `lease`: its token and its end. `was_left`: whether its agent left it
-/// for something. Each is asked only if it matters.
+/// Raises 23514 if the row lacks what its status requires. `lease` returns the token and expiry,
+/// and `was_left` whether the agent registered a wait. Each closure is called only if needed.
 pub fn require(
     status: TaskStatus,
     lease: impl Fn() -> Option<(Uuid, TimestampWithTimeZone)>,

@@ -1,11 +1,11 @@
-//! What a worker is told after it changed a task: the new status and what comes next.
+//! The row that a worker receives after changing a task: its new status, run time and lease expiry.
 
 use pgrx::datum::TimestampWithTimeZone;
 
 use crate::pg::spi::Row;
 use crate::row_reader::RowReader;
 
-/// What is selected of a task that a worker changed; [`read`] reads it.
+/// The select list for a task that a worker changed, which [`read`] reads.
 macro_rules! outcome_columns {
     () => {
         include_str!("outcome_columns.sql")
@@ -26,7 +26,7 @@ pub fn read(row: &Row) -> Outcome {
     (columns.required(), columns.optional(), columns.optional())
 }
 
-/// Declares a native function that changes a task under its lease and tells the outcome.
+/// Declares a native function that changes a task under its lease and returns the outcome.
 macro_rules! changes_leased_task {
     ($(#[$doc:meta])* fn $name:ident($($arguments:tt)*) $body:block) => {
         $(#[$doc])*

@@ -1,3 +1,3 @@
-    -- What a worker is told after it changed the task t. In the order in which outcome.rs reads
-    -- them.
+    -- The columns that a worker receives after changing task t. outcome.rs reads them in this
+    -- order.
     t.status::text, t.run_at, t.lease_expires_at

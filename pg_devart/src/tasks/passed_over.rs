@@ -1,5 +1,5 @@
-//! What this session has walked over in the queues, since it is stopped or its services are deferred.
-//! See [`devart_core::passed_over`] for why.
+//! The queue ranges that this session skips because their tasks are stopped or their services are
+//! deferred. See [`devart_core::passed_over`].
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -12,9 +12,10 @@ use crate::pg::clock;
 use crate::stops::InForce;
 
 thread_local! {
-    /// Under which stops, and what.
+    /// The skipped ranges, with the stops for which they are valid.
     static PASSED: RefCell<(Rc<InForce>, PassedOver)> = RefCell::default();
-    /// Under which deferrals, as they stood when, and what.
+    /// The skipped ranges, with the deferrals for which they are valid and the time of the last
+    /// check.
     static DEFERRED: RefCell<(Option<Rc<Deferrals>>, i64, PassedOver)> = RefCell::default();
 }
 
@@ -29,8 +30,8 @@ pub fn position(stops: &Rc<InForce>, queue: Queue) -> Position {
     })
 }
 
-/// Remembers that all up to `last` is stopped, and that `next` comes after it; looking began at
-/// `began_us`.
+/// Records that all tasks up to `last` are stopped. `next` is the following position, and the scan
+/// began at `began_us`.
 pub fn walked(queue: Queue, last: Position, next: Option<Position>, began_us: i64) {
     PASSED.with_borrow_mut(|(_, passed)| {
         passed.walked(queue, behind(last, next), began_us, clock::now_us());
@@ -56,7 +57,7 @@ pub fn position_behind_deferred(deferrals: &Rc<Deferrals>, queue: Queue) -> Posi
     })
 }
 
-/// A walk over the tasks of deferred services with which a queue begins.
+/// Tracks a scan over the tasks of deferred services at the head of a queue.
 pub struct DeferredWalk {
     queue: Queue,
     began_us: i64,
@@ -74,7 +75,7 @@ impl DeferredWalk {
         }
     }
 
-    /// Comes to the next task. With the first whose service serves, the walk is over.
+    /// Visits the next task. The walk ends at the first task whose service is not deferred.
     pub fn meet(&mut self, position: Position, is_deferred: bool) {
         match is_deferred {
             _ if self.is_over => (),
@@ -83,7 +84,7 @@ impl DeferredWalk {
         }
     }
 
-    /// Remembers what was passed over; `next` comes after it.
+    /// Ends the walk and records the skipped range. `next` is the following position.
     pub fn end(&mut self, next: Option<Position>) {
         if std::mem::replace(&mut self.is_over, true) {
             return;
@@ -98,7 +99,8 @@ impl DeferredWalk {
     }
 }
 
-/// Many that came together are of the same moment.
+/// Returns the position to resume from. Tasks can share a position, so it stays at `last` if the
+/// next task has it too.
 fn behind(last: Position, next: Option<Position>) -> Position {
     if next == Some(last) { last } else { last + 1 }
 }

@@ -19,7 +19,8 @@ statement!(
     [UUIDOID, UUIDOID]
 );
 
-/// The project that the row came with. A null is left to the column's constraint.
+/// Returns the row's project, or the default one for a null, which the column's constraint rejects
+/// later.
 pub fn of(row: &NewRow) -> Uuid {
     let project = projects::exist().then(|| row.get::<Uuid>(c"project_id"));
     project.flatten().unwrap_or_else(projects::default)

@@ -1,4 +1,4 @@
-//! The queues of waiting tasks: finds those that an agent takes next and locks them.
+//! Scans the queues for an agent's next tasks, and locks them.
 
 use std::cell::Cell;
 use std::collections::HashSet;
@@ -27,34 +27,34 @@ const WAITING: Index = Index {
     table: c"tasks",
     name: c"tasks_claim_idx",
 };
-/// One look takes at most so many tasks out of their queues whose services are deferred; maintain()
-/// takes out the rest.
+/// The most tasks of deferred services that one scan removes from the queues. maintain() removes
+/// the rest.
 const MAX_DEFERRED: usize = 100;
-/// How many priorities there are; they are numbered from 1 on.
+/// The number of priorities. They are numbered from 1.
 const PRIORITIES: usize = TaskPriority::ALL.len();
 
 thread_local! {
-    /// The queue that this session last took from first, and most likely does again.
+    /// The queue that came first in this session's last claim, and probably will again.
     static LAST_FIRST: Cell<Option<Queue>> = const { Cell::new(None) };
 }
 
-/// What to look for.
+/// The parameters of a search.
 pub struct Search<'a> {
-    /// Lanes whose tasks will do.
+    /// The lanes that the agent can serve.
     pub lanes: &'a [i32],
     /// Where to start in each queue.
     pub start: &'a dyn Fn(Queue) -> Position,
     /// How many tasks to take at most.
     pub wanted: usize,
-    /// Services whose costly tasks are passed over.
+    /// Services whose costly tasks are skipped.
     pub unwanted_services: &'a [Uuid],
-    /// Tasks that are passed over.
+    /// Tasks that the agent declined, which are skipped.
     pub declined: &'a HashSet<Uuid>,
-    /// Services that nobody works with for a while.
+    /// The deferred services.
     pub deferrals: &'a Rc<Deferrals>,
-    /// After waiting so long a task counts one priority higher, in microseconds.
+    /// The waiting time that raises a task by one priority level, in microseconds.
     pub aging_us: i64,
-    /// What is passed over, too.
+    /// The stops in force, whose tasks are skipped.
     pub stops: &'a Rc<InForce>,
     pub stopped_lines: &'a Lines,
 }
@@ -70,14 +70,14 @@ pub struct Picked {
     pub ready_at: Position,
 }
 
-/// What a search came to.
+/// The result of a search.
 #[derive(Default)]
 pub struct Picks {
-    /// In the order in which they are due.
+    /// The locked tasks, most urgent first.
     pub tasks: Vec<Picked>,
-    /// Locked, to be taken out of their queues, as their services are deferred.
+    /// Locked tasks to remove from their queues, because their services are deferred.
     pub deferred: Vec<Picked>,
-    /// Somebody changed a task meanwhile, so another look may find more.
+    /// Another transaction changed a task during the scan, so a new scan may find more.
     pub overtaken: bool,
 }
 
@@ -90,18 +90,18 @@ impl Picks {
     }
 }
 
-/// Locks the most urgent tasks. What others have locked is passed over.
+/// Locks the most urgent tasks, skipping those that other transactions have locked.
 pub fn pick(session: &Session, search: &Search) -> Picks {
     WAITING.scan(session, Purpose::Lock, 3, |scan| {
         let priorities = priority_values(scan);
         let queues = queues(search.lanes);
         let head = |queue: &Queue| head_of(scan, search, &priorities, *queue);
         let mut heads: Vec<Head> = queues.iter().filter_map(head).collect();
-        // So that ties do not depend on the last claim.
+        // Sort first, so that ties do not depend on the previous claim.
         heads.sort_by_key(|head| head.queue);
         aging::sort(&mut heads, clock::transaction_start_us(), search.aging_us);
         LAST_FIRST.set(heads.first().map(|head| head.queue));
-        // The scan stands before the head of the queue that it looked at last.
+        // The scan is already positioned at the head of the last queue that it probed.
         let mut stands_at = queues.last().copied();
         let mut picks = Picks::default();
         let mut over = Over::new(session);
@@ -138,7 +138,7 @@ fn keys(
     ]
 }
 
-/// The queues of these lanes; last the one that is most likely taken from.
+/// Returns the queues of these lanes. The most likely one comes last, which saves a seek.
 fn queues(lanes: &[i32]) -> Vec<Queue> {
     let of_lane = |&lane| (1..=PRIORITIES as i16).map(move |priority| (lane, priority));
     let mut queues: Vec<Queue> = lanes.iter().flat_map(of_lane).collect();
@@ -147,8 +147,8 @@ fn queues(lanes: &[i32]) -> Vec<Queue> {
     queues
 }
 
-/// The oldest waiting task of a queue that may begin, locked or not: only to order the queues.
-/// Leaves the scan before it.
+/// Returns the oldest task of a queue that is not stopped, even if it is locked. This is used only
+/// to rank the queues. Leaves the scan positioned at that task.
 fn head_of(
     scan: &mut Scan,
     search: &Search,
@@ -254,7 +254,8 @@ fn is_declined(found: &Found, search: &Search) -> bool {
     !search.declined.is_empty() && search.declined.contains(&found.required::<Uuid>(c"id"))
 }
 
-/// That the agent itself is not is known. Siblings are asked about once.
+/// Whether the task or an ancestor is stopped. The agent was already checked. Siblings share one
+/// check of their parent.
 fn is_stopped(found: &Found, search: &Search) -> bool {
     if search.stops.is_empty() {
         return false;

@@ -1,4 +1,4 @@
-//! Giving a task back: by a worker that has to leave, and has nothing to say about the task.
+//! Requeues a task without an outcome, for example when its worker shuts down.
 
 use pgrx::datum::{TimestampWithTimeZone, Uuid};
 use pgrx::pg_sys::panic::ErrorReport;
@@ -17,11 +17,11 @@ statement!(
 );
 
 changes_leased_task! {
-    /// Gives the task back: it is to be had again at once, behind those of its priority that wait
-    /// already, and neither its retries nor its rescues are used up.
+    /// Requeues the task immediately, behind the waiting tasks of its priority. This counts neither
+    /// as a retry nor as an expired lease.
     ///
-    /// Errors: P0002 no such task, 42501 another agent's, 55P03 not the current lease, 22023 an
-    /// argument is missing.
+    /// Errors: P0002 no such task, 42501 another agent's task, 55P03 not the current lease, 22023
+    /// an argument is missing.
     fn release_task(task_id: Option<Uuid>, lease_token: Option<Uuid>) {
         let task_id = given("task_id", task_id)?;
         let lease_token = given("lease_token", lease_token)?;

@@ -1,5 +1,5 @@
-//! Work that tells on a pull request how it stands (sql/idempotent/github/github_checks.sql), asked of the
-//! indexes: most tells nobody.
+//! Reports task progress to pull requests as check runs (sql/idempotent/github/github_checks.sql).
+//! Most tasks have no pull request, so the indexes are probed first.
 
 use pgrx::datum::Uuid;
 
@@ -38,16 +38,17 @@ statement!(
     [UUIDOID]
 );
 
-/// The status of the task has changed. Without a look where no bridge writes check runs.
+/// Reports a change of the task's status. Does nothing unless a bridge writes check runs.
 pub fn tell(session: &Session, task: &NewRow) {
     if !settings::current(session).check_runs {
         return;
     }
-    // The tables of an older devart, which is just being migrated, know nothing of this.
+    // During an upgrade, the older schema may not have these indexes yet.
     let is_linked =
         |index: &Index, id: Uuid| index.exists() && index.any(session, &[Key::equals(id)]);
     match task.get::<Uuid>(c"workflow_run_id") {
-        // Others take tasks of the same run at this moment, and must not wait for this one.
+        // Leave the update to maintain(), so that concurrent claims in this run do not wait for
+        // each other.
         Some(run_id) if CHANGED_RUNS.exists() && is_linked(&RUNS, run_id) => {
             LEAVE_TO_MAINTAIN.with(|statement| statement.rows(session, &[run_id.into()]).len());
         }
@@ -61,7 +62,7 @@ pub fn tell(session: &Session, task: &NewRow) {
     }
 }
 
-/// The same of each of these tasks, which belong to no run.
+/// Like `tell`, for many tasks that belong to no run.
 pub fn tell_of_each(session: &Session, task_ids: &[Uuid]) {
     if settings::current(session).check_runs && TASKS.exists() {
         for id in TASKS.having(session, c"task_id", task_ids) {

@@ -1,5 +1,5 @@
-//! A task that is inserted under a key remembers what was asked for, as one of `create_task` does
-//! (docs/design/api.md).
+//! Stores a digest of the request on a task that is inserted directly with an idempotency key, as
+//! `create_task` does (docs/design/api.md).
 
 use pgrx::AnyNumeric;
 use pgrx::datum::{TimestampWithTimeZone, Uuid};
@@ -29,7 +29,8 @@ statement!(
     ]
 );
 
-/// Gives it a digest, if it has a key and none. Of the row as its writer left it.
+/// Sets the digest if the task has a key but no digest. Call this before deriving other columns, so
+/// that it covers the values that were supplied.
 pub fn fill_in(row: &mut NewRow) {
     if row.get::<String>(c"idempotency_key").is_some()
         && row.get::<Vec<u8>>(c"request_digest").is_none()

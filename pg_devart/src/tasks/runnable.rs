@@ -1,5 +1,5 @@
-//! What makes a task runnable: the one place that decides, whichever way a task comes to wait for a
-//! worker: made, edited, resumed, retried, rescued, or changed by a statement of somebody's own.
+//! Decides whether a task is runnable. Every path into the queue goes through here: insert, edit,
+//! resume, retry, lease expiry and direct update.
 
 use devart_core::runnable::{self, Waits};
 use devart_core::status::TaskStatus;
@@ -28,8 +28,8 @@ statement!(
     ]
 );
 
-/// Puts the task into the state in which it waits. `may_be_approved` false: what people approved
-/// does not count, since the task ended after it or is new.
+/// Sets the status in which the task waits. If `may_be_approved` is false, earlier approvals do not
+/// count, because the task is new or has finished since.
 pub fn settle(trigger: &PgTrigger, row: &mut NewRow, may_be_approved: bool) {
     let waits = Waits {
         for_people: needs_votes(trigger, row, may_be_approved),
@@ -46,19 +46,19 @@ pub fn settle(trigger: &PgTrigger, row: &mut NewRow, may_be_approved: bool) {
     row.set_label(c"status", status.as_c_str());
 }
 
-/// Whether the task may only run with votes that it does not have.
+/// Whether the task needs an approval that it does not have.
 pub fn needs_votes(trigger: &PgTrigger, row: &NewRow, may_be_approved: bool) -> bool {
-    // (Null is refused by its constraint.)
+    // The column's constraint rejects a null later.
     row.get::<bool>(c"needs_approval").unwrap_or(false)
         && !(may_be_approved && is_approved(trigger, row))
 }
 
-/// Lets a task wait for people.
+/// Makes the task await approval.
 pub fn await_votes(row: &mut NewRow) {
     row.set_label(c"status", TaskStatus::AwaitingApproval.as_c_str());
 }
 
-/// Whether people approved the task with the content that it has in this row.
+/// Whether the task was approved with the content that it has in this row.
 fn is_approved(trigger: &PgTrigger, row: &NewRow) -> bool {
     spi::as_owner(trigger, || {
         spi::connect(|session| {
@@ -79,7 +79,7 @@ fn is_approved(trigger: &PgTrigger, row: &NewRow) -> bool {
     })
 }
 
-/// Until when the task waits for the provider of its service.
+/// Returns the end of the deferral of the task's service, if there is one.
 fn deferred_until(row: &NewRow) -> Option<TimestampWithTimeZone> {
     deferrals::waits_until(row.get::<Uuid>(c"service_id")?)
 }

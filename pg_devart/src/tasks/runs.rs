@@ -1,4 +1,5 @@
-//! Tasks of workflows: their runs learn of each that ends (sql/idempotent/workflows/run_progress.sql).
+//! Reports status changes of workflow tasks to their runs
+//! (sql/idempotent/workflows/run_progress.sql).
 
 use std::collections::HashMap;
 
@@ -10,7 +11,7 @@ use crate::pg::index::{Found, Index, Key};
 use crate::pg::new_row::NewRow;
 use crate::pg::spi::{Session, statement};
 
-/// What nobody begins any more: the rest of runs that have ended, and of fan-outs that are lost.
+/// The finished runs and failed fan-outs, whose remaining tasks must not start.
 const OVER: Index = Index {
     schema: c"devart_private",
     table: c"ended_work",
@@ -43,8 +44,7 @@ statement!(
     [UUIDOID]
 );
 
-/// Tells the run of a task that ends, or that had ended and runs once more. Without cost for tasks
-/// that belong to no workflow.
+/// Notifies the run of a task that finishes or reopens. Does nothing for a task outside a workflow.
 pub fn tell(session: &Session, task: &NewRow, from: TaskStatus, to: TaskStatus) {
     let Some(template_id) = task.get::<Uuid>(c"template_id") else {
         return;
@@ -73,8 +73,8 @@ pub fn tell(session: &Session, task: &NewRow, from: TaskStatus, to: TaskStatus) 
     CHANGED.with(|statement| statement.rows(session, &arguments).len());
 }
 
-/// A task of a list that is put off lets the next one go meanwhile, and then gets in line again
-/// (sql/idempotent/workflows/run_turns.sql).
+/// Passes a fan-out task's turn to the next task while it is deferred, and queues it for a new turn
+/// afterward (sql/idempotent/workflows/run_turns.sql).
 fn follow_turns(session: &Session, task: &NewRow, from: TaskStatus, to: TaskStatus) {
     let follow = match (from, to) {
         (TaskStatus::InProgress, TaskStatus::Scheduled) => &PASS_TURN_ON,
@@ -87,11 +87,12 @@ fn follow_turns(session: &Session, task: &NewRow, from: TaskStatus, to: TaskStat
 
 /// Whether any run is open, so that a task that ends could belong to one.
 pub fn any_is_open(session: &Session) -> bool {
-    // The tables of an older devart, which is just being migrated, know nothing of this.
+    // During an upgrade, the older schema may not have this index yet.
     OPEN.exists() && OPEN.any(session, &[])
 }
 
-/// What one look at the queues has learned of runs: of many siblings it asks once.
+/// Caches, for one scan of the queues, which runs and fan-outs have ended. Siblings share one
+/// lookup.
 pub struct Over<'s> {
     session: &'s Session,
     known: HashMap<(Uuid, Uuid), bool>,
@@ -105,7 +106,8 @@ impl<'s> Over<'s> {
         }
     }
 
-    /// Whether the task is one that nobody begins any more, and that maintain() will cancel.
+    /// Whether the task's run or fan-out has ended. Such a task must not start, and maintain() will
+    /// cancel it.
     pub fn has(&mut self, task: &Found) -> bool {
         let (Some(run), Some(template)) = (task.get(c"workflow_run_id"), task.get(c"template_id"))
         else {
@@ -113,7 +115,7 @@ impl<'s> Over<'s> {
         };
         let session = self.session;
         *self.known.entry((run, template)).or_insert_with(|| {
-            // One of zeros stands for the whole run. An older devart has no such table.
+            // A template id of all zeros means the whole run. An older schema has no such table.
             OVER.exists()
                 && [Uuid::from_bytes([0; 16]), template]
                     .iter()

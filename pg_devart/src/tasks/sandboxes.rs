@@ -1,12 +1,12 @@
-//! Sandboxes that run for a task end with its lease (sql/idempotent/sandboxes/sandboxes.sql). Asked of the
-//! index: most tasks have none.
+//! Ends a task's sandboxes when its lease ends (sql/idempotent/sandboxes/sandboxes.sql). Most tasks
+//! have none, so the index is probed first.
 
 use pgrx::datum::Uuid;
 
 use crate::pg::index::{Index, Key};
 use crate::pg::spi::{Session, statement};
 
-/// Those that have not ended.
+/// The sandboxes that have not ended, by task.
 const LIVE: Index = Index {
     schema: c"devart",
     table: c"agent_sandboxes",
@@ -19,15 +19,15 @@ statement!(
     [UUIDOID]
 );
 
-/// The task has left its worker.
+/// Ends the sandboxes of a task whose lease has ended.
 pub fn end(session: &Session, task_id: Uuid) {
-    // The tables of an older devart, which is just being migrated, know nothing of this.
+    // During an upgrade, the older schema may not have this index yet.
     if LIVE.exists() && LIVE.any(session, &[Key::equals(task_id)]) {
         END.with(|statement| statement.rows(session, &[task_id.into()]).len());
     }
 }
 
-/// Each of these tasks has left its worker.
+/// Like `end`, for many tasks.
 pub fn end_of_each(session: &Session, task_ids: &[Uuid]) {
     if LIVE.exists() {
         for task_id in LIVE.having(session, c"task_id", task_ids) {

@@ -1,4 +1,4 @@
-//! Starting a task that arrived by message: a claim of this one task.
+//! Claims one specific task, after a message has announced it.
 
 use pgrx::datum::{TimestampWithTimeZone, Uuid};
 use pgrx::pg_sys::panic::ErrorReport;
@@ -28,15 +28,17 @@ statement!(
 );
 
 hands_out_tasks! {
-    /// Takes the task `task_id`. No row when it is no longer to be had, or not by this agent: a
-    /// message is an invitation, and a late or repeated one is simply dropped. A task that costs
-    /// money comes with the `hold_id` under which its estimate is set aside; when that is refused
-    /// there is no row, and the task waits for budget. What is stopped or paused gives no row, nor
-    /// does what the agent has just declined, and one with `max_tasks_in_hand` tasks gets none.
+    /// Claims the task `task_id`. `claim_key` works as for [`claim_tasks`].
     ///
-    /// `claim_key`: as for [`claim_tasks`].
-    /// Errors: P0002 no such agent, 42501 deactivated or not the caller's own, 22023 operator named
-    /// none, or no task.
+    /// Returns no row if this agent cannot claim the task, so a late or duplicate message is
+    /// harmless. That includes a task that is stopped, paused or recently declined, and an agent
+    /// that is running `max_tasks_in_hand` tasks.
+    ///
+    /// A task that costs money comes with the `hold_id` of its reserved estimate. If the money is
+    /// refused, no row is returned and the task waits for budget.
+    ///
+    /// Errors: P0002 no such agent, 42501 a deactivated agent or another agent's id, 22023
+    /// `task_id` is missing, or an operator omitted `agent_id`.
     fn start_task(
         task_id: Option<Uuid>,
         agent_id: default!(Option<Uuid>, "NULL"),
@@ -93,7 +95,8 @@ fn take_slot(session: &Session, worker: &Worker, task_id: Uuid) -> bool {
         && concurrency_keys::take_slot(session, task_id)
 }
 
-/// Whether this task may not begin. Locked, if anything is stopped: what it belongs to stays so.
+/// Whether the task is stopped or paused. If any stop is in force, locks the task so that its
+/// service and run cannot change after the check.
 fn is_stopped(session: &Session, worker: &Worker, task_id: Uuid) -> bool {
     if worker.stops.is_empty() {
         return false;
@@ -110,7 +113,7 @@ fn is_stopped(session: &Session, worker: &Worker, task_id: Uuid) -> bool {
     worker.stops.refuses(&work).is_some()
 }
 
-/// `None` when the task's money was refused, or when it cannot be handed out.
+/// Returns `None` if the task's money was refused or the task is unclaimable.
 fn hand_out(
     session: &Session,
     started: Claimed,

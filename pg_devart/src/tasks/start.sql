@@ -1,10 +1,13 @@
--- Takes the task $1 for agent $2 with a lease of $3 seconds, if it is in one of the lanes $4 and to
--- be had: waiting, or scheduled for a time that has come, since a delayed message may be faster
--- than maintain(). Returns claimed_columns.sql. $5: as $4 of claim.sql. A task that costs money
--- gets its lease but stays TODO: it is started when its money is set aside (money/claim.rs).
--- Scheduled ones of those wait for maintain(), which makes them TODO; so do those that waited
--- without their turn (workflows/run_turns.sql). One whose service is deferred is not to be had, nor one
--- of a run that has ended.
+-- Leases task $1 to agent $2 for $3 seconds, and returns claimed_columns.sql. $5 is the claim key,
+-- like $4 of claim.sql.
+--
+-- The task must be in one of the lanes $4, its service must not be deferred, and its run must not
+-- have ended. It must be TODO, or SCHEDULED and due, because a delayed message can arrive before
+-- maintain() runs. A scheduled task that costs money or awaits its turn (workflows/run_turns.sql)
+-- must wait for maintain() instead.
+--
+-- A task that costs money gets its lease but stays TODO until its money is reserved
+-- (money/claim.rs).
 update devart.tasks t
 set status = case
         when t.service_id is null or t.estimated_cost_usd is null then 'IN_PROGRESS'

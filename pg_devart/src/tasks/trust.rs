@@ -1,5 +1,5 @@
-//! Work from outside: what a task inherits when it is made, and what an agent that had such work in
-//! hand makes of its other tasks (docs/operations/access.md, "Untrusted input").
+//! Propagates the external mark for untrusted input: from a parent to a new task, and from an
+//! agent's external tasks to its other tasks (docs/operations/access.md, "Untrusted input").
 
 use std::thread::LocalKey;
 
@@ -19,14 +19,13 @@ const TASKS: Index = Index {
     table: c"tasks",
     name: c"tasks_pkey",
 };
-/// The tasks from outside, by the task above them. The tables of an older devart, which is just
-/// being migrated, have no such index and know nothing of trust.
+/// The external tasks, by parent. An older schema has neither this index nor the trust column.
 const CHILDREN: Index = Index {
     schema: c"devart",
     table: c"tasks",
     name: c"tasks_external_children_idx",
 };
-/// When agents had such work in hand that they have no more.
+/// The past periods in which an agent worked on external tasks.
 const PAST: Index = Index {
     schema: c"devart_private",
     table: c"past_outside_work",
@@ -56,13 +55,13 @@ statement!(
     [UUIDARRAYOID, UUIDOID]
 );
 
-/// The trust of a task that is there already.
+/// Returns the trust of an existing task.
 pub fn of(session: &Session, task_id: Uuid) -> TaskTrust {
     let trust = TASKS.first(session, &[Key::equals(task_id)], of_found);
     trust.unwrap_or(TaskTrust::Internal)
 }
 
-/// The same of a task that a scan has found.
+/// Returns the trust of a task that a scan has found.
 pub fn of_found(task: &Found) -> TaskTrust {
     match CHILDREN.exists() {
         true => task.required::<Label>(c"trust").parse(),
@@ -70,15 +69,15 @@ pub fn of_found(task: &Found) -> TaskTrust {
     }
 }
 
-/// Whether the task in a trigger is from outside.
+/// Whether the task in a trigger is external.
 pub fn is_external(task: &NewRow) -> bool {
     CHILDREN.exists()
         && task.required::<Label>(c"trust").parse::<TaskTrust>() == TaskTrust::External
 }
 
-/// A new task is from outside if its parent is; and if an agent makes it that may have read
-/// anything from outside since it took the parent, since nobody knows what it wrote into the new
-/// one. Only people make tasks without a parent.
+/// Marks a new task as external if its parent is. Also marks it if the agent that creates it may
+/// have read untrusted input since claiming the parent, because it could have copied that input.
+/// Agents cannot create tasks without a parent.
 pub fn inherit(trigger: &PgTrigger, row: &mut NewRow) {
     let parent: Option<Uuid> = row.get(c"parent_task_id");
     let Some(parent) = parent.filter(|_| CHILDREN.exists()) else {
@@ -88,7 +87,7 @@ pub fn inherit(trigger: &PgTrigger, row: &mut NewRow) {
     let maker = caller::acting().ok().filter(is_agent);
     let inherited = spi::as_owner(trigger, || {
         spi::connect(|session| {
-            // It locks the parent, so it comes first.
+            // This locks the parent, so it must run first.
             let above = read(session, &INHERITED, &[parent.into()]);
             match maker.map(Acting::whole_agent) {
                 Some(agent) if reads_outside(session, agent, &[parent]) => {
@@ -107,7 +106,8 @@ pub fn inherit(trigger: &PgTrigger, row: &mut NewRow) {
     }
 }
 
-/// Of what is from outside, the one repository that it comes from, if there is one.
+/// Runs a trust query. Returns `None` for internal work, and otherwise the source repository if
+/// there is exactly one.
 fn read(
     session: &Session,
     statement: &'static LocalKey<Statement>,
@@ -120,9 +120,8 @@ fn read(
     })
 }
 
-/// Whether an agent may have read anything from outside that it writes into these tasks; `None`:
-/// with its token for one task, which sees nothing else. Mostly there is no such thing, as a few
-/// looks tell.
+/// Whether the agent may have read untrusted input that it could write into these tasks. `agent` is
+/// `None` for a task token, which sees only its own task. Usually a few index probes rule it out.
 pub fn reads_outside(session: &Session, agent: Option<Uuid>, task_ids: &[Uuid]) -> bool {
     let has_any = |agent| {
         concurrency_limit::any_external(session, agent) || PAST.any(session, &[Key::equals(agent)])
@@ -131,7 +130,7 @@ pub fn reads_outside(session: &Session, agent: Option<Uuid>, task_ids: &[Uuid]) 
         || (CHILDREN.any(session, &[]) && any_below(session, agent, task_ids))
 }
 
-/// Whether any task that it has in hand has such children, whose results it may read.
+/// Whether any of the caller's running tasks has external children, whose results it can read.
 fn any_below(session: &Session, agent: Option<Uuid>, task_ids: &[Uuid]) -> bool {
     let in_hand = agent.map_or_else(
         || task_ids.to_vec(),
@@ -142,32 +141,33 @@ fn any_below(session: &Session, agent: Option<Uuid>, task_ids: &[Uuid]) -> bool 
         .is_empty()
 }
 
-/// Runs what ends attempts at these tasks with a result or an error of the caller. If that is an
-/// agent that may have read anything from outside since it took them, then so are these, and what
-/// reads the result.
+/// Runs `end`, which ends attempts at these tasks with the caller's result or error. If the caller
+/// is an agent that may have read untrusted input since claiming them, first marks them as
+/// external, which extends to the readers of their results.
 pub fn writing<R>(
     session: &Session,
     caller: Acting,
     task_ids: &[Uuid],
     end: impl FnOnce() -> R,
 ) -> R {
-    // What operators write is their own.
+    // An operator's result is always trusted.
     let Ok(Some(worker)) = caller.on_each(task_ids) else {
         return end();
     };
     let marked = mark_written(session, caller.whole_agent(), task_ids);
     let outcome = end();
     if !marked.is_empty() {
-        // They were not when the agent worked on them: else a busy agent's work would be so for ever.
+        // These tasks were internal while the agent ran them, so do not count them as past
+        // exposure. Otherwise a busy agent's tasks would stay external forever.
         let arguments = [marked.into(), worker.into()];
         FORGET.with(|statement| statement.rows(session, &arguments).len());
     }
     outcome
 }
 
-/// Gives those that are from outside only now.
+/// Marks the tasks as external if necessary, and returns the newly marked ones.
 fn mark_written(session: &Session, agent: Option<Uuid>, task_ids: &[Uuid]) -> Vec<Uuid> {
-    // An older devart knows nothing of it.
+    // An older schema does not track trust.
     if !CHILDREN.exists() || !reads_outside(session, agent, task_ids) {
         return Vec::new();
     }
@@ -177,15 +177,15 @@ fn mark_written(session: &Session, agent: Option<Uuid>, task_ids: &[Uuid]) -> Ve
     })
 }
 
-/// An agent does not have this task in hand any more, whoever ended that: what it read there, or in
-/// the results of its children, it may still write into its other tasks. Also when its token for
-/// this one ended it: what was read is the same.
+/// Records the agent's exposure to untrusted input when its attempt ends, for any reason. The agent
+/// could still write what it read, in the task or in its children's results, into its other tasks.
+/// This also applies if a task token ended the attempt.
 pub fn remember(session: &Session, task: &NewRow, to: TaskStatus) {
     if !CHILDREN.exists() {
         return;
     }
     let task_id: Uuid = task.required(c"id");
-    // With such children a task that its agent completed is from outside by now.
+    // If the agent completed a task with external children, the task is already marked as external.
     let has_children = || CHILDREN.any(session, &[Key::equals(task_id)]);
     if is_external(task) || (to != TaskStatus::Done && has_children()) {
         let arguments = [task_id.into(), task.get::<Uuid>(c"agent_id").into()];

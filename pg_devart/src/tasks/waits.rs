@@ -1,5 +1,5 @@
-//! What a task waits for that its agent left (sql/idempotent/steps/waits.sql), asked of the index: most
-//! tasks wait for nothing, and have no parent that does.
+//! The waits that agents register when they suspend a task (sql/idempotent/steps/waits.sql). Most
+//! tasks and parents have none, so the index is probed first.
 
 use pgrx::datum::Uuid;
 
@@ -19,20 +19,20 @@ statement!(
     [UUIDOID, UUIDOID]
 );
 
-/// Whether the task waits for something that its agent said.
+/// Whether the task has a registered wait.
 pub fn any(session: &Session, task_id: Uuid) -> bool {
-    // The tables of an older devart, which is just being migrated, know nothing of this.
+    // During an upgrade, the older schema may not have this index yet.
     WAITS.exists() && WAITS.any(session, &[Key::equals(task_id)])
 }
 
-/// The task goes on, or has ended.
+/// Ends the wait of a task that resumes or finishes.
 pub fn end(session: &Session, task_id: Uuid) {
     if any(session, task_id) {
         END.with(|statement| statement.rows(session, &[task_id.into()]).len());
     }
 }
 
-/// A child of `parent` has ended, for which that may have waited.
+/// Notifies a waiting parent that one of its children has finished.
 pub fn child_ended(session: &Session, parent: Uuid, child: Uuid) {
     if any(session, parent) {
         CHILD_ENDED.with(|statement| {

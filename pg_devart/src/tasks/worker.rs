@@ -1,4 +1,4 @@
-//! The agent that asks for work, and what it can serve.
+//! Loads the claiming agent and the lanes that it can serve.
 
 use std::rc::Rc;
 
@@ -19,27 +19,27 @@ const AGENTS: Index = Index {
     name: c"agents_pkey",
 };
 
-/// An agent in service.
+/// An agent that is not deactivated.
 pub struct Worker {
     pub agent_id: Uuid,
     pub project_id: Uuid,
     /// Lanes whose required capabilities the agent has.
     pub lanes: Vec<i32>,
-    /// How long a claim lasts, in seconds.
+    /// The duration of a lease, in seconds.
     pub lease_seconds: f64,
-    /// After waiting so long a task counts one priority higher, in microseconds.
+    /// The waiting time that raises a task by one priority level, in microseconds.
     pub aging_us: i64,
-    /// What it may not be given.
+    /// The stops in force.
     pub stops: Rc<InForce>,
 }
 
 impl Worker {
-    /// Whether it may be given nothing at all.
+    /// Whether a stop or pause blocks all work for this agent.
     pub fn is_stopped(&self) -> bool {
         self.stops.refuses(&self.work(None, None, None)).is_some()
     }
 
-    /// What begins when it takes this task.
+    /// Describes the work that claiming this task starts, for matching against stops.
     pub fn work(&self, task: Option<Uuid>, service: Option<Uuid>, run: Option<Uuid>) -> Work {
         Work {
             agent: Some(self.agent_id),

@@ -1,12 +1,12 @@
-//! What listeners listen on.
+//! The names of notification channels.
 
 use crate::pg::notify;
 use crate::pg::shared_memory::shareable;
 
-/// A name of Postgres with its end.
+/// The size of a Postgres name, including its terminating zero.
 const SIZE: usize = notify::NAME_SIZE;
 
-/// The channel of a topic: `devart_<topic>`, filled up with zeros.
+/// The channel of a topic: `devart_<topic>`, padded with zeros.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Channel([u8; SIZE]);
 

@@ -1,4 +1,5 @@
-//! The one database that the notifier serves: a process of Postgres cannot change its database.
+//! The database that the notifier serves. There is only one, because a Postgres process cannot
+//! switch databases.
 
 use std::ffi::{CStr, CString};
 
@@ -33,8 +34,8 @@ pub fn exists() -> bool {
     BackgroundWorker::transaction(|| database::exists(&name))
 }
 
-/// Whether somebody waits to drop, copy or rename the database, which cannot be done while we are
-/// connected. They lock the database first, and then give the others five seconds to leave.
+/// Whether another session is waiting to drop, copy or rename the database, which our connection
+/// blocks. That session locks the database, and then waits five seconds for others to disconnect.
 pub fn is_wanted_alone() -> bool {
     BackgroundWorker::transaction(database::is_wanted_alone)
 }

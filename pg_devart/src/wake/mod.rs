@@ -1,11 +1,23 @@
-//! Wake-ups: telling whoever waits that there is something to do.
+//! Wake-ups, which notify waiting processes that there is work.
 //!
-//! Plain NOTIFY takes a lock at commit that is one for the whole cluster, and so lets only one commit
-//! through at a time. So a transaction only remembers whom it wants to wake ([`transaction`]), puts
-//! that into shared memory once its rows are visible ([`shared`]), and a background worker sends the
-//! NOTIFY for everybody ([`notifier`]). The first after a quiet moment, who is in nobody's way, sends
-//! its own: its listeners wait for one process less. Where that worker does not serve the session's database, the
-//! transaction sends plain NOTIFY: slower, but the listeners see no difference.
+//! Plain NOTIFY takes a cluster-wide lock at commit, which serializes commits. So one background
+//! worker sends the notifications for all sessions. This module has no tables, only shared memory.
+//!
+//! Read the files in the order in which a wake-up passes through them:
+//!
+//! 1. [`transaction`] records the channels (`channel.rs`) that `wake` was called for.
+//! 2. [`shared`] sets their bits in shared memory once the transaction has committed.
+//! 3. [`notifier`] takes the bits and sends one NOTIFY per channel, in the database that
+//!    `database.rs` selects.
+//!
+//! A transaction sends plain NOTIFY itself if no notifier serves its database, or if all 64 bits
+//! are assigned. So does the first transaction after a quiet period, which blocks no other commit
+//! and saves its listeners a hop. Listeners see no difference.
+//!
+//! Invariants:
+//!
+//! - No wake-up is sent before the transaction's rows are visible.
+//! - Wake-ups may be spurious, merged or lost, so listeners must also poll.
 
 mod channel;
 mod database;
@@ -23,7 +35,7 @@ use crate::pg::worker;
 
 /// Wakes the listeners of `devart_<topic>` when this transaction commits.
 ///
-/// The one way to wake anybody: what it takes to do so is decided here only.
+/// All wake-ups go through this function, so that the mechanism is chosen in one place.
 pub fn wake(topic: &str) {
     transaction::remember(Channel::of(topic));
 }
@@ -41,15 +53,16 @@ pub fn init() {
 mod devart_private {
     use super::*;
 
-    /// Wakes the listeners of `devart_<topic>` when this transaction commits. A channel's name ends
-    /// after 63 bytes, as it does for LISTEN.
+    /// Wakes the listeners of `devart_<topic>` when this transaction commits. The channel name is
+    /// truncated to 63 bytes, as it is for LISTEN.
     #[pg_extern(volatile, parallel_unsafe)]
     fn wake(topic: &str) {
         super::wake(topic);
     }
 
-    /// A trigger of any table: wakes the listeners of `devart_<topic>` once the change is committed, with the topic as the
-    /// trigger's argument. Native, since in PL/pgSQL the trigger would cost more than the wake-up.
+    /// A trigger for any table that wakes the listeners of `devart_<topic>` at commit. The topic is
+    /// the trigger's argument. It is native because a PL/pgSQL trigger would cost more than the
+    /// wake-up.
     ///
     /// Errors: 22023 the trigger has no argument, or more than one.
     #[pg_trigger]
@@ -58,7 +71,7 @@ mod devart_private {
     ) -> Result<Option<PgHeapTuple<'a, AllocatedByRust>>, ErrorReport> {
         match trigger.extra_args().unwrap_or_default().as_slice() {
             [topic] => super::wake(topic),
-            // Raised here: pgrx gives XX000 to an error that a trigger returns.
+            // Raise the error, because pgrx reports a trigger's returned error as XX000.
             _ => ErrorReport::new(
                 PgSqlErrorCode::ERRCODE_INVALID_PARAMETER_VALUE,
                 "the trigger's only argument must be the topic",

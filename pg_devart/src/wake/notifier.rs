@@ -1,4 +1,4 @@
-//! The notifier: the background worker that sends NOTIFY for everybody.
+//! The notifier: the background worker that sends NOTIFY for all sessions.
 
 use std::cell::Cell;
 use std::time::Duration;
@@ -12,22 +12,24 @@ use super::shared::notifier as shared;
 use crate::pg::worker;
 
 const NAME: &str = "devart notifier";
-/// After an error or the loss of its database.
+/// The delay before a restart, after an error or the loss of the database.
 const RESTART_INTERVAL: Duration = Duration::from_secs(2);
-/// Between two NOTIFYs. Sending without a pause costs the sessions a fifth of their commits.
+/// The minimum pause between notifications. Without one, sessions lose a fifth of their commit
+/// throughput.
 const SHORTEST_PAUSE: Duration = Duration::from_millis(1);
-/// Each NOTIFY has the listener, its client and us run. While there is always another one to send, listeners are
-/// busy and need it less: the pause doubles up to this.
+/// Under continuous load, the pause doubles up to this. Each NOTIFY wakes the notifier, the
+/// listener and its client, and busy listeners need it less.
 const LONGEST_PAUSE: Duration = Duration::from_millis(5);
-/// How often an idle notifier looks whether its database is wanted. Others wait for five seconds.
+/// How often an idle notifier checks whether it must disconnect. A session that needs exclusive
+/// access to the database waits five seconds.
 const IDLE_INTERVAL: Duration = Duration::from_secs(1);
 
 thread_local! {
-    /// Taken from the board and not yet sent.
+    /// The channel bits that were taken from shared memory and not yet sent.
     static IN_HAND: Cell<u64> = const { Cell::new(0) };
 }
 
-/// Has the starting server run the notifier.
+/// Registers the notifier at server start.
 pub fn register() {
     BackgroundWorkerBuilder::new(NAME)
         .set_type(NAME)
@@ -38,12 +40,13 @@ pub fn register() {
         .load();
 }
 
-/// Serves the database; where it was not there the last time, waits for it first.
+/// The notifier's entry point. If the previous notifier could not connect, this one only waits for
+/// the database to exist and then restarts.
 #[pg_guard]
 #[unsafe(no_mangle)]
 pub extern "C-unwind" fn devart_notifier_main(_argument: pg_sys::Datum) {
     worker::obey_sigterm();
-    // In doubt until we are connected, since a failure to connect ends the process at once.
+    // Set the flag before connecting, because a failed connection ends the process immediately.
     if shared::set_database_in_doubt(true) {
         wait_for_database();
     } else {
@@ -54,13 +57,13 @@ pub extern "C-unwind" fn devart_notifier_main(_argument: pg_sys::Datum) {
     worker::end();
 }
 
-/// Quietly, where connecting would leave an error in the log each time.
+/// Polls until the database exists. Trying to connect instead would log an error each time.
 fn wait_for_database() {
     BackgroundWorker::connect_worker_to_spi(None, None);
     while !database::exists() && BackgroundWorker::wait_latch(Some(IDLE_INTERVAL)) {}
 }
 
-/// Sends what waits, until somebody wants the database alone.
+/// Sends pending notifications until another session needs exclusive access to the database.
 fn serve() {
     shared::set_database_in_doubt(false);
     worker::before_exit(on_exit);
@@ -91,7 +94,8 @@ fn send() {
     IN_HAND.set(0);
 }
 
-/// However we end: sessions send for themselves, and what was not sent waits for the next notifier.
+/// Runs on every exit. Sessions then send their own notifications, and unsent ones are left for the
+/// next notifier.
 fn on_exit() {
     shared::end();
     shared::put_back(IN_HAND.take());

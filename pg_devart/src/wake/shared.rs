@@ -1,4 +1,5 @@
-//! What sessions and the notifier share: which channels wait for a NOTIFY, and how to wake the notifier.
+//! The shared memory of sessions and the notifier: the channels with a pending NOTIFY, and the
+//! notifier's latch.
 
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicPtr, AtomicU32, AtomicU64, Ordering::SeqCst};
 use std::time::Duration;
@@ -11,27 +12,29 @@ use crate::pg::latch::Latch;
 use crate::pg::shared_memory::shareable;
 use crate::pg::{clock, database, latch, shared_memory};
 
-/// One bit each.
+/// Each channel has one bit.
 const MAX_CHANNELS: usize = u64::BITS as usize;
-/// How long nobody may have sent for the next one to be alone. So one session in two milliseconds sends for itself at the
-/// most; when more of them commit, the notifier is woken and sends for all.
+/// After this long without a NOTIFY, the next session sends its own. So at most one session does
+/// that every two milliseconds, and the notifier sends for the rest.
 const QUIET: Duration = Duration::from_millis(2);
 
 static BOARD: PgAtomic<Board> = shared_memory::atomic(c"devart wake-ups");
-/// The channel of each bit. Filled from the front; what is there stays until the server ends.
+/// The channel of each bit. Entries are assigned in order, and are never freed while the server
+/// runs.
 static CHANNELS: PgLwLock<[Channel; MAX_CHANNELS]> = shared_memory::locked(c"devart channels");
-/// Set before the server starts its first process, and inherited by each.
+/// Whether the shared memory exists. Set in the postmaster and inherited by every process.
 static IS_THERE: AtomicBool = AtomicBool::new(false);
 
 #[derive(Default)]
 struct Board {
-    /// Channels that wait for a NOTIFY.
+    /// The bits of the channels with a pending NOTIFY.
     waiting: AtomicU64,
-    /// Whether the notifier sleeps, and has to be woken; it looks by itself while it is busy.
+    /// Whether the notifier is asleep and must be woken. A busy notifier polls the bits itself.
     sleeps: AtomicBool,
-    /// When the notifier or a first one last began to send, in microseconds since 2000.
+    /// When the notifier, or a session after a quiet period, last began to send, in microseconds
+    /// since 2000.
     sent_at: AtomicI64,
-    /// The running notifier's; null when there is none.
+    /// The running notifier's latch, or null if there is none.
     latch: AtomicPtr<Latch>,
     /// The database that the notifier serves.
     database: AtomicU32,
@@ -41,7 +44,7 @@ struct Board {
 
 shareable!(Board);
 
-/// Asks the starting server for the memory.
+/// Reserves the shared memory at server start.
 #[expect(
     unexpected_cfgs,
     reason = "the macro asks for versions of Postgres that this crate does not know"
@@ -52,8 +55,8 @@ pub fn request() {
     IS_THERE.store(true, SeqCst);
 }
 
-/// The bit to give to [`tell_notifier`]; `None` when no notifier serves this session's database, or
-/// has no bit left for this channel.
+/// Returns the channel's bit for [`tell_notifier`], or `None` if no notifier serves this database
+/// or no bit is free.
 pub fn bit_of(channel: &Channel) -> Option<u64> {
     if !is_served() {
         return None;
@@ -68,8 +71,8 @@ fn is_served() -> bool {
         && BOARD.get().database.load(SeqCst) == database::own()
 }
 
-/// Whether the caller is the first after a quiet moment. It shall send for itself: that costs nobody anything,
-/// and its listeners need not wait until the notifier runs.
+/// Whether the caller is the first after a quiet period, and should send its own NOTIFY. That
+/// blocks no other commit, and its listeners need not wait for the notifier.
 pub fn is_first_after_quiet() -> bool {
     IS_THERE.load(SeqCst) && BOARD.get().sleeps.load(SeqCst) && is_first(&BOARD.get().sent_at)
 }
@@ -84,7 +87,8 @@ fn index_of(channels: &[Channel], channel: &Channel) -> Option<usize> {
     channels.iter().position(|other| other == channel)
 }
 
-/// Gives the channel a free bit, unless another session was faster or all are taken.
+/// Returns the channel's index, assigning a free one if no other session has. `None` if all are
+/// taken.
 fn add(channel: &Channel) -> Option<usize> {
     let mut channels = CHANNELS.exclusive();
     let index =
@@ -93,15 +97,16 @@ fn add(channel: &Channel) -> Option<usize> {
     Some(index)
 }
 
-/// Has the notifier send a NOTIFY for each of these channels. Cannot fail.
+/// Asks the notifier to send a NOTIFY for each of these channels. Cannot fail.
 pub fn tell_notifier(bits: u64) {
     if bits == 0 {
         return;
     }
     let board = BOARD.get();
     board.waiting.fetch_or(bits, SeqCst);
-    // One of us wakes it: a signal for each commit would cost more than the wake-up. The notifier looks at the bits after
-    // it has said that it sleeps, so either it sees ours or we see that. Without a latch the next one finds the bits.
+    // Only one session wakes the notifier, because a signal for each commit would cost more than
+    // the wake-up. The notifier rechecks the bits after setting `sleeps`, so either it sees our
+    // bits or we see the flag. If there is no latch, the next notifier finds the bits.
     if board.sleeps.swap(false, SeqCst) {
         latch::set(board.latch.load(SeqCst));
     }
@@ -111,40 +116,42 @@ pub fn tell_notifier(bits: u64) {
 pub mod notifier {
     use super::*;
 
-    /// From now on this process sends for sessions of its database.
+    /// Makes this process the notifier for its database.
     pub fn begin() {
         let board = BOARD.get();
         board.database.store(database::own(), SeqCst);
         board.latch.store(latch::own(), SeqCst);
     }
 
-    /// From now on sessions send for themselves.
+    /// Makes sessions send their own notifications again.
     pub fn end() {
         BOARD.get().latch.store(std::ptr::null_mut(), SeqCst);
     }
 
-    /// From now on whoever sets a bit wakes this process. False when bits are set already.
+    /// Asks the next session that sets a bit to wake this process. Returns false if bits are
+    /// already set.
     pub fn may_sleep() -> bool {
         BOARD.get().sleeps.store(true, SeqCst);
         BOARD.get().waiting.load(SeqCst) == 0
     }
 
-    /// Whoever commits in the next moment finds somebody sending.
+    /// Records the start of a send, so that sessions that commit soon after leave their
+    /// notifications to the notifier.
     pub fn begin_sending() {
         BOARD.get().sent_at.store(clock::now_us(), SeqCst);
     }
 
-    /// The channels that wait; they are the caller's to notify now.
+    /// Takes the bits of the pending channels, which the caller must notify.
     pub fn take() -> u64 {
         BOARD.get().waiting.swap(0, SeqCst)
     }
 
-    /// Has channels wait again that could not be notified.
+    /// Marks channels as pending again, after they could not be notified.
     pub fn put_back(bits: u64) {
         BOARD.get().waiting.fetch_or(bits, SeqCst);
     }
 
-    /// The channels behind bits.
+    /// Returns the channels of these bits.
     pub fn channels(bits: u64) -> Vec<Channel> {
         let channels = CHANNELS.share();
         let with_bit = |&index: &usize| bits & (1 << index) != 0;
@@ -154,7 +161,8 @@ pub mod notifier {
             .collect()
     }
 
-    /// Remembers whether the database was there, for the next notifier; gives what was remembered.
+    /// Records for the next notifier whether the database may be missing. Returns the previous
+    /// value.
     pub fn set_database_in_doubt(in_doubt: bool) -> bool {
         BOARD.get().database_is_in_doubt.swap(in_doubt, SeqCst)
     }

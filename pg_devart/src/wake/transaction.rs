@@ -1,7 +1,7 @@
-//! Whom this transaction will wake.
+//! The channels that this transaction wakes at commit.
 //!
-//! What is remembered in a subtransaction that rolls back stays: waking somebody for nothing does
-//! no harm, and the outer transaction may have wanted to wake them too.
+//! A channel recorded in a subtransaction stays after its rollback. A spurious wake-up is harmless,
+//! and the outer transaction may have recorded the same channel.
 
 use std::cell::{Cell, RefCell};
 
@@ -10,17 +10,17 @@ use super::shared;
 use crate::pg::transaction::{Ends, Watch};
 
 thread_local! {
-    /// Each once.
+    /// The channels to wake, without duplicates.
     static CHANNELS: RefCell<Vec<Channel>> = const { RefCell::new(Vec::new()) };
-    /// Those of them that the notifier will send to, as bits.
+    /// The bits of the channels that are left to the notifier.
     static BITS: Cell<u64> = const { Cell::new(0) };
 }
 
 static ENDS: Watch = Watch::new(Ends {
     before_commit: prepare_wakeups,
-    // Not earlier: nobody may be woken for rows that are not visible yet.
+    // Only after the commit, so that listeners are not woken before the rows are visible.
     committed: || shared::tell_notifier(BITS.take()),
-    // Whoever commits a prepared transaction wakes nobody: listeners find its rows when they poll.
+    // Committing a prepared transaction sends no wake-up. Listeners find its rows when they poll.
     given_up: forget,
     ..Ends::NOTHING
 });
@@ -35,9 +35,11 @@ pub fn remember(channel: Channel) {
     });
 }
 
-/// Decides who sends: this is the last moment at which the transaction itself still can.
+/// Sends each channel's NOTIFY or leaves it to the notifier. This is the last point at which the
+/// transaction can send one itself.
 fn prepare_wakeups() {
-    // Taken out, as Postgres may fail to take a notification, or run something that wakes others.
+    // Take the list out first, because NOTIFY may raise an error or run code that records more
+    // wake-ups.
     let channels = CHANNELS.take();
     let sends_itself = !channels.is_empty() && shared::is_first_after_quiet();
     for channel in channels {

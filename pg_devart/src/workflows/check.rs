@@ -1,4 +1,4 @@
-//! A workflow before it is stored.
+//! Validates a workflow before it is stored.
 
 use devart_core::json::MAX_READABLE_BYTES;
 use devart_core::workflow::{self, Checked};
@@ -15,10 +15,10 @@ use crate::pg::raw_json::RawJsonb;
 mod devart_private {
     use super::*;
 
-    /// Checks a workflow as people write it (devart_core::workflow) and gives its templates in an
-    /// order in which each comes after those that it depends on.
+    /// Validates a workflow definition (devart_core::workflow) and returns its templates in
+    /// topological order.
     ///
-    /// Errors: 22023 naming the place of the first mistake: `templates.review.condition`.
+    /// Errors: 22023 with the path of the first error, such as `templates.review.condition`.
     #[pg_extern(immutable, parallel_safe)]
     fn check_workflow(definition: RawJsonb) -> Result<RawJsonb, ErrorReport> {
         let definition = json::read("definition", &definition, MAX_READABLE_BYTES)?;

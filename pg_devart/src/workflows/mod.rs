@@ -1,5 +1,22 @@
-//! Workflows: the decisions for which SQL would be slow or lack a parser. What runs when, and its
-//! tables, are in sql/idempotent/workflows/workflows.sql and those after it.
+//! The parts of workflows that need a parser or would be slow in SQL.
+//!
+//! The tables and the logic that advances a run are in sql/idempotent/workflows/workflows.sql and
+//! the files next to it. That SQL calls these wrappers around `devart_core::workflow` and
+//! `devart_core::cron`, in this order:
+//!
+//! 1. `check.rs`: `check_workflow` validates a definition before it is stored.
+//! 2. `variables.rs`: `fill_variables` applies defaults and validates the variables when a run
+//!    starts.
+//! 3. `plan.rs`: `plan_tasks` renders a row of `devart.task_templates` into tasks, once its
+//!    dependencies have finished.
+//!
+//! Separately, `next_cron` in `schedule.rs` computes a schedule's next wall-clock time.
+//!
+//! Invariants:
+//!
+//! - Every function is immutable and reads no table.
+//! - JSON arguments are size-checked before they are parsed.
+//! - Evaluating templates and applying defaults have a work budget, and can be cancelled.
 
 mod check;
 mod plan;

@@ -1,4 +1,4 @@
-//! What becomes of a template of a run.
+//! Renders the tasks of one template in a run.
 
 use devart_core::workflow::{self, Plan, PlannedTask, Planning, Work};
 use pgrx::pg_sys::panic::ErrorReport;
@@ -8,7 +8,8 @@ use crate::error::Error;
 use crate::json;
 use crate::pg::raw_json::RawJsonb;
 
-/// Bytes of all that a template may read: variables, and results of the tasks before it.
+/// The maximum size in bytes of a template's context: the variables and the results of earlier
+/// tasks.
 const MAX_CONTEXT_BYTES: usize = 32 * 1024 * 1024;
 
 type Planned = (
@@ -24,10 +25,11 @@ type Planned = (
 mod devart_private {
     use super::*;
 
-    /// What becomes of a template, a row of devart.task_templates, with these variables and results:
-    /// a row with the outcome `unmet` or `failed` and its reason; or a row `task` for each task that
-    /// is to be made, none for an empty list. What it may cost is bounded (`Work`), and it can be
-    /// cancelled.
+    /// Plans a row of devart.task_templates with the variables and results in `context`.
+    ///
+    /// Returns one row with the outcome `unmet` or `failed` and a reason, or one `task` row for
+    /// each task to create. An empty fan-out returns no rows. The work is bounded (`Work`) and can
+    /// be cancelled.
     ///
     /// Errors: 22023 `template` or `context` cannot be read.
     #[expect(clippy::type_complexity, reason = "one name for each column")]
@@ -61,7 +63,8 @@ mod devart_private {
     }
 }
 
-/// Each is made when it is asked for: a second copy of all would take as much memory again.
+/// Converts the tasks to rows lazily, because a second copy of all of them would double the memory
+/// use.
 fn rows(plan: Plan) -> Box<dyn Iterator<Item = Planned>> {
     let without_task = |outcome: &str, reason| {
         let row = (outcome.to_owned(), Some(reason), None, None, None, None);

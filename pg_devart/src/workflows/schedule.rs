@@ -1,4 +1,4 @@
-//! Cron expressions, on the wall clock of a time zone that Postgres knows.
+//! Evaluates cron expressions in wall-clock time. The SQL caller handles the time zone.
 
 use devart_core::cron::Cron;
 use pgrx::datum::Timestamp;
@@ -8,17 +8,17 @@ use pgrx::prelude::*;
 use crate::error::Error;
 
 const MINUTE_US: i64 = 60_000_000;
-/// Minutes from 1970 to 2000, from where Postgres counts.
+/// The minutes from 1970 to the Postgres epoch, 2000.
 const EPOCH_MINUTES: i64 = 15_778_080;
 
 #[pg_schema]
 mod devart_private {
     use super::*;
 
-    /// The first minute on a wall clock, after this one, that a cron expression names; null when
-    /// there is none that Postgres could write.
+    /// Returns the first wall-clock minute after `after` that matches a cron expression, or null if
+    /// it is outside the range of a timestamp.
     ///
-    /// Errors: 22023 `cron`.
+    /// Errors: 22023 invalid `cron`.
     #[pg_extern(immutable, parallel_safe)]
     fn next_cron(cron: &str, after: Timestamp) -> Result<Option<Timestamp>, ErrorReport> {
         let cron = Cron::parse(cron).map_err(|error| Error::invalid("cron", error.to_string()))?;

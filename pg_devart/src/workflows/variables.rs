@@ -1,4 +1,4 @@
-//! Variables of a run, under the JSON Schema of their workflow.
+//! Validates a run's variables against the workflow's JSON Schema.
 
 use devart_core::argument_error::ArgumentError;
 use devart_core::json::MAX_TASK_BYTES;
@@ -16,20 +16,20 @@ use crate::{json, json_schema};
 mod devart_private {
     use super::*;
 
-    /// The variables with the defaults of their schema.
+    /// Fills in the schema's defaults and validates the variables.
     ///
-    /// Errors: 22023 naming the member that breaks the schema: `variables.pr.number`.
+    /// Errors: 22023 with the path of the invalid member, such as `variables.pr.number`.
     #[pg_extern(immutable, parallel_safe)]
     fn fill_variables(schema: RawJsonb, variables: RawJsonb) -> Result<RawJsonb, ErrorReport> {
         Ok(fill("variables", &schema, &variables, |it| it.problem)?)
     }
 }
 
-/// What was given as the argument `field`, with the defaults of its schema. `problem`: what to say
-/// of a part that does not fit.
+/// Fills in the schema's defaults for the argument `field`, and validates it. `problem` chooses the
+/// message for a validation error.
 ///
 /// # Errors
-/// [`Error::InvalidArgument`], naming the member that breaks the schema.
+/// [`Error::InvalidArgument`], naming the invalid member.
 pub fn fill(
     field: &'static str,
     schema: &RawJsonb,
@@ -54,7 +54,7 @@ fn with_defaults(field: &'static str, schema: &Value, given: Value) -> Result<Va
         .map_err(|problem| Error::invalid(field, problem.to_string()))
 }
 
-/// Refuses what is no JSON Schema.
+/// Checks that `schema` is a valid JSON Schema.
 ///
 /// # Errors
 /// [`Error::InvalidArgument`].
@@ -62,8 +62,8 @@ pub fn check_schema(field: &'static str, schema: &Value) -> Result<(), Error> {
     json_schema::check(field, schema, &variables::applied(schema))
 }
 
-/// Refuses a default that no run could have. What defaults alone do not fulfil, such as a variable
-/// that must be given, is said when a run is started.
+/// Rejects a default that violates its own schema. Errors that depend on the supplied variables,
+/// such as a missing required one, are reported when a run starts.
 ///
 /// # Errors
 /// [`Error::InvalidArgument`].

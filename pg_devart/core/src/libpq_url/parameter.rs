@@ -1,9 +1,9 @@
-//! The parameters of a database URL: what the driver makes of each.
+//! Classifies the parameters of a database URL by whether the driver supports them.
 
 use super::LibpqUrlError;
 use super::percent::decode;
 
-/// Parameters that the driver understands, its own spellings among them.
+/// Parameters that the driver understands, including its own spellings.
 const UNDERSTOOD: [&str; 18] = [
     "application_name",
     "dbname",
@@ -25,7 +25,7 @@ const UNDERSTOOD: [&str; 18] = [
     "user",
 ];
 
-/// libpq's.
+/// The values of `sslmode` that libpq accepts.
 const SSL_MODES: [&str; 6] = [
     "disable",
     "allow",
@@ -35,7 +35,7 @@ const SSL_MODES: [&str; 6] = [
     "verify-full",
 ];
 
-/// Parameters whose absence changes no outcome, only how long one is waited for.
+/// Parameters that are safe to drop. At most, dropping one changes timing.
 const IGNORED: [&str; 13] = [
     "client_encoding",
     "connect_timeout",
@@ -52,7 +52,7 @@ const IGNORED: [&str; 13] = [
     "tcp_user_timeout",
 ];
 
-/// Further parameters of libpq's, with the values that ask for nothing that the driver does not do.
+/// Other libpq parameters, each with the values that need no support from the driver.
 const HARMLESS_VALUES: [(&str, &[&str]); 17] = [
     ("channel_binding", &["disable", "prefer"]),
     ("gssdelegation", &["0"]),
@@ -78,7 +78,7 @@ pub(super) fn is_understood(name: &str) -> bool {
     UNDERSTOOD.contains(&name) || (name.starts_with("options[") && name.ends_with(']'))
 }
 
-/// Whether its absence changes no outcome.
+/// Whether the parameter is safe to drop.
 pub(super) fn is_ignored(name: &str) -> bool {
     IGNORED.contains(&name)
 }
@@ -92,7 +92,7 @@ pub(super) fn is_libpqs(pair: &str) -> bool {
     name == "ssl" || is_understood(&name) || is_harmless || is_ignored(&name)
 }
 
-/// The name of a parameter, unless it looks as if it were something else, such as a password's rest.
+/// Returns the name for an error message. Hides a name that might be part of a password.
 pub(super) fn shown(name: &str) -> String {
     let is_name = name
         .chars()
@@ -105,9 +105,9 @@ pub(super) fn shown(name: &str) -> String {
     }
 }
 
-/// Refuses what would have an effect with libpq and has none here.
+/// Rejects a parameter that libpq would honor but the driver would not.
 pub(super) fn require_supported(name: &str, value: &str) -> Result<(), LibpqUrlError> {
-    // The driver would repeat the value.
+    // Checked here because the driver's error would include the value.
     if matches!(name, "sslmode" | "ssl-mode") && !SSL_MODES.contains(&value) {
         return Err(LibpqUrlError::Unsupported(name.to_owned()));
     }

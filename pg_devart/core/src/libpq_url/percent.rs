@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use super::LibpqUrlError;
 
-/// Appends the text to the URL.
+/// Percent-encodes `text` and appends it to `url`.
 pub(super) fn encode(text: &str, url: &mut String) {
     for byte in text.bytes() {
         if byte.is_ascii_alphanumeric() {
@@ -15,7 +15,7 @@ pub(super) fn encode(text: &str, url: &mut String) {
     }
 }
 
-/// Percent-decodes `text`, which is the part of the URL that `what` names.
+/// Percent-decodes `text`. `what` names that part of the URL in errors.
 pub(super) fn decode(what: &str, text: &str) -> Result<String, LibpqUrlError> {
     let wrong = || LibpqUrlError::Encoding(what.to_owned());
     let mut bytes = Vec::with_capacity(text.len());

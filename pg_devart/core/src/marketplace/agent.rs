@@ -1,13 +1,13 @@
-//! What the JSON Schema of an agent's manifest would say in words that nobody understands.
+//! Manifest checks for which the JSON Schema's own error message would be hard to understand.
 
 use serde_json::Value;
 
 use crate::argument_error::ArgumentError;
 
-/// Refuses an agent whose program is nowhere, or in two places.
+/// Requires exactly one of `image` and `repository`.
 ///
 /// # Errors
-/// `image must be given, or repository, and not both`.
+/// When the manifest has both or neither.
 pub fn check_program(manifest: &Value) -> Result<(), ArgumentError> {
     match manifest.get("image").is_some() == manifest.get("repository").is_some() {
         true => Err(ArgumentError::new(

@@ -1,18 +1,19 @@
-//! Semantic versions (semver.org), in an order that Postgres can keep in a column.
+//! Sort keys for semantic versions (semver.org), which Postgres can store in a column.
 
-/// Longer ones are refused.
+/// The maximum length of a version.
 const MOST_BYTES: usize = 100;
 
-/// What a part of the key begins with. The end of a pre-release comes before whatever could follow,
-/// numbers before words, and the release behind all that lead to it.
+/// The tag bytes that begin each part of the key. The end of a pre-release sorts before any further
+/// identifier, numbers sort before words, and a release sorts after its pre-releases.
 const END: u8 = 0;
 const NUMBER: u8 = 1;
 const WORD: u8 = 2;
 const RELEASE: u8 = 3;
 
-/// Bytes that compare as versions do: `1.2.0-rc.1` < `1.2.0` < `1.10.0`. `None` for what is no
-/// semantic version. One with build metadata (`1.0.0+linux`) is none here, as two that differ only
-/// in that would be equally new.
+/// Returns bytes that sort in version order: `1.2.0-rc.1` < `1.2.0` < `1.10.0`.
+///
+/// Returns `None` for an invalid version. Build metadata (`1.0.0+linux`) is rejected too, because
+/// two versions that differ only in metadata would have equal precedence.
 pub fn precedence(version: &str) -> Option<Vec<u8>> {
     if version.len() > MOST_BYTES {
         return None;
@@ -33,7 +34,7 @@ pub fn precedence(version: &str) -> Option<Vec<u8>> {
     (numbers.len() == 3).then_some(key)
 }
 
-/// A number as semver writes it: without zeros in front.
+/// Parses a number without leading zeros, as semver requires.
 fn number(text: &str) -> Option<u64> {
     let is_written_so = text == "0" || !text.starts_with(['0', '+']);
     text.parse().ok().filter(|_| is_written_so)

@@ -1,4 +1,4 @@
-//! What is wrong with a workflow, before it runs.
+//! Validates a workflow before it runs.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,43 +16,43 @@ use crate::template;
 
 const MOST_TEMPLATES: usize = 2_000;
 const MOST_ITEMS: i64 = 10_000;
-/// So that there is always a next one.
+/// Low enough that the next version never overflows.
 const MOST_VERSION: i32 = 1_000_000_000;
 const KEY_MOST_CHARS: usize = 60;
-/// Estimates beyond make no sense (sql/incremental/0027_money_limit.sql).
+/// The largest valid estimate (sql/incremental/0027_money_limit.sql).
 const MOST_USD: f64 = 1e9;
 
 /// A workflow that can run.
 #[derive(Debug)]
 pub struct Checked {
     pub definition: Definition,
-    /// In an order in which each comes after those that it depends on.
+    /// The templates in topological order.
     pub templates: Vec<CheckedTemplate>,
 }
 
-/// A template, and where it stands. Positions are indexes of [`Checked::templates`]; the one behind
-/// the last is the end of the run.
+/// A template and its place in the graph. Positions are indexes into [`Checked::templates`]. The
+/// position after the last one represents the end of the run.
 #[derive(Debug, Serialize)]
 pub struct CheckedTemplate {
     #[serde(flatten)]
     pub template: Template,
     pub position: usize,
     pub level: usize,
-    /// How many must have ended before it begins; 1 for a first one, which waits for the run's
-    /// beginning, and for one that only runs when another has failed.
+    /// The number of templates that must finish first. It is 1 for a root template, which waits for
+    /// the start of the run, and for a compensation.
     pub predecessors: usize,
-    /// Those that wait for it.
+    /// The positions that wait for this template.
     pub successors: Vec<usize>,
-    /// Those whose results it reads.
+    /// The positions of the templates whose results this one reads.
     pub reads: Vec<usize>,
     /// Whether it runs only when another has failed.
     pub compensates: bool,
 }
 
-/// Finds what is wrong with a workflow, and the order of its templates.
+/// Validates a workflow and sorts its templates.
 ///
 /// # Errors
-/// The first mistake, by its place: `templates.review.condition`.
+/// The first error, with its path, such as `templates.review.condition`.
 pub fn check(definition: Definition) -> Result<Checked, ArgumentError> {
     check_head(&definition)?;
     let numbers = numbers(&definition.templates)?;
@@ -100,7 +100,7 @@ fn check_head(definition: &Definition) -> Result<(), ArgumentError> {
     Ok(())
 }
 
-/// Which template has which key.
+/// Validates each template's own fields, and maps its key to its index.
 fn numbers(templates: &[Template]) -> Result<BTreeMap<String, usize>, ArgumentError> {
     let mut numbers = BTreeMap::new();
     for (number, template) in templates.iter().enumerate() {
@@ -198,7 +198,8 @@ fn check_concurrency(template: &Template) -> Result<(), ArgumentError> {
     }
 }
 
-/// What each template comes after, by number. One that compensates comes after the one that failed.
+/// Returns the indexes of each template's predecessors. A compensation follows the template that it
+/// compensates for.
 fn before(
     templates: &[Template],
     numbers: &BTreeMap<String, usize>,
@@ -253,7 +254,8 @@ fn before(
     Ok(before)
 }
 
-/// What each template reads, by number, after a look at all that it says.
+/// Validates each template's expressions and placeholders, and returns the keys of the templates
+/// that it reads.
 fn reads(
     definition: &Definition,
     before: &[Vec<usize>],
@@ -376,7 +378,7 @@ impl Set {
     }
 }
 
-/// All that comes before each template, directly or not.
+/// Returns each template's direct and indirect predecessors.
 fn upstream(before: &[Vec<usize>], places: &[Place]) -> Vec<Set> {
     let mut upstream = vec![Set(vec![0; before.len().div_ceil(64)]); before.len()];
     let mut in_order: Vec<usize> = (0..before.len()).collect();

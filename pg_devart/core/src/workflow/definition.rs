@@ -1,11 +1,11 @@
-//! A workflow as people write it, in JSON or YAML.
+//! A workflow definition as users write it, in JSON or YAML.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Number, Value};
 
 use crate::argument_error::ArgumentError;
 
-/// A workflow. Fields that are left out have the defaults that docs/guides/workflows.md tells.
+/// A workflow. The defaults of omitted fields are listed in docs/guides/workflows.md.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Definition {
@@ -18,7 +18,7 @@ pub struct Definition {
     pub templates: Vec<Template>,
 }
 
-/// What a task is made from.
+/// A task template.
 #[derive(Debug, Clone, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Template {
@@ -73,10 +73,10 @@ fn three() -> i64 {
     3
 }
 
-/// Reads a definition.
+/// Parses a definition.
 ///
 /// # Errors
-/// What is missing, unknown or of another type, by its place: `templates.review.condition`.
+/// A missing, unknown or mistyped field, with its path, such as `templates.review.condition`.
 pub fn read(definition: &Value) -> Result<Definition, ArgumentError> {
     serde_path_to_error::deserialize(definition).map_err(|error| {
         let place = place_of(definition, &error.path().to_string());
@@ -85,7 +85,7 @@ pub fn read(definition: &Value) -> Result<Definition, ArgumentError> {
     })
 }
 
-/// The path that serde tells, with the keys of templates instead of their numbers.
+/// Rewrites serde's error path to use a template's key instead of its index.
 fn place_of(definition: &Value, path: &str) -> String {
     let key_of = |number: &str| {
         let template = definition["templates"].get(number.parse::<usize>().ok()?)?;

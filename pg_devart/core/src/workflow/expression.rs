@@ -1,6 +1,19 @@
-//! Expressions of conditions and fan-outs: the language is Jinja's, read by minijinja's parser.
-//! What they give is found here, since minijinja's own values are lazy: neither its fuel nor a
-//! timeout of Postgres bounds what these cost.
+//! Expressions for conditions and fan-outs, in Jinja syntax.
+//!
+//! minijinja parses them, but they are evaluated here. minijinja's values are lazy, so neither its
+//! fuel limit nor a Postgres timeout would bound their cost. No tables are involved.
+//!
+//! The functions in this file are the entry points. They use the files in `expression/`:
+//!
+//! 1. `syntax.rs` parses the text and rejects unsupported constructs.
+//! 2. `kinds.rs` infers the result types when a workflow is validated.
+//! 3. `evaluation.rs` evaluates at run time. It calls `filter.rs`, `test.rs` and `number.rs` on the
+//!    values of `operand.rs`.
+//!
+//! Invariants:
+//!
+//! - Every operation is charged to the `Work` budget, and no value is lazy.
+//! - A new filter must be added to `filter::NAMES`, and to `kinds.rs` unless it returns a list.
 
 mod evaluation;
 mod filter;
@@ -21,7 +34,7 @@ use evaluation::Evaluation;
 use kinds::Kinds;
 use operand::Operand;
 
-/// Why an expression gives nothing, as the rest of a sentence about it.
+/// Why an expression is invalid or failed. The message is meant to follow the expression's name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ExpressionError {
     #[error("must not be longer than {} characters", syntax::MAX_CHARS)]
@@ -53,21 +66,21 @@ impl From<TooMuchWork> for ExpressionError {
     }
 }
 
-/// What an expression reads, as paths: `variables.name`, `tasks.review.result`.
+/// Returns the paths that an expression reads, such as `variables.name` or `tasks.review.result`.
 ///
 /// # Errors
-/// What is no expression, or too long.
+/// When the expression is invalid or too long.
 pub fn paths(text: &str) -> Result<BTreeSet<String>, ExpressionError> {
     let mut paths = BTreeSet::new();
     syntax::paths(&syntax::parse(text)?, &mut paths);
     Ok(paths)
 }
 
-/// Refuses what is no condition: it must give true or false whatever it reads, so that no run meets
-/// anything else. `sample`: what the variables can be (`names::sample`).
+/// Checks that a condition evaluates to a boolean for all inputs, so that no run gets another type.
+/// `sample` describes the types of the variables (`names::sample`).
 ///
 /// # Errors
-/// What is no expression, and what can give something else.
+/// When the expression is invalid or can return another type.
 pub fn check_condition(text: &str, sample: &Value) -> Result<(), ExpressionError> {
     match could_give(text, sample, Kinds::FLAG, "true or false")?.is_only(Kinds::FLAG) {
         true => Ok(()),
@@ -75,23 +88,24 @@ pub fn check_condition(text: &str, sample: &Value) -> Result<(), ExpressionError
     }
 }
 
-/// Refuses what could never hold, whatever it reads. What else it gives does not hold.
+/// Checks that a precondition can evaluate to a boolean. At run time, any other result counts as
+/// not met.
 ///
 /// # Errors
-/// What is no expression, and what can give neither true nor false.
+/// When the expression is invalid or can never return a boolean.
 pub fn check_precondition(text: &str) -> Result<(), ExpressionError> {
     could_give(text, &Value::Null, Kinds::FLAG, "true or false").map(|_| ())
 }
 
-/// Refuses what could be no list, whatever it reads.
+/// Checks that an expression can evaluate to a list.
 ///
 /// # Errors
-/// What is no expression, and what can give no list.
+/// When the expression is invalid or can never return a list.
 pub fn check_list(text: &str, sample: &Value) -> Result<(), ExpressionError> {
     could_give(text, sample, Kinds::LIST, "a list").map(|_| ())
 }
 
-/// All that it can give, if what is wanted is among that.
+/// Returns the possible result types, or an error if `wanted` is not among them.
 fn could_give(
     text: &str,
     sample: &Value,
@@ -108,10 +122,10 @@ fn could_give(
     }
 }
 
-/// Whether a condition holds.
+/// Evaluates a condition.
 ///
 /// # Errors
-/// What cannot be evaluated, and what gives anything but true or false.
+/// When evaluation fails or the result is not a boolean.
 pub fn condition(text: &str, context: &Value, work: &Work) -> Result<bool, ExpressionError> {
     let value = evaluate(text, context, work)?;
     let flag = value.json().and_then(Value::as_bool);
@@ -121,10 +135,10 @@ pub fn condition(text: &str, context: &Value, work: &Work) -> Result<bool, Expre
     })
 }
 
-/// The elements of a list, of which there are at most so many.
+/// Evaluates an expression to a list of at most `most` elements.
 ///
 /// # Errors
-/// What cannot be evaluated, and what gives no list or a longer one.
+/// When evaluation fails, or the result is not a list or is too long.
 pub fn list<'c>(
     text: &str,
     context: &'c Value,

@@ -1,18 +1,18 @@
-//! The order of a graph: each node after those that it depends on.
+//! Topological sorting of a dependency graph.
 
-/// Where a node stands.
+/// A node's place in the sorted graph.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Place {
-    /// In an order in which each comes after those that it depends on; from 0 on.
+    /// The zero-based index in topological order.
     pub position: usize,
-    /// How many steps are before it at least; from 0 on.
+    /// The length of the longest chain of dependencies before the node.
     pub level: usize,
 }
 
-/// The places of nodes, of which each depends on the nodes with these numbers.
+/// Returns each node's place. `depends_on` lists the indexes of each node's dependencies.
 ///
 /// # Errors
-/// The numbers of nodes that form a circle, in its order.
+/// The indexes of nodes that form a cycle, in order.
 pub fn order(depends_on: &[Vec<usize>]) -> Result<Vec<Place>, Vec<usize>> {
     let mut open: Vec<usize> = depends_on.iter().map(Vec::len).collect();
     let mut dependents = vec![Vec::new(); depends_on.len()];
@@ -44,7 +44,8 @@ pub fn order(depends_on: &[Vec<usize>]) -> Result<Vec<Place>, Vec<usize>> {
     all.ok_or_else(|| circle(depends_on, &places))
 }
 
-/// Whoever has no place depends on another one without: following them ends in a circle.
+/// Finds a cycle. Every unplaced node depends on another unplaced node, so following them must
+/// loop.
 fn circle(depends_on: &[Vec<usize>], places: &[Option<Place>]) -> Vec<usize> {
     let has_none = |node: &usize| places[*node].is_none();
     let mut path = Vec::new();

@@ -1,5 +1,24 @@
-//! Workflows: graphs of task templates, checked before anything runs, and what each template makes
-//! of the results before it.
+//! Validates and plans workflows, which are graphs of task templates.
+//!
+//! This module reads no tables. The extension calls it from `pg_devart/src/workflows/`, and SQL
+//! stores the results and advances the run.
+//!
+//! Read it in the order in which a workflow uses it:
+//!
+//! 1. `definition.rs` parses a definition. `schema.json` describes the same format for editors.
+//! 2. `check.rs` validates it, using `graph.rs` for the order and `names.rs` for the paths that a
+//!    template may read.
+//! 3. `variables.rs` applies the schema's defaults when a run starts, using `schema_parts.rs`.
+//! 4. `plan.rs` renders a template's tasks once its dependencies have finished. It calls
+//!    `placeholder.rs` and `expression.rs` (whose parts are in `expression/`).
+//!
+//! Invariants:
+//!
+//! - A checked workflow has no cycles, and a template reads only results of its direct or indirect
+//!   dependencies.
+//! - Planning is deterministic, so a failed plan would fail again.
+//! - Definitions and results are untrusted input. Evaluation and rendering are charged to a `Work`
+//!   budget (`work.rs`), which bounds time and memory and checks for cancellation.
 
 mod check;
 mod definition;
@@ -12,7 +31,7 @@ mod schema_parts;
 pub mod variables;
 mod work;
 
-/// What a definition looks like, as JSON Schema: for editors, and for the API's own description.
+/// The JSON Schema of a definition, for editors and the OpenAPI document.
 pub const JSON_SCHEMA: &str = include_str!("schema.json");
 
 pub use check::{Checked, CheckedTemplate, check};

@@ -1,4 +1,5 @@
-//! What templates and expressions may read: declared variables, results from before, the run.
+//! The names that templates and expressions may read: declared variables, earlier results and the
+//! run.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,12 +8,12 @@ use serde_json::{Value, json};
 use super::schema_parts::{self, ALWAYS, MAYBE};
 use crate::template;
 
-/// What is known of a task that ended.
+/// The readable fields of a finished task.
 const OF_TASKS: [&str; 3] = ["status", "result", "items"];
-/// What is known of a run.
+/// The readable fields of a run.
 const OF_RUNS: [&str; 4] = ["id", "workflow", "version", "started_at"];
 
-/// So many parts of a schema are asked about one step of a path.
+/// The maximum number of subschemas checked for one segment of a path.
 const MOST_PARTS: usize = 50;
 
 /// The names that can be read in one place.
@@ -25,10 +26,10 @@ pub struct Names<'d> {
 }
 
 impl Names<'_> {
-    /// Notes in `read` which templates a path reads.
+    /// Validates a path, and adds the key of the template that it reads to `read`.
     ///
     /// # Errors
-    /// The rest of a sentence about a path that names nothing.
+    /// When the path is not available here. The message is meant to follow a field's name.
     pub fn check(&self, path: &str, read: &mut BTreeSet<String>) -> Result<(), String> {
         let mut steps = path.split('.');
         let (root, name) = (steps.next().unwrap_or_default(), steps.next());
@@ -90,9 +91,11 @@ impl<'v> Scope<'v> {
 
 static NULL: Value = Value::Null;
 
-/// What a context has at a path, for texts and expressions alike. `None` when there is nothing.
-/// Variables that were left out are null, and all that is read of null is: whoever reads of a task
-/// that was skipped reads null.
+/// Returns the value at a path in the context, or `None` if it is missing. Placeholders and
+/// expressions both use this.
+///
+/// An omitted variable is null, and every member of null is null. So any path into the result of a
+/// skipped task returns null.
 pub fn read<'p, 'v>(path: impl Iterator<Item = &'p str>, context: &'v Value) -> Option<&'v Value> {
     let mut is_variable = false;
     path.enumerate().try_fold(context, |value, (place, name)| {
@@ -110,7 +113,7 @@ pub fn read_part<'p, 'v>(
     path.try_fold(value, step)
 }
 
-/// What a value has under a name, or at a place.
+/// Returns the member with this key or index. Every member of null is null.
 pub fn step<'v>(value: &'v Value, name: &str) -> Option<&'v Value> {
     match value {
         Value::Null => Some(&NULL),
@@ -121,7 +124,7 @@ pub fn step<'v>(value: &'v Value, name: &str) -> Option<&'v Value> {
 /// The variables of a schema.
 pub struct Declared<'s> {
     schema: &'s Value,
-    /// Of all its parts; `None` when it lets any be given.
+    /// The names declared in all subschemas, or `None` if the schema allows any name.
     names: Option<BTreeSet<&'s str>>,
 }
 
@@ -147,8 +150,8 @@ impl<'s> Declared<'s> {
         Self { schema, names }
     }
 
-    /// Refuses a path within the variables that no run can have. Objects below them may have more
-    /// members than are declared, unless they say otherwise.
+    /// Rejects a variable path that no run can have. Nested objects may have undeclared members
+    /// unless their schema forbids that.
     fn check(&self, path: &str) -> Result<(), String> {
         let mut parts = vec![self.schema];
         for (depth, step) in path.split('.').enumerate() {
@@ -171,7 +174,7 @@ impl<'s> Declared<'s> {
     }
 }
 
-/// Whether no value that fits this part has anything under this name.
+/// Whether this subschema makes a member named `step` impossible.
 fn rules_out(part: &Value, step: &str) -> bool {
     let is_plain = ["string", "integer", "number", "boolean"]
         .iter()
@@ -181,9 +184,9 @@ fn rules_out(part: &Value, step: &str) -> bool {
     is_plain || is_closed && schema_parts::below(part, step).is_none()
 }
 
-/// Something that variables could be, which shows what an expression over them gives; what has no
-/// plain type is left out, as are the results of tasks. `given` names those that each run has: they
-/// are required, or have a default.
+/// Builds sample variables for type inference. Variables without a simple type are omitted, as are
+/// task results. `given` lists the variables that every run has, because they are required or have
+/// a default.
 pub fn sample(schema: &Value) -> Value {
     let properties = schema.get("properties").and_then(Value::as_object);
     let properties = || properties.into_iter().flatten();

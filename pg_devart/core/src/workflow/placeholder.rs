@@ -1,5 +1,4 @@
-//! What stands between the braces of a workflow's template: a path, or an expression as in
-//! conditions.
+//! Placeholders in workflow templates. Each contains a path, or an expression as in conditions.
 
 use std::borrow::Cow;
 
@@ -24,10 +23,10 @@ pub fn paths(text: &str) -> Result<Vec<String>, TemplateError> {
     Ok(paths.into_iter().collect())
 }
 
-/// The value of a placeholder.
+/// Returns the value of a placeholder.
 ///
 /// # Errors
-/// When a path names nothing, or an expression fails.
+/// When the path does not exist or the expression fails.
 pub fn value<'c>(
     text: &str,
     scope: Scope<'c>,

@@ -1,4 +1,5 @@
-//! What becomes of a template when all before it has ended: tasks, or the reason for none.
+//! Plans a template whose dependencies have finished: renders its tasks, or says why there are
+//! none.
 
 use std::borrow::Cow;
 
@@ -15,12 +16,13 @@ use crate::template::{self, TemplateError};
 
 const TITLE_MOST_CHARS: usize = 500;
 const DESCRIPTION_MOST_BYTES: usize = 65_536;
-/// Elements of a fan-out, unless the template says otherwise.
+/// The default maximum number of elements in a fan-out.
 const DEFAULT_ITEMS: usize = 1_000;
-/// Of all tasks of a template, as their results may have (sql/idempotent/workflows/run_tasks.sql).
+/// The maximum total size of a template's tasks. Their results have the same limit
+/// (sql/idempotent/workflows/run_tasks.sql).
 const TOGETHER_MOST_BYTES: usize = 16 * 1024 * 1024;
 
-/// What the plan depends on, of a row of devart.task_templates.
+/// The columns of devart.task_templates that planning needs.
 #[derive(Debug, Clone, Default, Deserialize)]
 pub struct Planning {
     pub title_template: String,
@@ -32,29 +34,29 @@ pub struct Planning {
     pub max_items: Option<usize>,
 }
 
-/// What becomes of a template.
+/// The outcome of planning a template.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Plan {
     /// Its condition is not met.
     Unmet(String),
-    /// It makes no sense with these values, and would not if it was asked again.
+    /// The template is invalid with these values. A retry would fail in the same way.
     Failed(String),
-    /// One, or one for each element of a list.
+    /// One task, or one for each element of a fan-out.
     Tasks(Vec<PlannedTask>),
 }
 
-/// A task that is to be made.
+/// A task to create.
 #[derive(Debug, Clone, PartialEq)]
 pub struct PlannedTask {
-    /// The element's place in the list, from 0 on.
+    /// The element's zero-based index in a fan-out.
     pub index: Option<i32>,
     pub title: String,
     pub description: Option<String>,
-    /// As JSON, which takes a small part of the memory that values do.
+    /// JSON text, which takes far less memory than a parsed value.
     pub payload: String,
 }
 
-/// Asks the condition, and renders the tasks. `context`: `variables`, `tasks` and `run`.
+/// Evaluates the condition and renders the tasks. `context` has `variables`, `tasks` and `run`.
 pub fn plan(template: &Planning, context: &Value, work: &Work) -> Plan {
     match try_plan(template, context, work) {
         Ok(plan) => plan,
@@ -79,12 +81,12 @@ fn try_plan(template: &Planning, context: &Value, work: &Work) -> Result<Plan, S
     Ok(Plan::Tasks(renderer.render_each(&items)?))
 }
 
-/// Renders the tasks of a template, as long as they are not too much together.
+/// Renders a template's tasks, within the limit on their total size.
 struct Renderer<'r> {
     template: &'r Planning,
     context: &'r Value,
     work: &'r Work<'r>,
-    /// Bytes of the texts that are read for each task.
+    /// The size in bytes of the template text that is read for each task.
     length: usize,
 }
 
@@ -146,7 +148,7 @@ impl<'r> Renderer<'r> {
         let payload = template::render_json(&template.payload_template, &look_up)
             .map_err(|error| told("payload_template", error))?
             .to_string();
-        // It was built and written.
+        // Charged twice: for building the payload and for serializing it.
         self.spend(2 * payload.len())?;
         check_text(&payload, MAX_TASK_BYTES).map_err(|problem| format!("payload {problem}"))?;
         Ok(PlannedTask {
@@ -163,7 +165,7 @@ impl<'r> Renderer<'r> {
     }
 }
 
-/// Titles are for people: a long one is cut, and never refused.
+/// Titles are only for display, so a long one is truncated instead of rejected.
 fn title_of(text: &str) -> String {
     let text = text.trim();
     match text.chars().count() {

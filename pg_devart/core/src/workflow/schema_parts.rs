@@ -1,17 +1,17 @@
-//! The parts of a JSON Schema that speak of one and the same value.
+//! Finds the subschemas of a JSON Schema that apply to the same value.
 
 use std::collections::HashSet;
 use std::ptr;
 
 use serde_json::Value;
 
-/// Keywords whose parts hold whatever the value is, as a `$ref` does.
+/// Keywords whose subschemas always apply, like a `$ref`.
 pub const ALWAYS: &[&str] = &["allOf"];
-/// With those whose parts may hold.
+/// Keywords whose subschemas always or sometimes apply.
 pub const MAYBE: &[&str] = &["allOf", "anyOf", "oneOf", "then", "else"];
 
-/// These parts of a schema, what they refer to or have under the keywords, and so on: each once, the
-/// nearest first, and no more than `most`.
+/// Extends `parts` with the subschemas reachable through `$ref` and `keywords`. The search is
+/// breadth-first, skips duplicates and stops at `most` subschemas.
 pub fn with_others<'s>(
     schema: &'s Value,
     mut parts: Vec<&'s Value>,
@@ -33,7 +33,7 @@ pub fn with_others<'s>(
     parts
 }
 
-/// What a part says of the member with this name, or of the element at this place.
+/// Returns the subschema for the member with this key or index.
 pub fn below<'s>(part: &'s Value, step: &str) -> Option<&'s Value> {
     let member = part["properties"].get(step);
     member.or_else(|| of_element(part, step.parse().ok()?))

@@ -1,4 +1,4 @@
-//! What variables a run has: those that were given, and the defaults of their schema.
+//! Builds a run's variables from the supplied values and the schema's defaults.
 
 use std::collections::HashSet;
 use std::ptr;
@@ -9,10 +9,10 @@ use super::schema_parts::{self, ALWAYS};
 use super::work::Work;
 use crate::json::{MAX_DEPTH, MAX_TASK_BYTES};
 
-/// What a look at one part of a schema counts as, in [`Work`].
+/// The cost in [`Work`] of visiting one subschema.
 const LOOK: usize = 16;
 
-/// Beside these an object may have members that `properties` does not name.
+/// Keywords that can allow members that `properties` does not list.
 const TELL_OF_MORE: [&str; 6] = [
     "additionalProperties",
     "patternProperties",
@@ -22,27 +22,26 @@ const TELL_OF_MORE: [&str; 6] = [
     "oneOf",
 ];
 
-/// The schema as it is applied: an object, with no other members than it declares, unless it says
-/// so. Otherwise a misspelt name would go unnoticed.
+/// Returns the effective schema: an object that rejects undeclared members unless the schema allows
+/// them. This catches misspelled names.
 pub fn applied(schema: &Value) -> Value {
     let mut members = schema.as_object().cloned().unwrap_or_default();
     members.insert("type".to_owned(), Value::from("object"));
     let has_more = |keyword: &&str| schema.get(keyword).is_some();
     if schema["additionalProperties"] == false || !TELL_OF_MORE.iter().any(has_more) {
         members.insert("additionalProperties".to_owned(), Value::from(false));
-        // Without them the validator does not name what is too much.
+        // Without `properties`, the validator's error does not name the unexpected member.
         let properties = members.entry("properties");
         properties.or_insert_with(|| Value::Object(Map::new()));
     }
     Value::Object(members)
 }
 
-/// The variables with the schema's `default` wherever one is missing, also behind a `$ref`, in
-/// `allOf` and in the elements of lists. Once they are larger than any run's may be, no more are
-/// filled in.
+/// Fills in the schema's `default` for each missing variable, including through `$ref`, `allOf` and
+/// list elements. Stops adding defaults once they exceed the size limit for a run's variables.
 ///
 /// # Errors
-/// The rest of a sentence about defaults that are too deep, or take too long.
+/// When the defaults are too deep or too expensive to apply.
 pub fn with_defaults(schema: &Value, mut variables: Value, work: &Work) -> Result<Value, Unfilled> {
     let mut defaults = Defaults {
         schema,
@@ -69,9 +68,9 @@ struct Defaults<'a> {
     work: &'a Work<'a>,
     /// The parts of the schema that are being filled in.
     open: HashSet<*const Value>,
-    /// Of the value that is being filled in.
+    /// The depth of the current value.
     depth: usize,
-    /// What was filled in so far: references can repeat one default thousands of times.
+    /// The total size of the defaults added. References can repeat one default thousands of times.
     bytes: usize,
 }
 
@@ -121,7 +120,8 @@ impl<'a> Defaults<'a> {
         Ok(())
     }
 
-    /// None for what is a part of itself, such as the next one of a list: that would never end.
+    /// Returns the default of a subschema. A recursive one, such as the next node of a linked list,
+    /// has none, because filling it in would never end.
     fn default_of(&mut self, part: &'a Value) -> Result<Option<Value>, Unfilled> {
         let parts = self.with_referred(part)?;
         let is_open = parts
@@ -131,7 +131,7 @@ impl<'a> Defaults<'a> {
         let Some(default) = default.filter(|_| !is_open && self.bytes <= MAX_TASK_BYTES) else {
             return Ok(None);
         };
-        // Whoever reads a value goes down it on the stack.
+        // Code that reads the value recurses through it, so its depth must be bounded.
         if self.depth + depth_of(default) > MAX_DEPTH {
             return Err(Unfilled::TooDeep);
         }
@@ -139,7 +139,7 @@ impl<'a> Defaults<'a> {
         Ok(Some(default.clone()))
     }
 
-    /// The part, and all that holds with it.
+    /// Returns the subschema and all others that always apply with it.
     fn with_referred(&self, part: &'a Value) -> Result<Vec<&'a Value>, Unfilled> {
         let parts = schema_parts::with_others(self.schema, vec![part], ALWAYS, usize::MAX);
         self.spend(parts.len())?;

@@ -1,19 +1,19 @@
-//! How much one call does for what somebody else wrote, and whether anybody still waits for it.
+//! Limits the work that one call does on untrusted input, and checks for cancellation.
 
 use std::cell::Cell;
 
-/// What it costs to look at one value, beside its bytes.
+/// The fixed cost of visiting one value, in addition to its bytes.
 pub const VISIT: usize = 64;
-/// Some fifty milliseconds.
+/// The budget of one call, about 50 milliseconds of work.
 const OF_A_CALL: usize = 64 * 1024 * 1024;
-/// Less than a millisecond.
+/// The work between cancellation checks, less than a millisecond.
 const BETWEEN_LOOKS: usize = 256 * 1024;
 
-/// There was too much to do. It stays so: each later piece is refused as well.
+/// The budget is exhausted. All later work is refused too.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TooMuchWork;
 
-/// A budget for all that one call evaluates and renders, in bytes that are read or made.
+/// The budget for one call's evaluation and rendering, in bytes read or produced.
 pub struct Work<'w> {
     left: Cell<usize>,
     since_look: Cell<usize>,
@@ -21,7 +21,8 @@ pub struct Work<'w> {
 }
 
 impl<'w> Work<'w> {
-    /// For one call. `look` is asked again and again whether to go on, and unwinds if not.
+    /// Creates the budget of one call. `look` is called periodically, and unwinds to cancel the
+    /// call.
     pub fn of_a_call(look: &'w dyn Fn()) -> Self {
         Work {
             left: Cell::new(OF_A_CALL),
@@ -30,7 +31,7 @@ impl<'w> Work<'w> {
         }
     }
 
-    /// To be called before the work is done.
+    /// Charges the budget. Call this before doing the work.
     ///
     /// # Errors
     /// [`TooMuchWork`].

@@ -1,4 +1,4 @@
-//! Taking money for the calls of a batch that every limit can afford in full.
+//! Reserves money for the calls of a batch that every limit can afford in full.
 
 use std::collections::BTreeMap;
 use std::slice;
@@ -25,7 +25,7 @@ statement!(
     [UUIDARRAYOID, UUIDARRAYOID, UUIDARRAYOID]
 );
 
-/// A call that asks for money.
+/// A call that needs a hold.
 struct Call {
     /// Its position in the arguments, from 1.
     place: i32,
@@ -37,7 +37,7 @@ struct Call {
     budget_ids: Vec<Uuid>,
 }
 
-/// The money that was taken for a call, and the windows that it came from.
+/// The amount reserved for a call, and the windows that it counts against.
 struct Taken {
     amount: Decimal,
     window_id: Uuid,
@@ -45,7 +45,8 @@ struct Taken {
 }
 
 impl Call {
-    /// `None` if the call needs more than an addition: see `gate`.
+    /// Reserves the call's cost in memory. Returns `None` if the call needs the full checks of
+    /// `gate`.
     fn take(&self, session: &Session, limits: &mut Limits) -> Option<Taken> {
         let service = limits.services.get(&self.service_id)?;
         let budgets = self.budget_ids.iter().map(|id| limits.budgets.get(id));
@@ -128,9 +129,10 @@ fn take_all(session: &Session, mut calls: Vec<Call>) -> Vec<(Call, Taken)> {
 mod devart_private {
     use super::*;
 
-    /// Adds to what budgets and services hold, for each call that they can all afford. The arrays
-    /// have one element per call; `call_prices` has null for the service's own. Returns the holds
-    /// that the caller must insert. A call without a row is left to `reserve_model_call`.
+    /// Increases the held amount of budgets and services for each call that all of them can afford.
+    /// The arrays have one element per call. A null in `call_prices` selects the service's own
+    /// prices. Returns the holds that the caller must insert. A call without a row is left to
+    /// `reserve_model_call`.
     #[expect(clippy::type_complexity, reason = "one name for each column")]
     #[pg_extern(volatile, parallel_unsafe)]
     #[allow(clippy::too_many_arguments)]

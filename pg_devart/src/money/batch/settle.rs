@@ -39,7 +39,7 @@ statement!(
     [UUIDARRAYOID]
 );
 
-/// A settlement that is in the limits' memory, and not yet written.
+/// A settlement that was applied to the limits in memory, and is not written yet.
 struct Added<'a> {
     hold: &'a Hold,
     cost: Cost,
@@ -137,7 +137,7 @@ fn settle_all(session: &Session, ids: &[Uuid], usages: &[Usage]) -> Result<Vec<J
 mod devart_private {
     use super::*;
 
-    /// `settle_model_call` for several different holds. Returns its answers, in the same order.
+    /// `settle_model_call` for several distinct holds. Returns the results in the same order.
     #[pg_extern(volatile, parallel_unsafe)]
     fn settle_model_calls(
         hold_ids: Vec<Uuid>,

@@ -1,5 +1,5 @@
-//! What an expression gives. Each step is paid for before it is made, so that no expression takes
-//! longer or holds more than its budget allows.
+//! The expression evaluator. Each operation is charged to the work budget before it runs, which
+//! bounds both time and memory.
 
 use std::cmp::Ordering;
 
@@ -15,20 +15,20 @@ use super::{ExpressionError, filter, syntax, test};
 
 pub type Given<'c> = Result<Operand<'c>, ExpressionError>;
 
-/// What an expression is evaluated with.
+/// The scope and work budget of an evaluation.
 pub struct Evaluation<'c> {
     pub scope: Scope<'c>,
     pub work: &'c Work<'c>,
 }
 
-/// What stands in the brackets behind a filter or a test.
+/// The arguments of a filter or test.
 pub struct Arguments<'c> {
     by_place: Vec<Option<Operand<'c>>>,
     by_name: Vec<(String, Option<Operand<'c>>)>,
 }
 
 impl<'c> Arguments<'c> {
-    /// The argument at this place, or with this name.
+    /// Takes the argument at this position, or else the one with this name.
     pub fn take(&mut self, place: usize, name: &str) -> Option<Operand<'c>> {
         let by_place = self.by_place.get_mut(place).and_then(Option::take);
         by_place.or_else(|| {
@@ -40,13 +40,13 @@ impl<'c> Arguments<'c> {
     /// As [`take`](Self::take).
     ///
     /// # Errors
-    /// There is none.
+    /// When the argument is missing.
     pub fn require(&mut self, place: usize, name: &str) -> Given<'c> {
         self.take(place, name)
             .ok_or_else(|| ExpressionError::Fails(format!("the argument {name} is missing")))
     }
 
-    /// Without the first ones, which are used.
+    /// Drops the first `places` positional arguments, which were already used.
     pub fn behind(mut self, places: usize) -> Self {
         self.by_place.drain(..places.min(self.by_place.len()));
         self
@@ -135,7 +135,7 @@ impl<'c> Evaluation<'c> {
         of.member(&name, self.work)?.ok_or(ExpressionError::Missing)
     }
 
-    /// A part of a list or text.
+    /// Slices a list or string.
     fn slice(&self, of: &Expr, bounds: [&Option<Expr>; 3]) -> Given<'c> {
         let of = self.evaluate(of)?;
         let [start, stop, step] = bounds;
@@ -201,7 +201,7 @@ impl<'c> Evaluation<'c> {
         calculate(operation, &left, &right)
     }
 
-    /// Numbers; or one list or text behind another.
+    /// Adds numbers, or concatenates lists or strings.
     pub fn add(&self, left: Operand<'c>, right: Operand<'c>) -> Given<'c> {
         if left.is_list() && right.is_list() {
             let mut all = left.elements(self.work)?;
@@ -220,7 +220,7 @@ impl<'c> Evaluation<'c> {
         Ok(text(left + &right))
     }
 
-    /// All of them must hold: `1 < x <= 5`.
+    /// Evaluates a chain of comparisons such as `1 < x <= 5`, all of which must hold.
     fn compare<'e, 's: 'e>(
         &self,
         first: &Expr,
@@ -297,7 +297,7 @@ fn constant<'c>(value: &minijinja::Value) -> Given<'c> {
     })
 }
 
-/// With null nothing can be reckoned: that gives null again.
+/// Applies an arithmetic operation. The result is null if either operand is null.
 fn calculate<'c>(operation: Operation, left: &Operand, right: &Operand) -> Given<'c> {
     if left.is_null() || right.is_null() {
         return Ok(Operand::NULL);

@@ -1,5 +1,5 @@
-//! What can be done with a value: `items | map(attribute='result') | sum`. As Jinja's, within the
-//! limits of `Work`; null is an empty list, and left out of sums.
+//! Filters, as in `items | map(attribute='result') | sum`. They follow Jinja, within the limits of
+//! `Work`. Null counts as an empty list, and sums skip it.
 
 use std::cmp::Ordering;
 use std::collections::HashSet;
@@ -122,7 +122,7 @@ fn of_text<'c>(
     })
 }
 
-/// A text counts as the number that it names.
+/// Applies a numeric filter. A string is parsed as a number.
 fn of_number<'c>(
     scope: &Evaluation<'c>,
     name: &str,
@@ -259,7 +259,7 @@ fn sum<'c>(scope: &Evaluation<'c>, start: Operand<'c>, items: List<'c>) -> Given
     })
 }
 
-/// The elements of the lists that are in a list.
+/// Flattens `items` by one level and appends them to `all`.
 fn flat<'c>(scope: &Evaluation<'c>, mut all: List<'c>, items: List<'c>) -> Given<'c> {
     for item in items {
         match item.is_list() || item.is_null() {
@@ -283,7 +283,7 @@ fn unique<'c>(scope: &Evaluation<'c>, items: List<'c>) -> Given<'c> {
     Ok(Operand::List(kept))
 }
 
-/// Numbers or texts, and what is null at the end.
+/// Sorts numbers or strings, with nulls last.
 fn sorted<'c>(
     scope: &Evaluation<'c>,
     items: List<'c>,
@@ -323,7 +323,7 @@ fn copies<'c>(scope: &Evaluation<'c>, items: &[Operand<'c>]) -> Result<List<'c>,
     Ok(copies.collect::<Result<_, _>>()?)
 }
 
-/// What each element has at a path; null where it has nothing there.
+/// Returns each element's value at the path `attribute`, or null if it is missing.
 fn read_each<'c>(
     scope: &Evaluation<'c>,
     items: List<'c>,
@@ -344,7 +344,7 @@ fn read<'c>(scope: &Evaluation<'c>, item: Operand<'c>, path: &str) -> Given<'c> 
     })
 }
 
-/// By what stands under a name, or by a filter.
+/// Maps each element to an attribute, or through a filter.
 fn map<'c>(scope: &Evaluation<'c>, items: List<'c>, mut arguments: Arguments<'c>) -> Given<'c> {
     let Some(filter) = arguments.take(0, "filter") else {
         let attribute = arguments.require(1, "attribute")?;
@@ -369,7 +369,7 @@ fn map<'c>(scope: &Evaluation<'c>, items: List<'c>, mut arguments: Arguments<'c>
     Ok(Operand::List(items.collect::<Result<_, _>>()?))
 }
 
-/// Those for which a test holds, or of which one part is true.
+/// Selects or rejects elements by a test, or by truthiness if there is no test.
 fn select<'c>(
     scope: &Evaluation<'c>,
     name: &str,

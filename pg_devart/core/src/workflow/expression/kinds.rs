@@ -1,5 +1,5 @@
-//! What an expression can give, whatever the values are that it reads: what is no condition, or
-//! could never be a list, is told before it runs.
+//! Infers the possible result types of an expression, so that an invalid condition or `for_each` is
+//! reported before the workflow runs.
 
 use std::borrow::Cow;
 
@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::syntax;
 
-/// Some of the kinds of values that there are.
+/// A set of value types.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Kinds(u8);
 
@@ -22,7 +22,7 @@ impl Kinds {
     const OBJECT: Kinds = Kinds(1 << 5);
     const ANY: Kinds = Kinds((1 << 6) - 1);
 
-    /// Null is at the end: what is null now and then is something else first of all.
+    /// Null is last, so that a nullable value is described by its other type.
     const NAMES: [(Kinds, &'static str); 6] = [
         (Kinds::FLAG, "true or false"),
         (Kinds::NUMBER, "a number"),
@@ -36,12 +36,12 @@ impl Kinds {
         Kinds(self.0 | other.0)
     }
 
-    /// Whether one of the others is among these.
+    /// Whether this set intersects `others`.
     pub fn has(self, others: Kinds) -> bool {
         self.0 & others.0 != 0
     }
 
-    /// Whether none but the others is among these.
+    /// Whether this set is a subset of `others`.
     pub fn is_only(self, others: Kinds) -> bool {
         self.0 & !others.0 == 0
     }
@@ -50,7 +50,7 @@ impl Kinds {
         Kinds(self.0 & !others.0)
     }
 
-    /// The first of them, for people.
+    /// Returns the name of the first type in the set, for error messages.
     pub fn name(self) -> &'static str {
         let mut names = Kinds::NAMES.into_iter();
         names
@@ -70,7 +70,8 @@ impl Kinds {
     }
 }
 
-/// What an expression can give. `sample`: what the variables can be (`names::sample`).
+/// Returns the possible result types. `sample` describes the types of the variables
+/// (`names::sample`).
 pub fn given(expression: &Expr, sample: &Value) -> Kinds {
     if let Some(steps) = syntax::path(expression) {
         return read(&steps, sample);
@@ -135,12 +136,12 @@ fn filtered(filter: &Filter, sample: &Value) -> Kinds {
         "lower" | "upper" | "trim" | "replace" | "string" | "join" => Kinds::TEXT,
         "bool" => Kinds::FLAG,
         "first" | "last" | "sum" | "min" | "max" | "attr" => Kinds::ANY,
-        // All others are about lists.
+        // All other filters return lists.
         _ => Kinds::LIST,
     }
 }
 
-/// What is known of a path without values.
+/// Returns the possible types of the value at a path.
 fn read(steps: &[Cow<str>], sample: &Value) -> Kinds {
     let steps: Vec<&str> = steps.iter().map(|step| &**step).collect();
     match steps.as_slice() {

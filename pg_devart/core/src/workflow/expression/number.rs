@@ -1,11 +1,12 @@
-//! Numbers of any length: compared as they are, and reckoned with as decimals where these suffice.
+//! Numbers of any length. Comparison is exact. Arithmetic uses decimals where possible, and floats
+//! otherwise.
 
 use std::cmp::Ordering;
 
 use rust_decimal::{Decimal, RoundingStrategy};
 use serde_json::Number;
 
-/// What can be done with two numbers.
+/// An arithmetic operation.
 #[derive(Debug, Clone, Copy)]
 pub enum Operation {
     Add,
@@ -19,7 +20,7 @@ pub enum Operation {
     Power,
 }
 
-/// Which one is greater, to the last digit.
+/// Compares two numbers exactly.
 pub fn compare(one: &Number, other: &Number) -> Ordering {
     match (one.as_i64(), other.as_i64()) {
         (Some(one), Some(other)) => one.cmp(&other),
@@ -27,7 +28,7 @@ pub fn compare(one: &Number, other: &Number) -> Ordering {
     }
 }
 
-/// `None` for what is no number, such as a division by zero, or too large for one.
+/// Returns `None` if the result is undefined, as for a division by zero, or too large.
 pub fn calculate(operation: Operation, one: &Number, other: &Number) -> Option<Number> {
     let exact = || of_decimals(operation, decimal(one)?, decimal(other)?);
     exact()
@@ -35,11 +36,12 @@ pub fn calculate(operation: Operation, one: &Number, other: &Number) -> Option<N
         .unwrap_or_else(|| of_float(of_floats(operation, one.as_f64()?, other.as_f64()?)))
 }
 
-/// Rounded to so many digits behind the point.
+/// Rounds to `digits` decimal places.
 pub fn round(number: &Number, digits: u32, strategy: RoundingStrategy) -> Option<Number> {
     match decimal(number) {
         Some(number) => of_decimal(&number.round_dp_with_strategy(digits.min(28), strategy)),
-        // So large that it has nothing behind the point, or with more digits than are worth it.
+        // The number is too large or too precise for a Decimal, so round it to an integer as a
+        // float.
         None => of_float(number.as_f64()?.round()),
     }
 }
@@ -85,7 +87,7 @@ fn of_floats(operation: Operation, one: f64, other: f64) -> f64 {
     }
 }
 
-/// A number as `0.DIGITS` times a power of ten, without zeros around the digits.
+/// A number as `0.DIGITS` times a power of ten, without leading or trailing zeros.
 struct Digits {
     is_negative: bool,
     power: i64,

@@ -1,5 +1,5 @@
-//! Values within an expression. Nothing is put off: a list has its elements, so that what a value
-//! costs is known when it is made.
+//! Values within an expression. Nothing is lazy, so the cost of a value is known when it is
+//! created.
 
 use std::borrow::Cow;
 use std::cmp::Ordering;
@@ -10,14 +10,14 @@ use super::super::names;
 use super::super::work::{TooMuchWork, VISIT, Work};
 use super::{ExpressionError, number};
 
-/// A value: of the context, or made by the expression.
+/// A value that is borrowed from the context or created by the expression.
 #[derive(Debug, Clone)]
 pub enum Operand<'c> {
     Json(Cow<'c, Value>),
     List(Vec<Operand<'c>>),
 }
 
-/// A look at a value, wherever it is.
+/// A borrowed view of an operand or of a nested value.
 #[derive(Clone, Copy)]
 enum View<'v> {
     Json(&'v Value),
@@ -46,7 +46,7 @@ impl<'c> Operand<'c> {
         }
     }
 
-    /// What it is, for people.
+    /// Returns the name of the value's type, for error messages.
     pub fn kind(&self) -> &'static str {
         match self {
             Operand::List(_) => "a list",
@@ -69,7 +69,7 @@ impl<'c> Operand<'c> {
         self.view().items().is_some()
     }
 
-    /// All but lists that the expression has made.
+    /// Returns the JSON value, or `None` for a list that the expression created.
     pub fn json(&self) -> Option<&Value> {
         match self {
             Operand::Json(value) => Some(value),
@@ -88,7 +88,7 @@ impl<'c> Operand<'c> {
         self.json()?.as_str()
     }
 
-    /// Whether it counts as true: all but null, false, 0 and what is empty.
+    /// Whether the value is truthy. Null, false, 0 and empty values are not.
     pub fn is_true(&self) -> bool {
         match self.view() {
             View::List(items) => !items.is_empty(),
@@ -118,7 +118,7 @@ impl<'c> Operand<'c> {
         }))
     }
 
-    /// What is in a list, the names in an object, and nothing in null.
+    /// Returns the elements of a list or the keys of an object. Null has no elements.
     pub fn elements(self, work: &Work) -> Result<Vec<Operand<'c>>, ExpressionError> {
         let length = match self.text() {
             Some(_) => None,
@@ -144,7 +144,7 @@ impl<'c> Operand<'c> {
         })
     }
 
-    /// What it has under a name or at a place; of null everything is null.
+    /// Returns the member with this key or index. Every member of null is null.
     pub fn member(&self, name: &str, work: &Work) -> Result<Option<Operand<'c>>, TooMuchWork> {
         Ok(match self {
             Operand::List(items) => match name.parse::<usize>().ok().and_then(|at| items.get(at)) {
@@ -159,7 +159,7 @@ impl<'c> Operand<'c> {
         })
     }
 
-    /// Copies only what the expression has made.
+    /// Clones the operand. Values from the context stay borrowed.
     pub fn copy(&self, work: &Work) -> Result<Operand<'c>, TooMuchWork> {
         work.spend(VISIT)?;
         Ok(match self {
@@ -186,7 +186,7 @@ impl<'c> Operand<'c> {
         })
     }
 
-    /// A text as it is, and everything else as JSON.
+    /// Returns a string unchanged, and any other value as JSON text.
     pub fn into_text(self, work: &Work) -> Result<String, TooMuchWork> {
         let value = self.into_json(work)?;
         match value {
@@ -202,7 +202,7 @@ impl<'c> Operand<'c> {
         self.view().equals(other.view(), work)
     }
 
-    /// The order of two numbers or two texts; `None` when one of them is null.
+    /// Compares two numbers or two strings. Returns `None` if either is null.
     pub fn compare(
         &self,
         other: &Operand,
@@ -224,7 +224,7 @@ impl<'c> Operand<'c> {
         )))
     }
 
-    /// Whether a list has this element, an object this name, or a text this part.
+    /// Whether a list has this element, an object this key, or a string this substring.
     pub fn contains(&self, part: &Operand, work: &Work) -> Result<bool, ExpressionError> {
         if let Some(items) = self.view().items() {
             for item in items {
@@ -255,7 +255,7 @@ pub fn text<'c>(text: impl Into<String>) -> Operand<'c> {
     Value::String(text.into()).into()
 }
 
-/// Pays for a value and all in it.
+/// Charges the work budget for a value and its contents.
 fn weigh(value: &Value, work: &Work) -> Result<(), TooMuchWork> {
     work.spend(VISIT)?;
     match value {

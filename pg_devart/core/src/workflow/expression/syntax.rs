@@ -1,5 +1,4 @@
-//! The text of an expression, as minijinja's parser reads it, and what is wrong with it before
-//! there are values.
+//! Parses an expression with minijinja, and runs the checks that need no values.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -9,12 +8,13 @@ use minijinja::machinery::parse_expr;
 
 use super::{ExpressionError, filter, test};
 
-/// Characters of an expression. Its parser takes some hundred bytes of stack for each.
+/// The maximum length of an expression. The parser can use a few hundred bytes of stack per
+/// character.
 pub const MAX_CHARS: usize = 2_000;
-/// Parts within each other, of which each takes some of the stack.
+/// The maximum nesting depth, which bounds stack use.
 const MAX_DEPTH: usize = 300;
 
-/// An expression of which every part is known.
+/// Parses an expression, and rejects function calls and unknown filters or tests.
 pub fn parse(text: &str) -> Result<Expr<'_>, ExpressionError> {
     if text.chars().nth(MAX_CHARS).is_some() {
         return Err(ExpressionError::TooLong);
@@ -48,7 +48,7 @@ fn check(expression: &Expr, depth: usize) -> Result<(), ExpressionError> {
     parts.try_for_each(|part| check(part, depth - 1))
 }
 
-/// What an expression reads, as paths: `variables.name`, `tasks.review.result`.
+/// Collects the paths that an expression reads, such as `variables.name` or `tasks.review.result`.
 pub fn paths(expression: &Expr, found: &mut BTreeSet<String>) {
     match path(expression) {
         Some(steps) => {
@@ -60,7 +60,7 @@ pub fn paths(expression: &Expr, found: &mut BTreeSet<String>) {
     }
 }
 
-/// The names from the context on, where an expression is nothing but these.
+/// Returns the segments of the path, if the expression is just a constant path.
 pub fn path<'e>(expression: &'e Expr) -> Option<Vec<Cow<'e, str>>> {
     let mut steps = Vec::new();
     let mut at = expression;

@@ -1,4 +1,4 @@
-//! What can be asked of a value: `x is none`, `items | selectattr('status', 'eq', 'DONE')`.
+//! Jinja tests, as in `x is none` or `items | selectattr('status', 'eq', 'DONE')`.
 
 use minijinja::machinery::ast::CompareOpKind;
 use serde_json::{Number, Value};
