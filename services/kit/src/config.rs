@@ -26,7 +26,7 @@ pub struct TelemetryArgs {
     pub log_filter: String,
 }
 
-/// Size and patience of the database pool.
+/// The size and timeouts of the database pool.
 #[derive(Debug, Clone, Args)]
 pub struct PoolArgs {
     /// Size of the Postgres connection pool (plus one LISTEN connection).
@@ -60,7 +60,7 @@ pub struct PoolArgs {
     pub direct_url: Option<SecretString>,
 }
 
-/// Who is between a service and Postgres.
+/// The kind of connection pooler between a service and Postgres.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Pooler {
     /// No pooler, or one in session mode.

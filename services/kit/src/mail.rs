@@ -20,7 +20,7 @@ pub use template::{Letter, Mail};
 /// The timeout for the SMTP server.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// Which mail server takes our letters.
+/// The SMTP settings.
 #[derive(Debug, Clone, Args)]
 pub struct MailArgs {
     /// The SMTP server: smtps://user:password@host, or smtp://user:password@host:587?tls=required.

@@ -1,5 +1,5 @@
-//! Who lost or got a role, and whose session has ended: told by replication among all changes, so
-//! that nobody hears about a change that came later than that.
+//! Handles role changes and ended sessions. They arrive in the replication stream in order with all
+//! other changes, so a user receives no change that was committed after losing access.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use crate::snapshot::until_seen;
 use crate::viewer::NotLetIn;
 use devart_kit::db::Pool;
 
-/// Each has `user_id` in its key.
+/// The tables that grant or suspend access. Each has `user_id` in its key.
 const ROLES: [(&str, &str); 4] = [
     ("devart", "user_roles"),
     ("devart", "project_members"),
@@ -20,12 +20,12 @@ const ROLES: [(&str, &str); 4] = [
 ];
 const SESSIONS: (&str, &str) = ("devart_private", "sessions");
 
-/// Whether a table decides what people see.
+/// Whether a table affects what users may see.
 pub fn decides(schema: &str, table: &str) -> bool {
     (schema, table) == SESSIONS || ROLES.contains(&(schema, table))
 }
 
-/// Lets those whom a change of such a table is about join again, or nevermore.
+/// Applies a change of such a table: the affected channels must rejoin, or are closed.
 pub async fn review(told: &Told, registry: &Registry, pool: &Pool) {
     let relation = &told.table.relation;
     if (relation.schema.as_str(), relation.name.as_str()) == SESSIONS {
@@ -45,7 +45,7 @@ pub async fn review(told: &Told, registry: &Registry, pool: &Pool) {
     if theirs.is_empty() {
         return;
     }
-    // Failing shows below.
+    // A failure here also fails the checks below.
     let _ = until_seen(pool, &[told.transaction.id]).await;
     for channel in &theirs {
         match channel.viewer().is_unchanged(pool).await {
@@ -66,7 +66,7 @@ fn is_among(text: Option<&str>, texts: &HashSet<String>) -> bool {
     text.is_some_and(|text| texts.contains(&text.to_lowercase()))
 }
 
-/// Sessions are updated whenever they are used.
+/// Whether the change ends a session. Sessions are also updated on every use.
 fn has_ended(told: &Told) -> bool {
     match &told.change {
         Change::Insert(_) => false,
@@ -79,7 +79,7 @@ fn has_ended(told: &Told) -> bool {
     }
 }
 
-/// What the old and the new row have in a column.
+/// The values of a column in the old and new row.
 fn named(told: &Told, column: &str) -> HashSet<String> {
     let rows: [Option<&Row>; 2] = match &told.change {
         Change::Insert(new) => [None, Some(new)],

@@ -1,15 +1,14 @@
-//! Questions to the database in the role and with the claims of somebody, in one round trip.
+//! Runs a query with a caller's role and claims, in one round trip.
 
 use devart_kit::db::{self, Caller, OneTrip, Pool};
 use sqlx::AssertSqlSafe;
 use sqlx::postgres::{PgDatabaseError, PgRow};
 
-/// The first row of the answer. Statements of one message are one transaction, in which role and
-/// claims are set; both end with it. What is part of them comes as hexadecimal digits, among which
-/// there is no quote to escape.
+/// Returns the query's first row. The statements of one message form one transaction, which scopes
+/// the role and claims. Embedded values are hex-encoded, so they need no escaping.
 ///
 /// # Errors
-/// When the database refuses or is gone.
+/// When the query fails or the database is unavailable.
 pub async fn ask(pool: &Pool, caller: &Caller, question: &str) -> sqlx::Result<PgRow> {
     let (role, claims) = (caller.role(), literal(caller.claims()));
     let statements = format!(
@@ -20,7 +19,7 @@ pub async fn ask(pool: &Pool, caller: &Caller, question: &str) -> sqlx::Result<P
         sqlx::raw_sql(AssertSqlSafe(statements.clone())).fetch_all(OneTrip::Alone(pool))
     })
     .await?;
-    // The first one says what was set.
+    // The first row is the result of set_config.
     rows.into_iter().nth(1).ok_or(sqlx::Error::RowNotFound)
 }
 
@@ -37,13 +36,13 @@ pub fn project_refusal(error: &sqlx::Error) -> Option<&str> {
     (refusal.code() == "42501" && detail["field"] == "project").then(|| refusal.message())
 }
 
-/// A text as a part of SQL.
+/// Encodes a text as an SQL expression.
 pub fn literal(text: &str) -> String {
     let digits = hex::encode(text);
     format!("convert_from(decode('{digits}', 'hex'), 'UTF8')")
 }
 
-/// A name as a part of SQL.
+/// Quotes an SQL identifier.
 pub fn quoted(name: &str) -> String {
     format!("\"{}\"", name.replace('"', "\"\""))
 }

@@ -1,5 +1,6 @@
-//! What was read and not yet told. The reader never waits: a slow check must not keep the database
-//! from dropping its WAL. Where too much piles up, the rest is dropped and everybody fetches again.
+//! Buffers changes between the replication reader and the dispatcher. The reader never blocks,
+//! because a slow check must not keep the database from recycling WAL. On overflow, further changes
+//! are dropped and all clients must refetch.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
@@ -9,10 +10,10 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use crate::pgoutput::{Change, Transaction};
 use crate::table::Table;
 
-/// How much may wait.
+/// The size limit of the backlog.
 const MOST_BYTES: usize = 256 * 1024 * 1024;
 
-/// A change and where it happened.
+/// A change with its table and transaction.
 #[derive(Debug)]
 pub struct Told {
     pub table: Arc<Table>,
@@ -20,7 +21,7 @@ pub struct Told {
     pub transaction: Transaction,
 }
 
-/// What is to be told, in the order in which it happened.
+/// An event for the fanout, in commit order.
 #[derive(Debug)]
 pub enum Event {
     Changes(Vec<Told>, Held),
@@ -29,7 +30,7 @@ pub enum Event {
     Interrupted,
 }
 
-/// Room in the backlog, until it is dropped.
+/// Reserved space in the backlog, released on drop.
 #[derive(Debug)]
 pub struct Held {
     bytes: usize,
@@ -42,20 +43,20 @@ impl Drop for Held {
     }
 }
 
-/// The reader's end.
+/// The sending end, used by the WAL reader.
 pub struct Backlog {
     events: UnboundedSender<Event>,
     bytes: Arc<AtomicUsize>,
     is_overrun: Arc<AtomicBool>,
 }
 
-/// The other end.
+/// The receiving end, used by the fanout.
 pub struct Waiting {
     events: UnboundedReceiver<Event>,
     is_overrun: Arc<AtomicBool>,
 }
 
-/// Both ends.
+/// Creates both ends of a backlog.
 pub fn backlog() -> (Backlog, Waiting) {
     let (sender, receiver) = unbounded_channel();
     let is_overrun = Arc::new(AtomicBool::new(false));
@@ -72,7 +73,7 @@ pub fn backlog() -> (Backlog, Waiting) {
 }
 
 impl Backlog {
-    /// Adds changes that came as so many bytes.
+    /// Adds changes whose encoded size is `bytes`.
     pub fn push(&self, changes: Vec<Told>, bytes: usize) {
         if self.is_overrun.load(SeqCst) {
             return;
@@ -87,30 +88,30 @@ impl Backlog {
         self.send(Event::Changes(changes, Held { bytes, all }));
     }
 
-    /// A table was emptied.
+    /// Records that a table was truncated.
     pub fn truncate(&self, table: Arc<Table>) {
         self.send(Event::Truncated(table));
     }
 
-    /// Changes are missing from here on.
+    /// Records a gap in the changes.
     pub fn interrupt(&self) {
         self.send(Event::Interrupted);
     }
 
     fn send(&self, event: Event) {
-        // Fails while the process ends only.
+        // Fails only during shutdown.
         let _ = self.events.send(event);
     }
 }
 
 impl Waiting {
-    /// Everything that waits, up to a number; waits for something. None once the reader is gone.
+    /// Waits for events and returns up to `most`. Returns `None` once the reader is gone.
     pub async fn next(&mut self, most: usize) -> Option<Vec<Event>> {
         let mut events = Vec::new();
         if self.events.recv_many(&mut events, most).await == 0 {
             return None;
         }
-        // Before anybody is told: who then fetches again misses nothing that was dropped.
+        // Accept changes again before clients are notified, so that their refetch misses nothing.
         if events.iter().any(|it| matches!(it, Event::Interrupted)) {
             self.is_overrun.store(false, SeqCst);
         }

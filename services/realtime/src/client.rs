@@ -1,4 +1,4 @@
-//! One client: what it says, and what it is told.
+//! Handles the messages of one WebSocket client.
 
 mod admission;
 mod rate;
@@ -27,26 +27,27 @@ use crate::wal::Stream;
 use admission::{Admitted, Known, admit};
 use rate::Rate;
 
-/// As many as a page needs, and more.
+/// The channel limit per client, well above what a page needs.
 const MOST_CHANNELS: usize = 100;
 
-/// Of those that Postgres has to be asked about: all who follow the table wait for the answers.
+/// The limit per client on conditions that Postgres must evaluate, because all subscribers of a
+/// table wait for the results.
 const MOST_CONDITIONS: usize = 100;
 
-/// It is part of each message.
+/// The topic is repeated in every message.
 const MOST_TOPIC_BYTES: usize = 256;
 
 /// Clients send a heartbeat every 25 seconds.
 const LONGEST_SILENCE: Duration = Duration::from_secs(75);
 
-/// How often tokens and silence are looked at.
+/// How often token expiry and the idle timeout are checked.
 const LOOK_INTERVAL: Duration = Duration::from_secs(2);
 
-/// What all clients share.
+/// State shared by all clients.
 pub struct Shared {
     pub verifier: Verifier,
     pub pool: Pool,
-    /// For the conditions of clients, which must not keep others waiting.
+    /// A separate pool for clients' filters, so that slow ones do not block other queries.
     pub filters: Pool,
     pub registry: Arc<Registry>,
     pub catalog: Catalog,
@@ -60,39 +61,39 @@ pub struct Shared {
 pub struct Client {
     shared: Arc<Shared>,
     serializer: Serializer,
-    /// Counts where a channel brings no token.
+    /// The connection's key, used for channels that have no token.
     key: Arc<str>,
     /// The name of the project of all its channels.
     project: Option<Arc<str>>,
     queue: Arc<Queue>,
-    /// By topic.
+    /// The client's channels, by topic.
     channels: HashMap<String, Membership>,
-    /// Who it was when it last joined a channel.
+    /// The viewer cached from its last join.
     known: Arc<Known>,
-    /// What the database or an issuer is asked for.
+    /// Pending joins and token renewals, which query the database or an issuer.
     pending: JoinSet<Outcome>,
     rate: Rate,
 }
 
-/// A channel that the client has joined, or wants to.
+/// A channel that the client has joined or is joining.
 struct Membership {
-    /// The reference of its join: there may have been others with this topic.
+    /// The reference of its join message, which distinguishes it from earlier joins of the topic.
     join: Option<String>,
     token: Arc<str>,
-    /// None until it is let in.
+    /// `None` until the join is admitted.
     channel: Option<Arc<Channel>>,
-    /// A token that came before that.
+    /// A new token that arrived while the join was pending.
     next_token: Option<Arc<str>>,
 }
 
-/// What came of asking.
+/// The result of a pending join or token renewal.
 enum Outcome {
     Joined(Message, Result<Admitted, String>),
-    /// Of a channel with this topic and join.
+    /// A renewal, with the channel's topic and join reference.
     Renewed(String, Option<String>, Result<Viewer, NotLetIn>),
 }
 
-/// Why a client is left.
+/// The close code and reason for disconnecting a client.
 struct Farewell {
     code: u16,
     reason: &'static str,
@@ -118,7 +119,7 @@ impl Client {
         }
     }
 
-    /// Serves it until it leaves, falls silent or reads too slowly, or the process stops.
+    /// Serves the client until it disconnects, times out or reads too slowly, or the process stops.
     pub async fn serve(mut self, mut socket: WebSocket) {
         let clients = self.shared.clients.clone();
         let _counted = clients.token();
@@ -133,7 +134,7 @@ impl Client {
         metrics::gauge!("devart_realtime_clients").decrement(1);
     }
 
-    /// None when it is gone.
+    /// Runs the message loop. Returns the close frame to send, or `None` if the client is gone.
     async fn converse(&mut self, socket: &mut WebSocket) -> Option<Farewell> {
         let mut heard_at = Instant::now();
         let mut looks = interval(LOOK_INTERVAL);
@@ -165,7 +166,7 @@ impl Client {
                     socket.flush().await.ok()?;
                 }
                 Some(outcome) = self.pending.join_next() => {
-                    // A panic has told nobody anything: the client asks again after its time-out.
+                    // After a panic no reply is sent, and the client retries after its timeout.
                     if let Ok(outcome) = outcome {
                         self.conclude(outcome);
                     }
@@ -249,7 +250,7 @@ impl Client {
         self.ask(message, join.bindings);
     }
 
-    /// Has it found out whether the client may join, and what it is told then.
+    /// Starts the admission check for a join in the background.
     fn ask(&mut self, message: Message, bindings: Vec<Binding>) {
         let Some(membership) = self.channels.get(&message.topic) else {
             return;
@@ -263,7 +264,7 @@ impl Client {
         });
     }
 
-    /// All channels of a client mostly have the same one.
+    /// Deduplicates a token, since a client's channels usually have the same one.
     fn shared_token(&self, token: Arc<str>) -> Arc<str> {
         let known = self.channels.values().map(|it| &it.token);
         let known = known.chain([&self.key]).find(|it| ***it == *token);
@@ -277,7 +278,7 @@ impl Client {
         }
     }
 
-    /// Takes a new token for a channel. Keys for pages are none.
+    /// Replaces a channel's token. Publishable keys are ignored.
     fn renew(&mut self, topic: &str, token: Arc<str>) {
         let token = self.shared_token(token);
         let Some(membership) = self.channels.get_mut(topic) else {
@@ -313,7 +314,7 @@ impl Client {
     fn conclude_join(&mut self, message: Message, admitted: Result<Admitted, String>) {
         let topic = &message.topic;
         let membership = self.channels.get(topic);
-        // Left meanwhile, or joined again.
+        // The client has left or rejoined in the meantime.
         if membership.is_none_or(|it| it.join != message.reference) {
             return;
         }
@@ -342,7 +343,8 @@ impl Client {
         ));
         let greet = || self.greet(&message, &admitted.response, admitted.said);
         if !self.shared.registry.add(&channel, admitted.epoch, greet) {
-            // Changes were missed meanwhile, or somebody has another role: perhaps this one.
+            // The epoch changed: changes were missed or a role changed, perhaps this user's. Check
+            // again.
             return self.ask(message, admitted.bindings);
         }
         let Some(membership) = self.channels.get_mut(topic) else {
@@ -379,7 +381,7 @@ impl Client {
         let registry = &self.shared.registry;
         match viewer {
             Ok(viewer) if viewer.is_like(&channel.viewer()) => channel.renew(Arc::new(viewer)),
-            // The page has to fetch what this person sees.
+            // The page must refetch as the new user.
             Ok(_) => registry.interrupt([&channel], "a different user is now signed in"),
             Err(NotLetIn::Refused(reason)) => registry.close([&channel], &reason),
             Err(error @ NotLetIn::Unknown) => registry.interrupt([&channel], &error.to_string()),
@@ -395,7 +397,7 @@ impl Client {
     }
 }
 
-/// How many Postgres is asked about.
+/// The number of conditions that Postgres must evaluate.
 fn conditions(follows: &[Follows]) -> usize {
     let asked = follows.iter().map(|it| it.filter.asked().count());
     asked.sum()

@@ -44,7 +44,7 @@ pub struct Config {
     pub telemetry: TelemetryArgs,
 }
 
-/// How many clients there may be, and how slow each.
+/// The connection limits and timeouts for clients.
 #[derive(Debug, Clone, Args)]
 pub struct ClientArgs {
     /// Maximum number of client connections, capped by the open file limit.
@@ -88,14 +88,14 @@ pub struct ClientArgs {
 }
 
 impl Config {
-    /// Whose tokens count, those of Supabase Auth included where people sign in there.
+    /// The token verification settings, including Supabase Auth if it is configured.
     pub fn checking_of_tokens(&self) -> CheckingArgs {
         self.checking.clone().beside_supabase(&self.supabase_url)
     }
 }
 
 impl ClientArgs {
-    /// How far behind each may be.
+    /// The limits of each client's queue.
     pub fn bounds(&self) -> Bounds {
         Bounds {
             bytes: self.queue_bytes,
@@ -103,7 +103,7 @@ impl ClientArgs {
         }
     }
 
-    /// How long each may keep this process waiting.
+    /// The timeouts for slow clients.
     pub fn times(&self) -> Times {
         Times {
             handshake: Duration::from_secs(10),

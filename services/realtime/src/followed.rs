@@ -1,4 +1,4 @@
-//! A table that somebody wants to follow.
+//! Looks up the columns of a table that a client subscribes to.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -7,21 +7,21 @@ use std::time::{Duration, Instant};
 use devart_kit::db::{self, OneTrip, Pool};
 use sqlx::FromRow;
 
-/// After a restart everybody joins at once, and asks the same.
+/// The cache lifetime. After a restart all clients join at once and need the same lookups.
 const KNOWN_FOR: Duration = Duration::from_secs(5);
 
-/// By schema, table and role.
+/// Cached tables, by schema, table and role.
 type Known = HashMap<(String, String, &'static str), (Instant, Arc<Followed>)>;
 
-/// What the catalog said just now.
+/// A short-lived cache of catalog lookups.
 #[derive(Default)]
 pub struct Catalog(Mutex<Known>);
 
 impl Catalog {
-    /// As [`Followed::ask`], but seldom for many who ask the same.
+    /// A cached [`Followed::ask`].
     ///
     /// # Errors
-    /// When the database is gone.
+    /// When the database is unavailable.
     pub async fn ask(
         &self,
         pool: &Pool,
@@ -50,23 +50,24 @@ impl Catalog {
     }
 }
 
-/// What its follower may ask of it.
+/// The columns of a table that a role may filter on.
 pub struct Followed(Vec<Column>);
 
 #[derive(FromRow)]
 pub struct Column {
     name: String,
-    /// With its schema.
+    /// The schema-qualified type.
     pub sql_type: String,
-    /// Whether two values are equal where their texts are.
+    /// Whether values are equal exactly when their texts are.
     pub is_equal_by_text: bool,
 }
 
 impl Followed {
-    /// Asks the catalog; none when the role may not read the table, or it is not published.
+    /// Queries the catalog. Returns `None` if the role may not read the table, or it is not
+    /// published.
     ///
     /// # Errors
-    /// When the database is gone.
+    /// When the database is unavailable.
     async fn ask(pool: &Pool, schema: &str, table: &str, role: &str) -> sqlx::Result<Option<Self>> {
         let columns: Vec<Column> = db::retrying(pool, || {
             sqlx::query_as(include_str!("followed.sql"))
@@ -79,7 +80,7 @@ impl Followed {
         Ok((!columns.is_empty()).then_some(Self(columns)))
     }
 
-    /// A column that may be read.
+    /// Finds a readable column.
     pub fn column(&self, name: &str) -> Option<&Column> {
         self.0.iter().find(|column| column.name == name)
     }

@@ -1,7 +1,7 @@
--- What a filter may ask of a table. $1, $2: schema and table; $3: the role of who follows it. No row
--- where the role may not read the table, or the table is not published.
+-- The columns that a filter may use. $1, $2: schema and table; $3: the subscriber's role. Returns
+-- no rows if the role may not read the table, or the table is not published.
 select a.attname::text as name, format_type(a.atttypid, a.atttypmod) as sql_type,
-    -- Two values are equal where their texts are.
+    -- Whether values are equal exactly when their texts are.
     coalesce(b.typtype = 'e', false) or b.typname in (
         'bool', 'int2', 'int4', 'int8', 'uuid', 'date', 'timestamp', 'timestamptz')
     or b.typname in ('text', 'varchar') and coalesce(l.collisdeterministic, true)

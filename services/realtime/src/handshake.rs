@@ -1,4 +1,4 @@
-//! How a client gets in: by a key, from a page that may connect, and while there is room.
+//! The WebSocket handshake, which checks the origin, the key and the connection limits.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -22,15 +22,16 @@ use crate::viewer::PUBLISHABLE;
 const READ_BUFFER: usize = 4 * 1024;
 const WRITE_BUFFER: usize = 16 * 1024;
 
-/// What a client says is short: a token and some filters.
+/// Client messages are small: a token and some filters.
 const MOST_MESSAGE_BYTES: usize = 256 * 1024;
 
-/// Who may come in.
+/// The state of the handshake handler.
 pub struct Door {
     pub shared: Arc<Shared>,
     /// Other origins that pages may connect from.
     pub origins: Vec<String>,
-    /// Behind a proxy, by the address that it names. Else connections are counted before.
+    /// Behind a proxy, the connection slots by forwarded address. Otherwise `None`, because
+    /// connections are counted when they are accepted.
     pub places: Option<Arc<Places>>,
 }
 
@@ -41,7 +42,7 @@ struct Parameters {
     project: Option<String>,
 }
 
-/// The one path that there is.
+/// The WebSocket route.
 pub fn routes(door: Door) -> Router {
     Router::new()
         .route("/realtime/v1/websocket", get(come_in))
@@ -90,8 +91,8 @@ async fn come_in(
         })
 }
 
-/// Programs that are no browsers name no origin. What opens something is a token, which no browser
-/// sends by itself, so this only keeps pages out that nobody meant to use devart.
+/// Checks the `Origin` header, which non-browser clients omit. Access requires a token, which a
+/// browser never sends automatically, so this only keeps unrelated pages out.
 fn may_connect(headers: &HeaderMap, others: &[String]) -> bool {
     let text = |name| headers.get(name).and_then(|value| value.to_str().ok());
     let Some(origin) = text(header::ORIGIN) else {
@@ -115,7 +116,7 @@ async fn check_key(key: &str, shared: &Shared) -> Result<(), Response> {
     Err(refusal(refused, reason))
 }
 
-/// What a client is told that found no place.
+/// The response when a connection limit is reached.
 pub fn too_many() -> Response {
     let reason = "there are too many connections, in total or from your address; close some";
     refusal(StatusCode::SERVICE_UNAVAILABLE, reason)

@@ -1,14 +1,11 @@
-//! Tells pages what changes, in the protocol of Supabase Realtime, for installations without
-//! Supabase: the client `@supabase/supabase-js` works as it is.
+//! Streams row changes to browsers over the Supabase Realtime protocol, for installations without
+//! Supabase. The `@supabase/supabase-js` client works unchanged.
 //!
-//! ```text
-//! Postgres ── WAL ──► wal ── backlog ──► fanout ── queue ──► client ──► page
-//!    ▲                                     │ may they see it?   │ who is it?
-//!    └─────────────────────────────────────┴────────────────────┘
-//! ```
+//! `wal` reads changes into `backlog`. `fanout` checks row security in Postgres and puts each
+//! change into the `queue` of every `client` that may see it.
 //!
-//! Nothing is kept: whoever may have missed something is told so, and fetches again.
-//! Why it is so: docs/design/api.md.
+//! Nothing is stored: a client that may have missed a change is notified and refetches.
+//! docs/design/api.md explains why.
 
 mod access_changes;
 mod as_caller;
@@ -57,20 +54,20 @@ use wal::{Address, Reader, Stream};
 
 const APPLICATION: &str = "devart-realtime";
 
-/// How long a client's filter may take for some hundred rows.
+/// The timeout for evaluating filters on a few hundred rows.
 const FILTER_TIMEOUT: Duration = Duration::from_millis(250);
 const FILTER_CONNECTIONS: u32 = 2;
 
 const TIDY_INTERVAL: Duration = Duration::from_secs(60);
 
-/// How long clients may take to hear that the process stops.
+/// How long shutdown waits for clients to be notified.
 const FAREWELL_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Serves until `shutdown`. Does not need the database to be up.
 ///
 /// # Errors
-/// When a setting is unusable, the address cannot be bound, or the schema of the database is older
-/// than this program.
+/// When a setting is invalid, the address cannot be bound, or the database's schema version does
+/// not match this program.
 pub async fn serve(
     config: Config,
     metrics: PrometheusHandle,
@@ -122,7 +119,7 @@ pub async fn serve(
     Ok(())
 }
 
-/// A burst of changes takes tens of megabytes for a moment.
+/// Periodically returns free memory to the OS. A burst of changes briefly uses tens of megabytes.
 async fn stay_small() {
     loop {
         tokio::time::sleep(TIDY_INTERVAL).await;
@@ -132,7 +129,8 @@ async fn stay_small() {
 
 const UNUSABLE_URL: &str = "REALTIME_DATABASE_URL is not a valid database URL";
 
-/// Names are looked up in no schema but Postgres' own: policies come with the names of others.
+/// Restricts `search_path` to `pg_catalog`. Policy conditions name all other objects with their
+/// schema.
 fn pool(url: &str, args: &PoolArgs) -> anyhow::Result<Pool> {
     let options = db::connect_options(url, APPLICATION, args).context(UNUSABLE_URL)?;
     let options = options.options([("search_path", "pg_catalog")]);
@@ -148,7 +146,7 @@ fn pool_of_filters(url: &str, args: &PoolArgs) -> anyhow::Result<Pool> {
     pool(url, &args)
 }
 
-/// Answers clients and probes until shutdown.
+/// Serves clients and probes until shutdown.
 async fn listen(
     config: &Config,
     metrics: PrometheusHandle,

@@ -6,13 +6,13 @@ use axum::body::Bytes;
 use axum::extract::ws::Utf8Bytes;
 use bytes::Buf;
 
-/// What a transaction did, one message at a time.
+/// One message of a transaction's changes.
 #[derive(Debug)]
 pub enum Message {
     Begin(Transaction),
-    /// It ends at this position of the WAL.
+    /// The WAL position at which the transaction ends.
     Commit(u64),
-    /// Comes before the first change of a table, and again once anything about the table changed.
+    /// Sent before a table's first change, and again after its definition changes.
     Relation(Relation),
     Change {
         relation: u32,
@@ -24,7 +24,7 @@ pub enum Message {
         prefix: String,
         content: Bytes,
     },
-    /// Says nothing that pages are told.
+    /// A message that is irrelevant to clients.
     Other,
 }
 
@@ -52,7 +52,7 @@ pub struct Column {
     pub type_id: u32,
 }
 
-/// What happened to a row. An old row has what the table's replica identity gives.
+/// A row change. The table's replica identity determines what an old row contains.
 #[derive(Debug)]
 pub enum Change {
     Insert(Row),
@@ -66,13 +66,13 @@ pub type Row = Vec<Value>;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Value {
     Null,
-    /// Not in the message: a large one that an update left alone, or no part of an old row's key.
+    /// Not replicated: an unchanged TOAST value, or a non-key column of an old row.
     Unknown,
     Text(Utf8Bytes),
 }
 
 impl Value {
-    /// The value, unless it is null or did not come.
+    /// The text, unless the value is null or unknown.
     pub fn text(&self) -> Option<&str> {
         match self {
             Self::Text(text) => Some(text),
@@ -81,10 +81,10 @@ impl Value {
     }
 }
 
-/// Reads a message.
+/// Parses a message.
 ///
 /// # Errors
-/// When it is none of version 1.
+/// When it is not valid in protocol version 1.
 pub fn read(mut bytes: Bytes) -> anyhow::Result<Message> {
     let bytes = &mut bytes;
     Ok(match bytes.try_get_u8()? {
@@ -174,11 +174,11 @@ fn new_row(bytes: &mut Bytes) -> anyhow::Result<Row> {
     row(bytes, Value::Null)
 }
 
-/// Whole, or only its key.
+/// Parses an old row, which is complete or has only its key.
 fn old_row(bytes: &mut Bytes) -> anyhow::Result<Option<Row>> {
     let missing = match bytes.first() {
         Some(b'O') => Value::Null,
-        // What is no part of the key comes as null.
+        // Non-key columns are sent as null.
         Some(b'K') => Value::Unknown,
         _ => return Ok(None),
     };

@@ -1,5 +1,5 @@
-//! What waits to be sent to one client. Bounded by bytes and by age, not by number: a burst of small
-//! changes is no sign of a slow client.
+//! The send queue of one client. It is bounded by bytes and age, not by count, because a burst of
+//! small changes does not indicate a slow client.
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
@@ -9,23 +9,23 @@ use std::time::{Duration, Instant};
 use axum::extract::ws::Utf8Bytes;
 use tokio::sync::Notify;
 
-/// What waits for all clients together, a message for many counted once.
+/// The bytes queued for all clients. A shared message counts once.
 static ALL: AtomicUsize = AtomicUsize::new(0);
 const MOST_BYTES_OF_ALL: usize = 512 * 1024 * 1024;
-/// What each may have waiting even then.
+/// The bytes that each client may queue even when the total is over its limit.
 const LEAST_SHARE: usize = 256 * 1024;
 
 /// How many messages are taken at once.
 const BATCH: usize = 256;
 
-/// How far behind a client may be.
+/// The limits on how far a client may fall behind.
 #[derive(Debug, Clone, Copy)]
 pub struct Bounds {
     pub bytes: usize,
     pub age: Duration,
 }
 
-/// A message, shared by all whom it goes to.
+/// A message, shared by all its recipients.
 #[derive(Debug, Clone)]
 pub struct Frame(Arc<Weighed>);
 
@@ -44,7 +44,7 @@ impl Frame {
         Self(Arc::new(Weighed(text.into())))
     }
 
-    /// As it is sent.
+    /// The serialized message.
     pub fn text(&self) -> Utf8Bytes {
         self.0.0.clone()
     }
@@ -54,11 +54,11 @@ impl Frame {
     }
 }
 
-/// The client is further behind than it may be.
+/// The client has fallen too far behind.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Overrun;
 
-/// What waits to be sent.
+/// The messages waiting to be sent to a client.
 #[derive(Debug)]
 pub struct Queue {
     waiting: Mutex<Waiting>,
@@ -88,7 +88,7 @@ impl Queue {
         }
     }
 
-    /// Adds what the client must be told in any case: answers, and that it missed something.
+    /// Adds a message that is never dropped, such as a reply or a notice of missed changes.
     pub fn push(&self, text: String) {
         self.add(&mut self.lock(), Frame::new(text), false);
     }
@@ -96,15 +96,15 @@ impl Queue {
     /// Adds a change.
     ///
     /// # Errors
-    /// [`Overrun`] when the client is too far behind. All changes that waited are gone then: it has
-    /// to be told that it missed something.
+    /// [`Overrun`] when the client is too far behind. All queued changes are then dropped, and the
+    /// caller must notify the client.
     pub fn push_change(&self, frame: Frame) -> Result<(), Overrun> {
         let mut waiting = self.lock();
         let eldest = waiting.items.front().map(|item| item.since.elapsed());
         let is_over = waiting.bytes + frame.len() > self.bounds.bytes
             || eldest.is_some_and(|age| age > self.bounds.age)
             || (ALL.load(Relaxed) > MOST_BYTES_OF_ALL && waiting.bytes > LEAST_SHARE);
-        // One message alone is always let through.
+        // An empty queue always accepts a message, however large.
         if is_over && !waiting.items.is_empty() {
             waiting.items.retain(|item| !item.is_change);
             waiting.bytes = waiting.items.iter().map(|item| item.frame.len()).sum();
@@ -124,7 +124,7 @@ impl Queue {
         self.is_new.notify_one();
     }
 
-    /// The next messages; waits for one.
+    /// Waits for messages and returns the next batch.
     pub async fn next(&self) -> Vec<Frame> {
         loop {
             let frames = self.take();
@@ -141,13 +141,13 @@ impl Queue {
         let frames: Vec<_> = waiting.items.drain(..count).map(|it| it.frame).collect();
         waiting.bytes -= frames.iter().map(Frame::len).sum::<usize>();
         if waiting.items.is_empty() {
-            // After a burst there is no need for so much room.
+            // Release the capacity left by a burst.
             waiting.items.shrink_to(BATCH);
         }
         frames
     }
 
-    /// What waits is consistent between any two statements.
+    /// Ignores poisoning, because the queue is consistent between any two statements.
     fn lock(&self) -> MutexGuard<'_, Waiting> {
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }

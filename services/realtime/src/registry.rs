@@ -1,4 +1,4 @@
-//! Who follows which table.
+//! Tracks which channels subscribe to which tables.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
@@ -20,7 +20,7 @@ pub struct Channel {
     is_open: AtomicBool,
 }
 
-/// What a channel follows.
+/// One subscription of a channel.
 #[derive(Debug, Clone)]
 pub struct Follows {
     pub binding: Binding,
@@ -45,17 +45,17 @@ impl Channel {
         }
     }
 
-    /// Who is told.
+    /// The authenticated recipient.
     pub fn viewer(&self) -> Arc<Viewer> {
         Arc::clone(&self.viewer.read().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// The same viewer with another token.
+    /// Replaces the viewer with an equivalent one that has a new token.
     pub fn renew(&self, viewer: Arc<Viewer>) {
         *self.viewer.write().unwrap_or_else(PoisonError::into_inner) = viewer;
     }
 
-    /// Tells the client why the channel ends, and that it has.
+    /// Sends the client the reason for closing the channel, and then `phx_close`.
     pub fn say_goodbye(&self, reason: &str) {
         let (serializer, topic) = (self.serializer, &self.topic);
         self.queue
@@ -70,8 +70,8 @@ impl Channel {
     }
 }
 
-/// Channels by the table that they follow: schema, name, and the channel's place in memory. `*` for
-/// all tables of a schema, and for all schemas.
+/// Channels by schema, table and the channel's memory address. `*` matches all schemas or all
+/// tables of a schema.
 type Followers = HashMap<String, HashMap<String, HashMap<usize, Arc<Channel>>>>;
 
 /// The channels of all clients.
@@ -81,24 +81,24 @@ pub struct Registry(RwLock<Channels>);
 #[derive(Debug, Default)]
 struct Channels {
     followers: Followers,
-    /// Another one whenever everybody was interrupted, or somebody lost or got a role or a session.
+    /// Incremented when all channels are interrupted, a role changes or a session ends.
     epoch: u64,
 }
 
 impl Registry {
-    /// To be read before somebody is let in, and shown when the channel is added: what happens
-    /// meanwhile is not missed.
+    /// The current epoch. Read it before admitting a join and pass it to `add`, so that events in
+    /// between are detected.
     pub fn epoch(&self) -> u64 {
         self.read().epoch
     }
 
-    /// Begins another one, before channels are looked through.
+    /// Starts a new epoch. Call this before scanning the channels.
     pub fn begin_epoch(&self) {
         self.write().epoch += 1;
     }
 
-    /// Adds a channel if the epoch still goes on, and says whether it does. `greet` comes before all
-    /// that is told there.
+    /// Adds a channel and returns true, unless the epoch has changed. `greet` runs before any
+    /// change is sent to the channel.
     pub fn add(&self, channel: &Arc<Channel>, epoch: u64, greet: impl FnOnce()) -> bool {
         let mut channels = self.write();
         if channels.epoch != epoch {
@@ -114,12 +114,12 @@ impl Registry {
         true
     }
 
-    /// Takes a channel out; whether it was still in.
+    /// Removes a channel. Returns whether it was still open.
     pub fn remove(&self, channel: &Arc<Channel>) -> bool {
         self.write().remove(channel)
     }
 
-    /// Tells these that they missed something, and takes them out: they will join again.
+    /// Removes channels and notifies them of missed changes, so that their clients rejoin.
     pub fn interrupt<'a>(
         &self,
         channels: impl IntoIterator<Item = &'a Arc<Channel>>,
@@ -134,7 +134,7 @@ impl Registry {
         }
     }
 
-    /// Ends these for good, and says why.
+    /// Closes channels permanently, with a reason.
     pub fn close<'a>(&self, channels: impl IntoIterator<Item = &'a Arc<Channel>>, reason: &str) {
         for channel in channels {
             if self.remove(channel) {
@@ -143,25 +143,25 @@ impl Registry {
         }
     }
 
-    /// Tells everybody that they missed something.
+    /// Interrupts every channel.
     pub fn interrupt_all(&self, reason: &str) {
         self.begin_epoch();
         self.interrupt(&self.all(), reason);
     }
 
-    /// Every channel once.
+    /// All channels, without duplicates.
     pub fn all(&self) -> Vec<Arc<Channel>> {
         let channels = self.read();
         let tables = channels.followers.values().flat_map(HashMap::values);
         once(tables)
     }
 
-    /// The channels that follow a table.
+    /// The channels that subscribe to a table.
     pub fn followers(&self, schema: &str, table: &str) -> Vec<Arc<Channel>> {
         once(self.read().of(schema, table))
     }
 
-    /// Whether anybody follows a table.
+    /// Whether any channel subscribes to a table.
     pub fn is_followed(&self, schema: &str, table: &str) -> bool {
         self.read().of(schema, table).next().is_some()
     }

@@ -1,18 +1,18 @@
-//! Waiting until a transaction can be seen. Replication tells of it a moment before others do, and
-//! some questions are about the rows that it left.
+//! Waits until a transaction is visible. Replication reports a commit shortly before other sessions
+//! can see it, and some checks read the rows that it wrote.
 
 use std::time::Duration;
 
 use devart_kit::db::{self, OneTrip, Pool};
 
 const FIRST_PAUSE: Duration = Duration::from_millis(1);
-/// With a standby that has to confirm commits, and is away, it can take for ever.
+/// Bounds the wait, which could be endless while a synchronous standby is down.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Waits until all of these transactions can be seen, within limits.
+/// Waits until all of these transactions are visible, or the timeout passes.
 ///
 /// # Errors
-/// When the database is gone.
+/// When the database is unavailable.
 pub async fn until_seen(pool: &Pool, transactions: &[u32]) -> sqlx::Result<()> {
     let (mut pause, mut waited) = (FIRST_PAUSE, Duration::ZERO);
     while waited < PATIENCE {
@@ -31,14 +31,15 @@ pub async fn until_seen(pool: &Pool, transactions: &[u32]) -> sqlx::Result<()> {
     Ok(())
 }
 
-/// `snapshot`: `from:to:id,id`. All before `to` are over but those that are listed. Replication has
-/// the lower half of a transaction's number.
+/// Whether a transaction is visible in a snapshot of the form `xmin:xmax:xid,xid`. All transactions
+/// before `xmax` have ended, except the listed ones. Replication reports only the low 32 bits of an
+/// ID.
 fn is_seen(snapshot: &str, transaction: u32) -> bool {
     let mut parts = snapshot.splitn(3, ':').skip(1);
     let to: u64 = parts.next().and_then(|it| it.parse().ok()).unwrap_or(0);
     let running = parts.next().unwrap_or_default().split(',');
     let (distance, lower) = (transaction.wrapping_sub(to as u32), |id: u64| id as u32);
-    // Less than half of all numbers behind `to`: before it.
+    // Compare with wraparound: up to half the ID space behind `xmax` counts as before it.
     let is_before = distance > u32::MAX / 2;
     let mut running = running.filter_map(|id| id.parse().ok());
     is_before && !running.any(|id| lower(id) == transaction)

@@ -1,4 +1,4 @@
-//! Who hears about changes, as far as the database distinguishes between them.
+//! The identity of a subscriber, as far as row security policies depend on it.
 
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -10,13 +10,13 @@ use sqlx::Row;
 
 use crate::as_caller;
 
-/// What a key for pages begins with that is no token: it opens nothing by itself.
+/// The prefix of a publishable key, which is not a token and grants only the role `anon`.
 pub const PUBLISHABLE: &str = "sb_publishable_";
 
-/// Claims that differ from token to token of the same person, and that no policy reads.
+/// Claims that vary between tokens of the same user, and that no policy reads.
 const OF_THE_TOKEN: [&str; 7] = ["exp", "iat", "nbf", "jti", "session_id", "amr", "aal"];
 
-/// What an agent is for its policies; null when it may not act.
+/// Returns an agent's project, or null if the agent is not authorized.
 const AGENTS_STANDING: &str = "select case when devart.my_agent_id() is null and devart.my_task_id() is null \
      then null else devart.current_project()::text end";
 
@@ -25,27 +25,27 @@ const AGENTS_STANDING: &str = "select case when devart.my_agent_id() is null and
 pub const PEOPLES_STANDING: &str = "select format('%s %s %s %s', devart.current_project(), \
      devart.get_my_role(), devart.installation_role(), devart.reads_all_costs())";
 
-/// Somebody who was let in. Whoever becomes somebody else for the policies joins again.
+/// An authenticated subscriber. Its channels must rejoin if its project, roles or claims change.
 #[derive(Debug)]
 pub struct Viewer {
     pub caller: Caller,
     /// The project, and the roles of a user; empty without a token.
     pub app_role: String,
-    /// By which all are alike whom policies tell apart by nothing but their project and roles.
+    /// A group key that is equal for viewers with the same project and roles.
     pub by_role: Arc<str>,
-    /// By which all are alike who have the same claims.
+    /// A group key that is equal for viewers with the same claims.
     pub by_claims: Arc<str>,
     /// The claims `sub` and `session_id`.
     pub subject: Option<String>,
     pub session: Option<String>,
-    /// Until when the token counts; none for nobody in particular.
+    /// When the token expires. `None` for an anonymous viewer.
     pub expires_at: Option<SystemTime>,
 }
 
-/// Why somebody is not let in.
+/// Why authentication failed.
 #[derive(Debug, thiserror::Error)]
 pub enum NotLetIn {
-    /// The sentence is made for the client.
+    /// The message is meant for the client.
     #[error("{0}")]
     Refused(String),
     #[error("authentication is temporarily unavailable; try again")]
@@ -62,10 +62,10 @@ impl From<AuthError> for NotLetIn {
 }
 
 impl Viewer {
-    /// Whoever shows this token, or a key for pages.
+    /// Authenticates a token or a publishable key.
     ///
     /// # Errors
-    /// When the token does not count, or its holder may not act.
+    /// When the token is invalid, or its holder is not authorized.
     pub async fn let_in(
         token: &str,
         project: Option<&str>,
@@ -99,30 +99,30 @@ impl Viewer {
             caller,
             subject,
             session,
-            // Of a far future no moment is known, and none is needed.
+            // An expiry too distant to represent is treated as none.
             expires_at: expires_at.and_then(|since| UNIX_EPOCH.checked_add(since)),
         }
     }
 
-    /// Whether no token was shown.
+    /// Whether the viewer is anonymous.
     pub fn is_nobody(&self) -> bool {
         self.subject.is_none()
     }
 
-    /// Whether the token counts no more.
+    /// Whether the token has expired.
     pub fn has_expired(&self) -> bool {
         self.expires_at.is_some_and(|at| at <= SystemTime::now())
     }
 
-    /// Whether policies see the same person in both.
+    /// Whether policies treat both viewers as the same caller.
     pub fn is_like(&self, other: &Self) -> bool {
         self.by_role == other.by_role && self.by_claims == other.by_claims
     }
 
-    /// Whether the database still sees in this person what it saw when they were let in.
+    /// Whether the viewer's project and roles are the same as when it was admitted.
     ///
     /// # Errors
-    /// When it cannot say, or the session has ended.
+    /// When the query fails, or the session has ended.
     pub async fn is_unchanged(&self, pool: &Pool) -> Result<bool, NotLetIn> {
         Ok(standing(&self.caller, pool).await? == self.app_role)
     }

@@ -1,7 +1,7 @@
-//! The walls of a sandbox: how bubblewrap is called.
+//! Builds the bubblewrap command that isolates a sandbox.
 //!
-//! Inside there is what an image has, read-only, and `/work`, which is in memory and has a size. There
-//! are no other processes, no network, no rights, and no way to make further namespaces.
+//! The sandbox sees its image read-only, and a size-limited in-memory `/work`. It has no access to
+//! other processes or the network, no capabilities, and cannot create further namespaces.
 
 use std::ffi::OsString;
 use std::os::unix::process::CommandExt;
@@ -14,13 +14,13 @@ use crate::image::Image;
 use crate::inside::{self, Limits};
 use crate::own_program::OwnProgram;
 
-/// The user that owns nothing.
+/// The ID of the user `nobody`.
 const NOBODY: u32 = 65534;
 
-/// What programs share by name, in bytes, as containers have it.
+/// The size of `/dev/shm` in bytes, the same as in containers.
 pub const SHARED_MEMORY: u64 = 64 * 1024 * 1024;
 
-/// Everything that a sandbox has of its own, whatever its image.
+/// The arguments for every sandbox, whatever its image.
 const ALWAYS: &[&str] = &[
     "--unshare-all",
     "--unshare-user",
@@ -37,8 +37,8 @@ const ALWAYS: &[&str] = &[
     "--die-with-parent",
     "--proc",
     "/proc",
-    // Bubblewrap's own process, whose memory everybody in there could write: it has no limits, and no
-    // filter (`inside::filter`).
+    // Hide bubblewrap's own process, whose memory any process in the sandbox could write. It has no
+    // limits and no seccomp filter (`inside::seccomp`).
     "--perms",
     "0555",
     "--size",
@@ -61,7 +61,7 @@ const ALWAYS: &[&str] = &[
     "--clearenv",
 ];
 
-/// What is to be within.
+/// The contents and limits of a sandbox.
 pub struct Bubblewrap<'a> {
     pub image: &'a Image,
     pub program: &'a OwnProgram,
@@ -70,14 +70,14 @@ pub struct Bubblewrap<'a> {
 }
 
 impl Bubblewrap<'_> {
-    /// The command that raises them, and runs this program within.
+    /// The command that creates the sandbox and runs this program inside it.
     ///
     /// # Errors
     /// When the image cannot be read.
     pub fn command(&self) -> std::io::Result<Command> {
         let mut command = Command::new("bwrap");
         command
-            // Its first process keeps what it was given, and everybody in there can read it.
+            // Every process in the sandbox can read the environment of bubblewrap's process.
             .env_clear()
             .env("PATH", "/usr/bin:/bin")
             .current_dir("/")
@@ -96,7 +96,7 @@ impl Bubblewrap<'_> {
     }
 }
 
-/// What root begins runs as the user that owns nothing; what others begin, as they.
+/// Runs a command as `nobody` if this process is root. Otherwise it keeps the current user.
 pub fn as_nobody(command: &mut Command) {
     if geteuid().is_root() {
         command.uid(NOBODY).gid(NOBODY);

@@ -1,6 +1,6 @@
-//! Control groups: where this process was given one to divide (`Delegate=yes` of systemd, a
-//! container's own), the kernel holds each sandbox to its processors, to its processes, and to what
-//! it has in memory and files together.
+//! Control groups. If this process has a delegated cgroup (systemd's `Delegate=yes`, or a
+//! container's own), the kernel limits each sandbox's CPU, process count, and combined memory and
+//! file size.
 
 use std::collections::HashSet;
 use std::fs::{self, OpenOptions};
@@ -18,32 +18,32 @@ use crate::inside::PROCESSES;
 
 const MOUNTED_AT: &str = "/sys/fs/cgroup";
 
-/// What is to be divided.
+/// The required controllers.
 const CONTROLLERS: [&str; 3] = ["cpu", "memory", "pids"];
 
-/// In microseconds; a processor's share is one of so much time.
+/// The CPU quota period, in microseconds.
 const PERIOD: f64 = 100_000.0;
 
-/// The group that this process may divide.
+/// The cgroup that is delegated to this process.
 #[derive(Debug, Clone)]
 pub struct Groups {
     path: PathBuf,
     taken: Taken,
 }
 
-/// The group of one sandbox, until this is dropped.
+/// One sandbox's cgroup, which is removed on drop.
 #[derive(Debug)]
 pub struct Group {
     path: PathBuf,
     taken: Taken,
 }
 
-/// Groups that belong to a sandbox. One that is about to start has no processes yet.
+/// The cgroups in use by sandboxes. One that is about to start has no processes yet.
 #[derive(Debug, Clone, Default)]
 struct Taken(Arc<Mutex<HashSet<PathBuf>>>);
 
 impl Groups {
-    /// The group that this process is in, if it is there alone and may divide it.
+    /// Returns this process's cgroup, if it is the only member and may create child groups.
     pub fn own() -> Option<Self> {
         let groups = fs::read_to_string("/proc/self/cgroup").ok()?;
         let own = groups.lines().find_map(|line| line.strip_prefix("0::/"))?;
@@ -60,7 +60,8 @@ impl Groups {
         }
     }
 
-    /// A group with parts has no processes of its own, so this one moves into a part.
+    /// Enables the controllers for child groups. A cgroup with such children cannot have processes,
+    /// so this process first moves into a child.
     fn divide(&self) -> io::Result<()> {
         let controllers = fs::read_to_string(self.path.join("cgroup.controllers"))?;
         let has = |name: &&str| controllers.split_whitespace().any(|it| it == *name);
@@ -82,7 +83,7 @@ impl Groups {
         fs::write(self.path.join("cgroup.subtree_control"), wanted)
     }
 
-    /// Some groups can be made and not entered.
+    /// Runs a test command, because some cgroups can be created but not entered.
     fn try_out(&self) -> io::Result<()> {
         let resources = Resources {
             cpu: 1.0,
@@ -96,10 +97,10 @@ impl Groups {
         command.status().map(drop)
     }
 
-    /// A group that holds a sandbox to its resources.
+    /// Creates a cgroup with a sandbox's resource limits.
     ///
     /// # Errors
-    /// When the kernel does not take them.
+    /// When the kernel rejects them.
     pub fn make(&self, id: Uuid, resources: &Resources) -> io::Result<Group> {
         self.forget_empty();
         let group = Group {
@@ -108,27 +109,27 @@ impl Groups {
         };
         self.taken.lock().insert(group.path.clone());
         fs::create_dir_all(&group.path)?;
-        // What is in files there is in memory, too.
+        // The sandbox's files are on tmpfs, so they count as memory.
         let memory = u64::from(resources.memory_mib) + u64::from(resources.disk_mib);
         let memory = memory * 1024 * 1024 + SHARED_MEMORY;
         let processors = (resources.cpu * PERIOD).max(1000.0) as u64;
         fs::write(group.path.join("memory.max"), memory.to_string())?;
         fs::write(group.path.join("pids.max"), PROCESSES.to_string())?;
         fs::write(group.path.join("cpu.max"), format!("{processors} {PERIOD}"))?;
-        // Not on every machine.
+        // Not every machine has swap accounting.
         let _ = fs::write(group.path.join("memory.swap.max"), "0");
         Ok(group)
     }
 
-    /// A group can only be removed when the last of its processes is gone, which is after its sandbox
-    /// has ended.
+    /// Removes leftover cgroups. One can be removed only after its last process has exited, which
+    /// may be after its sandbox has ended.
     fn forget_empty(&self) {
         let taken = self.taken.lock();
         for entry in fs::read_dir(&self.path).into_iter().flatten().flatten() {
             let name = entry.file_name();
             let is_sandbox = name.as_encoded_bytes().starts_with(b"sandbox-");
             if is_sandbox && !taken.contains(&entry.path()) {
-                // The others have processes.
+                // This fails for a cgroup that still has processes.
                 let _ = fs::remove_dir(entry.path());
             }
         }
@@ -136,14 +137,14 @@ impl Groups {
 }
 
 impl Group {
-    /// Has a command run in it, with all that it begins.
+    /// Makes a command and all its descendants run in this cgroup.
     ///
     /// # Errors
-    /// When the group cannot be entered.
+    /// When the cgroup cannot be entered.
     pub fn admit(&self, command: &mut Command) -> io::Result<()> {
         let entrance = self.path.join("cgroup.procs");
         let entrance = OpenOptions::new().write(true).open(entrance)?;
-        // SAFETY: all that is done is a write to an open file, which a new process may do.
+        // SAFETY: the closure only writes to an open file, which is safe between fork and exec.
         unsafe { command.pre_exec(move || (&entrance).write_all(b"0")) };
         Ok(())
     }

@@ -30,10 +30,10 @@ pub struct Config {
 }
 
 impl Config {
-    /// What the API shows; empty where nobody is let in.
+    /// The secret that authenticates the API. If it is empty, all requests are rejected.
     ///
     /// # Errors
-    /// When it is one that anybody could show.
+    /// When it is weak.
     pub fn secret(&self) -> anyhow::Result<SecretString> {
         let secret = self.sandbox_secret.expose_secret().trim();
         if !secret.is_empty() {

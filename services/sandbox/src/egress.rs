@@ -1,13 +1,13 @@
-//! Where the way out of a sandbox leads.
+//! Resolves the destinations of a sandbox's proxy requests.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 
 use devart_kit::sandbox::{Egress, RunnerError};
 
-/// Where a host is reached now; nowhere when it is not listed.
+/// Returns the permitted addresses of a host, or none if it is not listed.
 ///
 /// # Errors
-/// When a name that is listed cannot be looked up, or leads to nobody who may be reached.
+/// When a listed name cannot be resolved, or has no permitted address.
 pub async fn addresses(
     egress: &Egress,
     host: &str,
@@ -23,14 +23,14 @@ pub async fn addresses(
     Ok(found.map(|it| SocketAddr::new(it, port)).collect())
 }
 
-/// Whether an address is one by which others reach this machine. To itself a machine speaks from the
-/// address that it speaks to.
+/// Whether an address belongs to this machine. For such a destination, the kernel chooses the same
+/// address as the source.
 fn is_here(address: IpAddr) -> bool {
     let any: IpAddr = match address {
         IpAddr::V4(_) => Ipv4Addr::UNSPECIFIED.into(),
         IpAddr::V6(_) => Ipv6Addr::UNSPECIFIED.into(),
     };
-    // Nothing is sent. Where no way leads there is nobody to protect.
+    // Nothing is sent. An address without a route cannot be this machine's.
     let own = UdpSocket::bind((any, 0)).and_then(|socket| {
         socket.connect((address, 9))?;
         socket.local_addr()

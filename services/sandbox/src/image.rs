@@ -1,5 +1,5 @@
-//! What a sandbox sees of a system, read-only: this machine's programs, or an image that somebody
-//! has unpacked into a folder.
+//! A sandbox's read-only root file system: this machine's programs, or an image unpacked into a
+//! directory.
 
 use std::ffi::OsString;
 use std::fs;
@@ -8,13 +8,13 @@ use std::path::{Path, PathBuf};
 
 use devart_kit::sandbox::RunnerError;
 
-/// The image that is this machine.
+/// The name of the image that uses this machine's programs.
 const HOST: &str = "host";
 
-/// Where programs and libraries are on this machine. Nothing of people is there.
+/// The directories with this machine's programs and libraries. They hold no user data.
 const PROGRAMS: [&str; 7] = ["usr", "bin", "sbin", "lib", "lib32", "lib64", "libx32"];
 
-/// What programs want to know of this machine, and anybody may.
+/// Public system files that programs need.
 const KNOWLEDGE: [&str; 11] = [
     "/etc/alternatives",
     "/etc/ca-certificates",
@@ -29,28 +29,28 @@ const KNOWLEDGE: [&str; 11] = [
     "/etc/ssl/openssl.cnf",
 ];
 
-/// Places that each sandbox has of its own.
+/// Directories that are never taken from the image.
 const OWN: [&str; 8] = ["boot", "dev", "devart", "proc", "run", "sys", "tmp", "work"];
 
-/// An image that is there.
+/// An available image.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Image {
-    /// This machine.
+    /// This machine's programs.
     Host,
-    /// What was unpacked here.
+    /// An image unpacked in this directory.
     Folder(PathBuf),
 }
 
 impl Image {
-    /// The image of this name: `host`, or a folder in `images`.
+    /// Finds an image by name: `host`, or a directory in `images`.
     ///
     /// # Errors
-    /// When there is none.
+    /// When it does not exist.
     pub fn find(name: &str, images: Option<&Path>) -> Result<Self, RunnerError> {
         if name == HOST {
             return Ok(Self::Host);
         }
-        // A name with a path in it would lead to other folders.
+        // Reject names that would traverse to other directories.
         let is_plain = !name.contains('/') && !name.starts_with('.');
         let folder = images.map(|it| it.join(name));
         match folder.filter(|it| is_plain && it.is_dir()) {
@@ -62,7 +62,7 @@ impl Image {
         }
     }
 
-    /// How bubblewrap is told to show it.
+    /// The bubblewrap arguments that mount the image.
     ///
     /// # Errors
     /// When it cannot be read.
@@ -90,7 +90,7 @@ impl Image {
     }
 }
 
-/// Shows an entry of a folder at the root, if it is there; a link stays one.
+/// Mounts a directory entry at the sandbox's root, if it exists. A symlink stays a symlink.
 fn show(arguments: &mut Vec<OsString>, folder: &Path, name: &Path) -> io::Result<()> {
     let (from, to) = (folder.join(name), Path::new("/").join(name));
     let Ok(kind) = from.symlink_metadata() else {

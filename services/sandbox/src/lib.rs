@@ -1,15 +1,13 @@
-//! Sandboxes without a cluster: processes on this machine, in namespaces of their own. What the
-//! database wants is kept by `devart_kit::sandbox`; here is how one is made.
+//! Runs sandboxes without a cluster, as local processes in their own namespaces.
+//! `devart_kit::sandbox` reconciles the desired state, and this crate implements the runner.
 //!
-//! ```text
-//! machine ──► sandbox ──► bubblewrap (walls) ──► inside: limits, filter, commands
-//!    │           ├─ log      ◄── wire (orders, exit codes) ──►
-//!    │           └─ proxy ◄── whom egress lists
-//!    └─ processes, memory: what the kernel does not hold
-//! ```
+//! - `machine` manages each `sandbox`, which has a `log` and a `proxy` for its egress list.
+//! - `bubblewrap` isolates a sandbox and starts `inside`, which applies limits and runs commands.
+//! - `wire` carries commands and exit codes between the runner and `inside`.
+//! - `processes` and `memory` enforce the limits that the kernel does not.
 //!
-//! Nothing outlives this process: the first process in a sandbox ends when its runner hangs up, and
-//! the kernel ends it when its runner was killed.
+//! No sandbox outlives this process: its first process exits when the runner disconnects, and the
+//! kernel kills it if the runner is killed.
 
 mod bubblewrap;
 mod cgroup;
@@ -35,12 +33,13 @@ use devart_kit::sidecar::Sidecar;
 use config::Config;
 use machine::Machine;
 
-/// The process, from its settings to its orderly end. Here and not in `main.rs`, where all that
-/// this library has compiled of other crates would be compiled again.
+/// Runs the process from configuration to graceful shutdown. This is not in `main.rs`, where the
+/// generic code of other crates would be compiled a second time.
 ///
 /// # Errors
-/// When a setting is unusable, or the address of the endpoint is taken.
-// Its threads live as long as the process: the kernel ends a sandbox with the thread that began it.
+/// When a setting is invalid, or the endpoint's address is in use.
+// The runtime's workers must live as long as the process, because the kernel kills a sandbox when
+// the thread that started it exits.
 #[tokio::main]
 pub async fn main() -> anyhow::Result<()> {
     let config = Config::parse();

@@ -1,4 +1,4 @@
-//! What was run in a sandbox and what it wrote, as much of it as is kept, for who follows it.
+//! A sandbox's log: a bounded buffer of its commands and their output, which readers can follow.
 
 use std::collections::VecDeque;
 use std::io;
@@ -12,7 +12,7 @@ use futures::{StreamExt, stream};
 use tokio::io::{AsyncRead, ReadBuf};
 use tokio::sync::watch;
 
-/// In bytes; what is older is forgotten.
+/// The buffer size in bytes. Older output is dropped.
 const LARGEST: usize = 1024 * 1024;
 
 /// The log of one sandbox.
@@ -22,20 +22,20 @@ pub struct Log {
     progress: watch::Sender<Progress>,
 }
 
-/// How far it is.
+/// The state that followers wait on.
 #[derive(Debug, Default)]
 struct Progress {
-    /// How much was written in all.
+    /// The total number of bytes written.
     written: u64,
-    /// Nothing is to come.
+    /// Whether the log is closed.
     is_over: bool,
 }
 
-/// The end of what was written.
+/// The retained tail of the log.
 #[derive(Debug, Default)]
 struct Kept {
     bytes: VecDeque<u8>,
-    /// How much was forgotten before it.
+    /// The number of bytes dropped before it.
     forgotten: u64,
 }
 
@@ -47,7 +47,7 @@ impl Log {
         }
     }
 
-    /// Adds to it.
+    /// Appends to the log.
     pub fn write(&self, bytes: &[u8]) {
         let mut kept = self.kept();
         kept.bytes.extend(bytes);
@@ -58,12 +58,12 @@ impl Log {
         self.progress.send_modify(|it| it.written = written);
     }
 
-    /// The sandbox is gone: who follows comes to an end.
+    /// Closes the log when the sandbox ends, which ends the followers' streams.
     pub fn close(&self) {
         self.progress.send_modify(|it| it.is_over = true);
     }
 
-    /// What is kept, and, for who follows, what is to come.
+    /// Streams the retained output, and then new output if `follow` is set.
     pub fn read(self: &Arc<Self>, wanted: LogsWanted) -> Logs {
         let from = self.kept().beginning_of(wanted.tail_lines);
         let (first, next) = self.kept().since(from);
@@ -93,19 +93,19 @@ impl Kept {
         self.forgotten + self.bytes.len() as u64
     }
 
-    /// What was written from there on, and where that ends.
+    /// Returns the output from this offset, and the offset of its end.
     fn since(&self, from: u64) -> (Bytes, u64) {
         let known = from.saturating_sub(self.forgotten) as usize;
         let bytes = self.bytes.range(known.min(self.bytes.len())..);
         (bytes.copied().collect(), self.end())
     }
 
-    /// Where the last so many lines begin.
+    /// The offset at which the last `lines` lines begin.
     fn beginning_of(&self, lines: Option<u32>) -> u64 {
         let Some(lines) = lines else {
             return self.forgotten;
         };
-        // The last line may have its end, or not yet.
+        // The last line may or may not end with a newline.
         let before_last = self.bytes.iter().enumerate().rev().skip(1);
         let mut ends = before_last.filter(|(_, byte)| **byte == b'\n');
         let line = ends.nth(lines.saturating_sub(1) as usize);
@@ -113,10 +113,10 @@ impl Kept {
     }
 }
 
-/// What a command writes, for its caller and for the log.
+/// A command's output stream, which is also copied to the log.
 pub struct Logged<S> {
     pub source: S,
-    /// None for what is no text.
+    /// `None` for binary output, which is not logged.
     pub log: Option<Arc<Log>>,
 }
 

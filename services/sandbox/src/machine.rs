@@ -28,38 +28,38 @@ use crate::own_program::OwnProgram;
 use crate::processes::Processes;
 use crate::sandbox::{End, Sandbox};
 
-/// How often the processes of sandboxes are looked at.
+/// How often the sandboxes' processes are checked.
 const LOOK: Duration = Duration::from_millis(500);
 
-/// A machine that can make no sandboxes is tried again after this: somebody may have mended it.
+/// A failed self-test is repeated after this time, in case an operator has fixed the machine.
 const TRY_AGAIN: Duration = Duration::from_secs(30);
 
-/// How long processes have when this one stops.
+/// The grace period for sandbox processes when the runner stops.
 const FAREWELL: Duration = Duration::from_secs(5);
 
 type Sandboxes = Arc<Mutex<HashMap<Uuid, Arc<Sandbox>>>>;
 
-/// This machine.
+/// The runner for the local machine.
 pub struct Machine {
-    /// Where images are unpacked.
+    /// The directory of unpacked images.
     images: Option<PathBuf>,
     program: OwnProgram,
     groups: Option<Groups>,
     sandboxes: Sandboxes,
-    /// One of them has ended.
+    /// Notified when a sandbox ends.
     news: Arc<Notify>,
-    /// Why it can make none, and when that was tried.
+    /// The time of the last self-test, and its error if it failed.
     trouble: tokio::sync::Mutex<Option<(Instant, Option<String>)>>,
-    /// How many were begun.
+    /// The number of sandboxes started.
     begun: AtomicUsize,
     _tending: AbortOnDropHandle<()>,
 }
 
 impl Machine {
-    /// With images that are unpacked in a folder, if there is one. Call from within tokio.
+    /// Creates the runner, with an optional directory of images. Call within the Tokio runtime.
     ///
     /// # Errors
-    /// When this program does not find itself.
+    /// When this program's own executable cannot be located.
     pub fn new(images: Option<PathBuf>) -> io::Result<Self> {
         let sandboxes = Sandboxes::default();
         let tending = tokio::spawn(tend(Arc::clone(&sandboxes)));
@@ -99,7 +99,7 @@ impl Machine {
         Sandbox::start(desired, walls.command()?, group, Arc::clone(&self.news)).await
     }
 
-    /// Makes a sandbox in which nothing is done.
+    /// Starts and ends an empty sandbox as a self-test.
     async fn try_out(&self) -> Result<(), RunnerError> {
         let trial = Desired {
             id: Uuid::new_v4(),
@@ -221,7 +221,7 @@ impl Runner for Machine {
     }
 }
 
-/// Looks after the processes of all sandboxes, again and again.
+/// Periodically enforces the suspension and memory limit of every sandbox.
 async fn tend(sandboxes: Sandboxes) {
     loop {
         sleep(LOOK).await;
@@ -229,7 +229,7 @@ async fn tend(sandboxes: Sandboxes) {
         if all.is_empty() {
             continue;
         }
-        // It reads hundreds of files.
+        // This reads hundreds of files, so it runs on a blocking thread.
         let tending = tokio::task::spawn_blocking(move || {
             let processes = Processes::look();
             all.iter().for_each(|it| it.tend(&processes));

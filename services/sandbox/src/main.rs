@@ -1,12 +1,12 @@
-//! The `devart-sandbox` process: makes sandboxes on this machine. It is also the first process in
-//! each of them, then with the argument `inside`.
+//! The `devart-sandbox` process, which runs sandboxes on this machine. With the argument `inside`,
+//! it is the first process in a sandbox.
 
 use devart_sandbox::inside;
 
 fn main() -> anyhow::Result<()> {
     let mut arguments = std::env::args().skip(1);
     match (arguments.next().as_deref(), arguments.next()) {
-        // Before anything else is begun: threads would not have the limits.
+        // This must run before any thread starts, because existing threads would escape the limits.
         (Some(inside::ARGUMENT), Some(limits)) => inside::main(&limits),
         _ => devart_sandbox::main(),
     }

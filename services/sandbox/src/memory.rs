@@ -1,5 +1,5 @@
-//! Holding a sandbox to its memory: its biggest processes are ended until the others fit. Its files
-//! are in memory, too, and no end of a process frees them.
+//! Enforces a sandbox's memory limit by killing its largest processes until the rest fit. Its files
+//! are also in memory, and killing a process does not free them.
 
 use std::fs;
 
@@ -7,8 +7,8 @@ use rustix::process::Signal;
 
 use crate::processes::Process;
 
-/// The most that the files of one sandbox may take, in bytes: a quarter of what this machine has. A
-/// program that writes without end would take it from everybody.
+/// The cap on one sandbox's files, in bytes: a quarter of the machine's memory. Without it, a
+/// program that writes endlessly could exhaust the machine.
 pub fn most_for_files() -> u64 {
     let told = fs::read_to_string("/proc/meminfo").unwrap_or_default();
     total(&told).map_or(u64::MAX, |it| it / 4)
@@ -22,9 +22,9 @@ fn total(meminfo: &str) -> Option<u64> {
     Some(kibibytes * 1024)
 }
 
-/// Ends what is too much; gives how many processes that were.
+/// Kills processes until the rest fit in `most_bytes`. Returns the number killed.
 pub fn hold(processes: &[&Process], most_bytes: u64) -> usize {
-    // Cheap, and never too little.
+    // The sum of resident sizes is a cheap upper bound.
     let at_most: u64 = processes.iter().map(|it| it.resident_bytes).sum();
     if at_most <= most_bytes {
         return 0;
@@ -37,7 +37,7 @@ pub fn hold(processes: &[&Process], most_bytes: u64) -> usize {
     excess.len()
 }
 
-/// Which are to end, so that what is left is at most so much: the fewest.
+/// The indexes of the fewest processes to kill so that the rest fit in `most`.
 fn excess(shares: &[u64], most: u64) -> Vec<usize> {
     let mut left: u64 = shares.iter().sum();
     let mut by_size: Vec<usize> = (0..shares.len()).collect();

@@ -1,5 +1,4 @@
-//! This program as a sandbox can run it, whatever else is in there: with its libraries and the
-//! loader that reads them.
+//! Makes this program runnable in any image, by mounting it with its libraries and dynamic loader.
 
 use std::collections::BTreeSet;
 use std::ffi::OsString;
@@ -7,22 +6,22 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// Where it is in a sandbox.
+/// The directory at which it is mounted in a sandbox.
 const FOLDER: &str = "/devart";
 
-/// This program and what it needs.
+/// The paths of this program and its libraries.
 #[derive(Debug, Clone)]
 pub struct OwnProgram {
     program: PathBuf,
-    /// The loader among them.
+    /// Includes the dynamic loader.
     libraries: BTreeSet<PathBuf>,
 }
 
 impl OwnProgram {
-    /// As it runs now.
+    /// Locates the running program and its loaded libraries.
     ///
     /// # Errors
-    /// When the kernel does not say.
+    /// When `/proc` cannot be read.
     pub fn find() -> io::Result<Self> {
         let maps = fs::read_to_string("/proc/self/maps")?;
         Ok(Self {
@@ -31,7 +30,7 @@ impl OwnProgram {
         })
     }
 
-    /// How bubblewrap is told to show it.
+    /// The bubblewrap arguments that mount it.
     pub fn arguments(&self) -> Vec<OsString> {
         let mut arguments = Vec::new();
         for path in self.libraries.iter().chain([&self.program]) {
@@ -40,7 +39,7 @@ impl OwnProgram {
         arguments
     }
 
-    /// How it is called there.
+    /// The command line that runs it in a sandbox.
     pub fn call(&self) -> Vec<OsString> {
         let loader = self.libraries.iter().find(|it| is_loader(it));
         let loading = loader.map(|loader| {
@@ -61,7 +60,7 @@ fn is_loader(path: &Path) -> bool {
     name.starts_with("ld-") || name.starts_with("ld.")
 }
 
-/// The libraries among what a process has in memory.
+/// Extracts the shared libraries from `/proc/self/maps`.
 fn libraries(maps: &str) -> BTreeSet<PathBuf> {
     let paths = maps
         .lines()

@@ -1,4 +1,4 @@
-//! The processes of this machine, to find those of a sandbox: all that its first one has begun.
+//! Scans this machine's processes to find a sandbox's: the descendants of its first process.
 
 use std::collections::HashMap;
 use std::fs;
@@ -6,28 +6,28 @@ use std::fs;
 use rustix::param::page_size;
 use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
 
-/// A process, as it was when it was looked at.
+/// A snapshot of a process.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Process {
     id: i32,
     parent: i32,
-    /// With its number, this is nobody else.
+    /// The start time, which identifies the process together with its PID.
     began_at: u64,
     pub is_stopped: bool,
-    /// It runs, or would as soon as what it waits for comes.
+    /// Whether it is running or in an interruptible sleep.
     pub is_awake: bool,
-    /// Of a processor's time, what it and those of its children that have ended have used.
+    /// The CPU time of the process and of its exited children, in clock ticks.
     pub ticks: u64,
-    /// What it has in memory; what it shares with others is counted for each.
+    /// The resident set size, which counts shared pages in full.
     pub resident_bytes: u64,
 }
 
-/// All processes, by the one that began them.
+/// All processes, by parent PID.
 #[derive(Debug, Default)]
 pub struct Processes(HashMap<i32, Vec<Process>>);
 
 impl Processes {
-    /// Those that there are now.
+    /// Reads the current processes from `/proc`.
     pub fn look() -> Self {
         let mut processes = Self::default();
         let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
@@ -44,8 +44,8 @@ impl Processes {
         self.0.entry(process.parent).or_default().push(process);
     }
 
-    /// All that a process has begun, and what those have, without itself; the eldest first. Nothing
-    /// when it has ended: its number may be another's by now, whose processes are nobody's business.
+    /// Returns a process's descendants, oldest first. Returns none if it has exited, because its
+    /// PID may have been reused by an unrelated process.
     pub fn below(&self, first: &Process) -> Vec<&Process> {
         let mut siblings = self.0.get(&first.parent).into_iter().flatten();
         if !siblings.any(|it| (it.id, it.began_at) == (first.id, first.began_at)) {
@@ -63,12 +63,12 @@ impl Processes {
 }
 
 impl Process {
-    /// As it is now; none when there is no such process.
+    /// Reads a process's current state. `None` if it does not exist.
     pub fn look(id: i32) -> Option<Self> {
         Self::read(&fs::read_to_string(format!("/proc/{id}/stat")).ok()?)
     }
 
-    /// From `/proc/ID/stat`, where a name may have anything in it.
+    /// Parses `/proc/ID/stat`, in which the name may contain any character.
     pub fn read(stat: &str) -> Option<Self> {
         let (id, rest) = stat.split_once(" (")?;
         let (_, rest) = rest.rsplit_once(") ")?;
@@ -86,20 +86,20 @@ impl Process {
         })
     }
 
-    /// What it has in memory, with its share of what it has together with others. As much as it has
-    /// at all where that is not told.
+    /// The proportional set size, which divides shared pages among their users. Falls back to the
+    /// resident set size.
     pub fn share_bytes(&self) -> u64 {
         let told = fs::read_to_string(format!("/proc/{}/smaps_rollup", self.id));
         let told = told.ok().and_then(|it| share(&it));
         told.unwrap_or(self.resident_bytes)
     }
 
-    /// Sends a signal, unless it has ended meanwhile.
+    /// Sends a signal, unless the process has exited.
     pub fn signal(&self, signal: Signal) {
         let Some(id) = Pid::from_raw(self.id) else {
             return;
         };
-        // Looked at once more behind the descriptor, its number cannot have become another's.
+        // Recheck the start time after opening the pidfd, to rule out a reused PID.
         if let Ok(process) = pidfd_open(id, PidfdFlags::empty())
             && Self::look(self.id).is_some_and(|it| it.began_at == self.began_at)
         {

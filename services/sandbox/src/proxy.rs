@@ -1,5 +1,5 @@
-//! The way out of a sandbox that may reach somebody: an HTTP proxy, which lets through to those
-//! that are listed. Other protocols go through it as TLS does, by CONNECT.
+//! The egress path of a sandbox: an HTTP proxy that allows only listed destinations. TLS and other
+//! protocols use CONNECT.
 
 use std::io;
 use std::sync::Arc;
@@ -14,19 +14,19 @@ use tokio::time::{sleep, timeout};
 
 use crate::egress::addresses;
 
-/// Connections of one sandbox.
+/// The maximum number of connections per sandbox.
 const MOST: usize = 128;
 
-/// The head of a request, in bytes.
+/// The maximum size of a request's headers, in bytes.
 const LARGEST_HEAD: usize = 32 * 1024;
 
-/// For saying what is wanted, and for reaching it.
+/// The timeout for reading the headers, and for connecting to the destination.
 const PATIENCE: Duration = Duration::from_secs(15);
 
-/// Before it listens again where that failed.
+/// The pause after a failed accept.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// Headers that are meant for the proxy, or say how long a connection lasts: each is for one host.
+/// Hop-by-hop headers, which are not forwarded. Each connection serves a single host.
 const OWN_HEADERS: [&str; 4] = [
     "connection",
     "proxy-authorization",
@@ -34,20 +34,20 @@ const OWN_HEADERS: [&str; 4] = [
     "keep-alive",
 ];
 
-/// Lets through whom `egress` allows, until it is dropped.
+/// Proxies connections to the destinations that `egress` allows, until dropped.
 pub async fn serve(listener: TcpListener, egress: Egress) {
     let (egress, places) = (Arc::new(egress), Arc::new(Semaphore::new(MOST)));
     let mut connections = JoinSet::new();
     while let Ok(place) = Arc::clone(&places).acquire_owned().await {
         while connections.try_join_next().is_some() {}
-        // A client that is gone already, or no room for another file: that passes.
+        // Accept errors are transient: the client is gone, or no file descriptor is free.
         let Ok((client, _)) = listener.accept().await else {
             sleep(PAUSE).await;
             continue;
         };
         let egress = Arc::clone(&egress);
         connections.spawn(async move {
-            // Who hangs up, on either side, has said all.
+            // A disconnect on either side needs no handling.
             let _ = pass(client, &egress).await;
             drop(place);
         });
@@ -89,10 +89,10 @@ async fn pass(mut client: TcpStream, egress: &Egress) -> io::Result<()> {
     copy_bidirectional(&mut client, &mut server).await.map(drop)
 }
 
-/// The head of a request, and what came behind it.
+/// Reads a request's headers. Also returns any bytes that followed them.
 async fn read_head(client: &mut (impl AsyncRead + Unpin)) -> io::Result<Option<(String, Vec<u8>)>> {
     let mut read: Vec<u8> = Vec::new();
-    // It may come byte by byte, and nobody looks at all of it each time.
+    // The headers may arrive byte by byte, so avoid rescanning them.
     let mut seen = 0;
     loop {
         let end = read[seen..].windows(4).position(|it| it == b"\r\n\r\n");
@@ -116,12 +116,12 @@ async fn refuse(mut client: TcpStream, status: &str, detail: &str) -> io::Result
     client.write_all(answer.as_bytes()).await
 }
 
-/// What somebody wants of the proxy.
+/// A parsed proxy request.
 #[derive(Debug, PartialEq, Eq)]
 struct Wish {
     host: String,
     port: u16,
-    /// What the server is told; none when all is between it and the client.
+    /// The request line and headers to forward. `None` for a CONNECT tunnel.
     head: Option<String>,
 }
 
@@ -151,7 +151,7 @@ impl Wish {
         {
             head.push_str(header);
         }
-        // What follows may be for another host.
+        // Disable keep-alive, because the next request may be for another host.
         head.push_str("connection: close\r\n\r\n");
         Some(Self {
             host,

@@ -1,4 +1,4 @@
-//! One sandbox, from its start to its end.
+//! The lifecycle of one sandbox.
 
 use std::io;
 use std::os::fd::{AsFd, OwnedFd};
@@ -30,31 +30,31 @@ use crate::suspension::SuspensionMonitor;
 use crate::wire::{self, END, Order, PROXY, READY, RUN};
 use crate::{memory, proxy};
 
-/// For raising the walls, and for the first process to say that it is there.
+/// The timeout for bubblewrap to start and for the first process to report readiness.
 const START: Duration = Duration::from_secs(20);
 
-/// For processes whose sandbox has come to its end by the clock.
+/// The grace period for the processes of an expired sandbox.
 const GRACE: Duration = Duration::from_secs(10);
 
-/// For a sandbox to take an order.
+/// The timeout for a sandbox to accept a command.
 const ORDER: Duration = Duration::from_secs(10);
 
-/// So many processes belong to the walls of a sandbox.
+/// The number of infrastructure processes in a sandbox: bubblewrap's init and `inside`.
 const FIRST: usize = 2;
 
-/// In bytes.
+/// The number of bytes of bubblewrap's error output to report.
 const LAST_WORDS: u64 = 2048;
 
 const NOT_RUN: &str = "the sandbox has ended or reached its process limit";
 
-/// The way out, until it is dropped.
+/// The egress proxy, which stops when dropped.
 type Proxy = AbortOnDropHandle<()>;
 
 /// A sandbox that has started.
 pub struct Sandbox {
     id: Uuid,
     started_at: OffsetDateTime,
-    /// Bubblewrap, which has begun all others; none when it was gone at once.
+    /// The bubblewrap process, the ancestor of all others. `None` if it exited immediately.
     process: Option<Process>,
     memory_bytes: u64,
     environment: Vec<(String, String)>,
@@ -62,23 +62,23 @@ pub struct Sandbox {
     log: Arc<Log>,
     wish: watch::Sender<Wish>,
     unrest: Mutex<SuspensionMonitor>,
-    /// What became of it.
+    /// How the sandbox ended, once it has.
     end: watch::Sender<Option<End>>,
-    /// It goes with the sandbox.
+    /// The cgroup, which is removed with the sandbox.
     _group: Option<Group>,
 }
 
-/// What is wanted of it.
+/// The desired state of a sandbox.
 #[derive(Debug, Clone)]
 struct Wish {
     generation: i32,
     expires_at: OffsetDateTime,
     is_suspended: bool,
-    /// Its end, and how long its processes have for that.
+    /// The requested end, with its grace period.
     end: Option<(End, Duration)>,
 }
 
-/// How it ends.
+/// The final phase of a sandbox, and the reason.
 #[derive(Debug, Clone)]
 pub struct End {
     phase: Phase,
@@ -86,12 +86,12 @@ pub struct End {
 }
 
 impl End {
-    /// Somebody wanted it, and knows why.
+    /// The end was requested, and the requester has its own reason.
     pub const WANTED: Self = Self {
         phase: Phase::Terminated,
         reason: None,
     };
-    /// The runner stops, or another one acts.
+    /// The runner is stopping or has lost leadership.
     pub const ABANDONED: Self = Self {
         phase: Phase::Failed,
         reason: Some("its runner was stopped"),
@@ -111,11 +111,11 @@ impl End {
 }
 
 impl Sandbox {
-    /// Raises the walls (`command`) and waits until the first process is there. `news` hears of its
-    /// end.
+    /// Runs bubblewrap (`command`) and waits until the first process is ready. `news` is notified
+    /// when the sandbox ends.
     ///
     /// # Errors
-    /// When it does not start, in the words of bubblewrap.
+    /// When it does not start. The error includes bubblewrap's output.
     pub async fn start(
         desired: &Desired,
         mut command: std::process::Command,
@@ -133,7 +133,7 @@ impl Sandbox {
         }
         let mut command = tokio::process::Command::from(command);
         let child = command.kill_on_drop(true).spawn().map_err(no_bubblewrap)?;
-        // It has the other end of the socket, which would stay open.
+        // The command holds the other end of the socket, which would otherwise stay open.
         drop(command);
         let Ok(Ok(Some((READY, listener)))) = timeout(START, hear(&control)).await else {
             return Err(RunnerError::Refused(last_words(child).await));
@@ -159,7 +159,7 @@ impl Sandbox {
         Ok(sandbox)
     }
 
-    /// Keeps it until its end.
+    /// Supervises the sandbox until it ends.
     async fn live(self: Arc<Self>, mut child: Child, proxy: Option<Proxy>, news: Arc<Notify>) {
         let end = tokio::select! {
             _ = child.wait() => End::COLLAPSED,
@@ -174,7 +174,7 @@ impl Sandbox {
         news.notify_one();
     }
 
-    /// Waits until somebody wants it to end, or its time is up.
+    /// Waits until an end is requested or the sandbox expires.
     async fn wanted_end(&self) -> (End, Duration) {
         let mut wishes = self.wish.subscribe();
         loop {
@@ -185,7 +185,7 @@ impl Sandbox {
             let left = wish.expires_at - OffsetDateTime::now_utc();
             tokio::select! {
                 _ = wishes.changed() => {}
-                // The time of one that is suspended stands still.
+                // A suspended sandbox does not expire.
                 () = sleep(left.try_into().unwrap_or_default()), if !wish.is_suspended => {
                     return (End::EXPIRED, GRACE);
                 }
@@ -193,7 +193,7 @@ impl Sandbox {
         }
     }
 
-    /// Asks all processes to end, and makes them when the grace is over.
+    /// Asks all processes to exit, and kills them after the grace period.
     async fn wind_up(&self, child: &mut Child, grace: Duration) {
         if !grace.is_zero() {
             self.awaken();
@@ -203,15 +203,15 @@ impl Sandbox {
             }
         }
         let _ = child.kill().await;
-        // All others end with it. The last closes the socket.
+        // All other processes die with bubblewrap. The socket closes when the last one exits.
         let silence = async { while let Ok(Some(_)) = hear(&self.control).await {} };
         let _ = timeout(GRACE, silence).await;
     }
 
-    /// Ends it, and waits for that. Whoever comes first gives the reason.
+    /// Ends the sandbox and waits for that. The first request determines the reason.
     pub async fn end(&self, end: End, grace: Duration) -> Observed {
         self.want_end(end, grace);
-        // It holds the sender, which is never closed before.
+        // Cannot fail, because `self` owns the sender.
         let _ = self.end.subscribe().wait_for(Option::is_some).await;
         self.observed()
     }
@@ -224,7 +224,7 @@ impl Sandbox {
         });
     }
 
-    /// Takes on what is wanted now.
+    /// Applies a new desired state.
     pub fn follow(&self, desired: &Desired) {
         let was_suspended = self.wish.borrow().is_suspended;
         self.wish.send_modify(|wish| {
@@ -241,12 +241,12 @@ impl Sandbox {
         }
     }
 
-    /// Holds its processes to what is wanted, among all of this machine. To be done again and again:
-    /// they begin others meanwhile.
+    /// Enforces suspension and the memory limit. `processes` has all processes of the machine. Call
+    /// this regularly, because the sandbox starts new ones.
     pub fn tend(&self, processes: &Processes) {
         let own = self.own(processes);
         self.hold_still(&own);
-        // The first are bubblewrap's and ours, with which all would end.
+        // Skip bubblewrap's init and `inside`, since killing either would end the sandbox.
         let others = own.get(FIRST..).unwrap_or_default();
         let ended = memory::hold(others, self.memory_bytes);
         if ended > 0 {
@@ -285,7 +285,7 @@ impl Sandbox {
         }
     }
 
-    /// How it is.
+    /// The sandbox's current state.
     pub fn observed(&self) -> Observed {
         let (wish, end) = (self.wish.borrow(), self.end.borrow());
         let (phase, reason) = match &*end {
@@ -302,15 +302,15 @@ impl Sandbox {
         }
     }
 
-    /// What was run in it and what that wrote.
+    /// Streams the sandbox's commands and their output.
     pub fn logs(&self, wanted: LogsWanted) -> Logs {
         self.log.read(wanted)
     }
 
-    /// Gives the program in it the token by which it shows who it is.
+    /// Writes the token that the program in the sandbox authenticates with.
     ///
     /// # Errors
-    /// When it cannot be written there.
+    /// When it cannot be written.
     pub async fn deliver(&self, token: &SecretString) -> Result<(), RunnerError> {
         let command = Command {
             command: ["sh", "-c", DELIVER, "sh", TOKEN_FILE]
@@ -334,10 +334,10 @@ impl Sandbox {
         }
     }
 
-    /// Begins a command.
+    /// Starts a command.
     ///
     /// # Errors
-    /// When the sandbox does not run, or does not take it.
+    /// When the sandbox is not running, or does not accept the command.
     pub async fn exec(&self, command: &Command) -> Result<Running, RunnerError> {
         self.require_running()?;
         let (stdin, their_stdin) = pipe::pipe()?;
@@ -368,7 +368,7 @@ impl Sandbox {
                 source: stderr,
                 log,
             }),
-            // With it goes the socket, and with that the command.
+            // Dropping this future closes the socket, which kills the command.
             exit: Box::pin(async move {
                 let exit_code = order.read_i32_le().await;
                 exit_code.map_err(|_| RunnerError::WrongState(NOT_RUN.to_owned()))
@@ -410,7 +410,7 @@ fn is_suspended(desired: &Desired) -> bool {
     desired.status == Status::Suspended
 }
 
-/// Two ends of a socket: ours, and theirs.
+/// Creates a socket pair: the runner's end and the sandbox's end.
 fn control() -> io::Result<(UnixStream, OwnedFd)> {
     let (ours, theirs) = BlockingStream::pair()?;
     ours.set_nonblocking(true)?;
@@ -430,7 +430,7 @@ fn open_proxy(listener: OwnedFd, egress: Egress) -> io::Result<Proxy> {
     Ok(AbortOnDropHandle::new(serving))
 }
 
-/// What all programs in a sandbox are told. Libraries look for a proxy in several ways.
+/// The environment of all programs in a sandbox. Libraries read different proxy variables.
 fn environment(desired: &Desired) -> Vec<(String, String)> {
     let mut environment = inside::environment(desired.id).to_vec();
     let path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -454,7 +454,7 @@ fn no_bubblewrap(error: io::Error) -> RunnerError {
     })
 }
 
-/// Why a sandbox did not start.
+/// Reads why a sandbox failed to start from bubblewrap's error output.
 async fn last_words(mut child: Child) -> String {
     let _ = child.start_kill();
     let mut words = Vec::new();

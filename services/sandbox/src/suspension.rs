@@ -1,24 +1,25 @@
-//! Whether a suspended sandbox stands still. A program can awaken others, and itself by a timer, as
-//! fast as they are stopped; then it has to end.
+//! Detects a suspended sandbox that keeps running. A program can resume other processes, or itself
+//! with a timer, as fast as they are stopped. Such a sandbox must be ended.
 
 use crate::processes::Process;
 
-/// So many looks in a row; ten seconds.
+/// The limit on consecutive checks that find activity: ten seconds.
 const MOST: u32 = 20;
 
-/// How long a suspended sandbox has gone on.
+/// Counts how long a suspended sandbox has kept running.
 #[derive(Debug, Default)]
 pub struct SuspensionMonitor {
     looks: u32,
-    /// What its processes had used at the last look.
+    /// The total CPU time of its processes at the last check.
     ticks: u64,
 }
 
 impl SuspensionMonitor {
-    /// Looks at its processes, which were told to stop. True when they have gone on for too long.
+    /// Checks the processes, which were sent SIGSTOP. Returns true if they have run for too long.
     pub fn look(&mut self, processes: &[&Process]) -> bool {
         let ticks = processes.iter().map(|it| it.ticks).sum();
-        // Of a process whose first thread has ended, only what it uses shows that others run.
+        // If a process's main thread has exited, only its CPU time shows that other threads still
+        // run.
         let goes_on = ticks > self.ticks || processes.iter().any(|it| it.is_awake);
         self.ticks = ticks;
         self.looks = if goes_on { self.looks + 1 } else { 0 };

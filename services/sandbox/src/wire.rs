@@ -1,8 +1,8 @@
-//! How the runner and the first process in a sandbox speak: one byte says what is meant, and
-//! descriptors come beside it.
+//! The protocol between the runner and the first process in a sandbox. Each message is one byte,
+//! with file descriptors as ancillary data.
 //!
-//! What is in a sandbox may take that process over, so the runner believes nothing of what it says
-//! about anything but the sandbox itself.
+//! Code in the sandbox may take over that process, so the runner trusts its messages only about the
+//! sandbox itself.
 
 use std::io::{self, IoSlice, IoSliceMut};
 use std::mem::MaybeUninit;
@@ -15,35 +15,34 @@ use rustix::net::{
 };
 use serde::{Deserialize, Serialize};
 
-/// From the sandbox: it is ready. Beside it what it listens on for [`PROXY`], if it may reach
-/// anybody.
+/// From the sandbox: it is ready. Carries the listening socket for [`PROXY`] if it has egress.
 pub const READY: u8 = b'!';
-/// To the sandbox: run a command. Beside it its standard input, output and error, and a socket on
-/// which an [`Order`] comes, behind its length, and its exit code goes back. The command is killed
-/// when the runner closes that socket.
+/// To the sandbox: run a command. Carries its standard input, output and error, and a socket for a
+/// length-prefixed [`Order`] and the exit code. The command is killed when the runner closes that
+/// socket.
 pub const RUN: u8 = b'r';
-/// To the sandbox: ask all processes to end, and end with the last.
+/// To the sandbox: ask all processes to exit, and exit after the last one.
 pub const END: u8 = b'e';
 
-/// Where programs in a sandbox find the HTTP proxy that leads outside.
+/// The address of the egress proxy inside a sandbox.
 pub const PROXY: &str = "127.0.0.1:3128";
 
-/// The most descriptors that come at once.
+/// The maximum number of descriptors per message.
 const MOST: usize = 4;
 
-/// What to run.
+/// A command to run.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Order {
     /// A program and its arguments.
     pub command: Vec<String>,
-    /// All of its environment.
+    /// Its complete environment.
     pub environment: Vec<(String, String)>,
 }
 
-/// Says one thing.
+/// Sends a message.
 ///
 /// # Errors
-/// When nobody listens, or does not keep up.
+/// When the peer is gone, or the socket's buffer is full.
 pub fn say(socket: impl AsFd, word: u8, descriptors: &[BorrowedFd<'_>]) -> io::Result<()> {
     let mut space = [MaybeUninit::uninit(); cmsg_space!(ScmRights(MOST))];
     let mut beside = SendAncillaryBuffer::new(&mut space);
@@ -60,7 +59,7 @@ pub fn say(socket: impl AsFd, word: u8, descriptors: &[BorrowedFd<'_>]) -> io::R
     Ok(())
 }
 
-/// The next thing that is said; none when nobody is there any more.
+/// Receives the next message. Returns `None` when the peer has disconnected.
 ///
 /// # Errors
 /// Those of the socket.

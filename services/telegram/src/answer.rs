@@ -1,4 +1,4 @@
-//! What somebody is answered who wanted something of the bot.
+//! The bot's replies to commands.
 
 use devart_messages::alert::StopScope;
 use devart_messages::text::{Text, one_line};
@@ -10,13 +10,13 @@ use uuid::Uuid;
 use crate::message::{Button, Message};
 use crate::usage;
 
-/// What is listed of each kind; the rest is counted.
+/// The maximum number of entries per list. The rest are only counted.
 const MOST_LISTED: usize = 8;
 
-/// Names and reasons in lists, in characters.
+/// The maximum length of a name or reason in a list, in characters.
 const LONGEST_LISTED: usize = 60;
 
-/// What became of a command, by its name (sql/idempotent/telegram/telegram_updates.sql).
+/// The result of a command, tagged by its name (sql/idempotent/telegram/telegram_updates.sql).
 #[derive(Debug, Clone, Deserialize)]
 #[serde(tag = "command", content = "did", rename_all = "snake_case")]
 pub enum Answer {
@@ -26,17 +26,17 @@ pub enum Answer {
     Status(Standing),
     Inbox(Inbox),
     Decide(Vote),
-    /// Whether the code was one.
+    /// Whether the link code was valid.
     Link(bool),
     Unlink {},
     Project {
         name: String,
     },
     Help(Topic),
-    /// The bridge gave it up (`updates::intake`).
+    /// The bridge dropped the command after repeated errors (`updates::intake`).
     Failed {},
     Refused(Refusal),
-    /// To somebody who is not linked.
+    /// Instructions for a user whose account is not linked.
     Hint,
 }
 
@@ -44,65 +44,65 @@ pub enum Answer {
 #[derive(Debug, Clone, Deserialize)]
 pub struct Stopped {
     pub scope: StopScope,
-    /// None: everything.
+    /// `None` if all work is affected.
     pub scope_id: Option<Uuid>,
     pub name: Option<String>,
     pub reason: Option<String>,
 }
 
-/// What goes on, and what does not.
+/// The result of a resume, with the remaining stops.
 #[derive(Debug, Clone, Deserialize)]
 pub struct Resumed {
     pub resumed: bool,
-    /// The stop that is over; none when it was not among those that are listed.
+    /// The stop that ended. `None` if it was not among the listed ones.
     pub ended: Option<Stopped>,
     #[serde(flatten)]
     pub standing: Standing,
 }
 
-/// What is stopped, put off and suspended.
+/// The current stops, and the deferred and suspended services.
 #[derive(Debug, Clone, Deserialize)]
 pub struct Standing {
     pub stops: Vec<Stopped>,
     pub services: Vec<IdleService>,
-    /// How many wait; at most 1000.
+    /// The number of pending approvals, up to 1000.
     pub approvals: u32,
 }
 
-/// A service that pays for nothing now.
+/// A service that is currently unavailable.
 #[derive(Debug, Clone, Deserialize)]
 pub struct IdleService {
     pub name: String,
-    /// Until its provider serves again; none when its budget is spent.
+    /// When its deferral ends. `None` if it is over budget.
     #[serde(with = "time::serde::rfc3339::option")]
     pub deferred_until: Option<OffsetDateTime>,
 }
 
-/// How many approvals are sent, and the one behind which there are more.
+/// The number of approvals sent, and the cursor for older ones.
 #[derive(Debug, Clone, Deserialize)]
 pub struct Inbox {
     pub sent: u32,
     pub before: Option<Uuid>,
 }
 
-/// How an approval stands with somebody's vote.
+/// The state of an approval after a user's vote.
 #[derive(Debug, Clone, Deserialize)]
 pub struct Vote {
     pub status: String,
     pub quorum: u32,
     pub votes: u32,
-    /// What the person decided.
+    /// The user's decision.
     #[serde(default)]
     pub decision: String,
 }
 
-/// What help is wanted with; none: all of it.
+/// The command that help was requested for. `None` means all commands.
 #[derive(Debug, Clone, Deserialize)]
 pub struct Topic {
     pub about: Option<String>,
 }
 
-/// Why something was not done.
+/// A refused command and the reason.
 #[derive(Debug, Clone, Deserialize)]
 pub struct Refusal {
     pub what: String,
@@ -110,7 +110,7 @@ pub struct Refusal {
 }
 
 impl Answer {
-    /// The answer as a message.
+    /// The reply as a message with buttons.
     pub fn message(&self) -> Message {
         Message {
             markdown: self.text().markdown(),
@@ -119,7 +119,7 @@ impl Answer {
         }
     }
 
-    /// The answer in words.
+    /// The text of the reply.
     pub fn text(&self) -> Text {
         let text = Text::default();
         match self {

@@ -1,6 +1,6 @@
-//! The Bot API: messages out, news in.
+//! The Bot API client, which sends messages and receives updates.
 //!
-//! The token is part of the URL, which is why `devart_kit::http_client` names none in its errors.
+//! The token is part of the URL, which is why `devart_kit::http_client` omits URLs from its errors.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -14,50 +14,50 @@ use sha2::{Digest, Sha256};
 
 use crate::message::Message;
 
-/// Telegram may ask for so long a silence, and nobody between it and us for a longer one.
+/// The cap on a requested retry delay, in case a proxy asks for more than Telegram would.
 const LONGEST_SILENCE: Duration = Duration::from_secs(3600);
 
-/// Telegram may wait for news for so long before it says that there are none.
+/// The maximum long polling timeout.
 pub const LONGEST_WAIT: Duration = Duration::from_secs(50);
 
-/// How much news is asked for at once, and how many bytes that may be: a button's message comes
-/// along, with up to 4096 characters and what is said of them.
+/// The number of updates per request, and the response size limit. A button press includes its
+/// message, with up to 4096 characters and their formatting entities.
 const NEWS_AT_ONCE: u32 = 50;
 const LARGEST_NEWS: usize = 8 << 20;
 
-/// What people do that we want to know.
+/// The update types that the bot subscribes to.
 const WANTED: [&str; 2] = ["message", "callback_query"];
 
-/// Telegram's limit for what a person sees for a moment after pressing a button.
+/// Telegram's length limit for the notice shown after a button press.
 const LONGEST_NOTE: usize = 200;
 
-/// Somebody who can write messages, and read what is written to them.
+/// A Telegram bot.
 pub struct Bot {
     api: HttpClient,
-    /// The same, for questions whose answer takes its time.
+    /// A client with a longer timeout, for long polling.
     news: HttpClient,
     token: SecretString,
     is_heard: AtomicBool,
 }
 
-/// What became of a call.
+/// The result of a Bot API call.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Answer {
-    /// Telegram has done it; this is what it gives.
+    /// The call succeeded, with this result.
     Accepted(Value),
-    /// Too many messages; Telegram says for how long to be silent, or does not.
+    /// Rate-limited, with the retry delay if Telegram specified one.
     Limited {
         error: String,
         after: Option<Duration>,
     },
-    /// It will not be taken, now or later. `is_about_message`: another message might be.
+    /// A permanent error. `is_about_message` is true if a different message might succeed.
     Refused {
         reason: String,
         is_about_message: bool,
     },
     /// The group became a supergroup, which has another id.
     Moved { to: i64, reason: String },
-    /// It may be taken later; perhaps it was taken already.
+    /// A temporary error. The call may have taken effect.
     Failed { error: String },
 }
 
@@ -79,10 +79,10 @@ struct Parameters {
 }
 
 impl Bot {
-    /// A bot at the API with this address, which has no slash at its end.
+    /// Creates a bot for the API at `url`, which has no trailing slash.
     ///
     /// # Errors
-    /// When `url` is no address for HTTP, or this machine trusts no authority for HTTPS.
+    /// When `url` is not an HTTP URL, or this machine has no CA certificates for HTTPS.
     pub fn new(url: &str, token: &str, options: HttpOptions) -> anyhow::Result<Self> {
         let url = format!("{url}/bot{token}");
         let patient = HttpOptions {
@@ -98,27 +98,26 @@ impl Bot {
         })
     }
 
-    /// The bot's number at Telegram, which its token begins with; 0 where it does not.
+    /// The bot's Telegram ID, which is the prefix of its token. 0 if the token has none.
     pub fn id(&self) -> i64 {
         let token = self.token.expose_secret();
         let number = token.split(':').next().and_then(|it| it.parse().ok());
         number.unwrap_or(0)
     }
 
-    /// What Telegram shows us when it calls, so that we know it. Every process of this bot has the
-    /// same, and who learns it has not learnt the token.
+    /// The secret that authenticates Telegram's webhook calls. It is a hash of the token, so all
+    /// replicas share it and it does not reveal the token.
     pub fn webhook_secret(&self) -> String {
         let token = self.token.expose_secret();
         hex::encode(Sha256::digest(format!("devart webhook {token}")))
     }
 
-    /// Whether the last message was answered by somebody who knows us. True as long as there was
-    /// none.
+    /// Whether the last message reached Telegram with working settings. True before the first one.
     pub fn is_heard(&self) -> bool {
         self.is_heard.load(Ordering::Relaxed)
     }
 
-    /// Shows a message in a chat: a new one, or in the place of another.
+    /// Sends a message to a chat, or edits an existing one.
     pub async fn show(&self, chat: &str, message: &Message) -> Answer {
         let mut arguments = json!({
             "chat_id": chat, "text": message.markdown, "parse_mode": "MarkdownV2",
@@ -138,8 +137,8 @@ impl Bot {
         answer
     }
 
-    /// What people did from the update `offset` on (0: all that is kept); forgets what was before.
-    /// Waits for so long if there is nothing.
+    /// Long-polls for updates starting at `offset` (0 for all), for up to `wait`. Telegram then
+    /// discards the earlier updates.
     pub async fn news(&self, offset: i64, wait: Duration) -> Answer {
         let arguments = json!({
             "offset": offset, "timeout": wait.as_secs(), "limit": NEWS_AT_ONCE,
@@ -148,7 +147,7 @@ impl Bot {
         self.call(&self.news, "getUpdates", &arguments).await
     }
 
-    /// Has Telegram call us with the news.
+    /// Registers the webhook.
     pub async fn open_webhook(&self, url: &str) -> Answer {
         let arguments = json!({
             "url": url, "secret_token": self.webhook_secret(), "allowed_updates": WANTED,
@@ -157,12 +156,12 @@ impl Bot {
         self.call(&self.api, "setWebhook", &arguments).await
     }
 
-    /// Has Telegram wait to be asked for the news.
+    /// Deletes the webhook, which enables polling.
     pub async fn close_webhook(&self) -> Answer {
         self.call(&self.api, "deleteWebhook", &json!({})).await
     }
 
-    /// Tells whoever pressed a button that it was noticed, and what became of it.
+    /// Acknowledges a button press and shows its result to the user.
     pub async fn answer_press(&self, press: &str, note: &str) -> Answer {
         let note: String = note.chars().take(LONGEST_NOTE).collect();
         let arguments = json!({"callback_query_id": press, "text": note});
@@ -185,7 +184,7 @@ impl Bot {
         let (outcome, is_heard) = match answer {
             Answer::Accepted(_) => ("accepted", true),
             Answer::Limited { .. } => ("limited", true),
-            // A person who wants to hear no more is no trouble of ours.
+            // A user who has blocked the bot does not make the bridge unhealthy.
             Answer::Refused {
                 is_about_message, ..
             } => ("refused", *is_about_message || is_person(chat)),
@@ -197,12 +196,12 @@ impl Bot {
     }
 }
 
-/// Whether a chat is that with a single person: ids of groups are negative, channels have names.
+/// Whether a chat is private. Groups have negative IDs, and channels have names.
 fn is_person(chat: &str) -> bool {
     chat.parse::<i64>().is_ok_and(|id| id > 0)
 }
 
-/// What Telegram, or something between it and us, means.
+/// Interprets a response from Telegram or from a proxy.
 fn understand(status: StatusCode, body: &[u8], token: &str) -> Answer {
     let reply = serde_json::from_slice(body).unwrap_or(Reply {
         ok: false,
@@ -240,7 +239,7 @@ fn silence(seconds: u64) -> Duration {
     LONGEST_SILENCE.min(Duration::from_secs(seconds))
 }
 
-/// Who answers may repeat the address that was asked, and the token is a part of it.
+/// Redacts the token. An error may echo the request URL, which contains it.
 fn without(text: &str, token: &str) -> String {
     [
         token.to_owned(),

@@ -1,5 +1,5 @@
-//! What one chat is told: everything that waits when the rate lets a message go, merged into one.
-//! Messages with buttons go alone, and so does what takes the place of an older message.
+//! The send queue of one chat. When the rate limit allows a message, the waiting ones are merged
+//! into it. Messages with buttons and edits are sent alone.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -11,44 +11,46 @@ use crate::bot::{Answer, Bot};
 use crate::message::{Message, Place};
 use crate::rate_limit::RateLimit;
 
-/// The Bot API's limit in characters. It counts them after the markup is taken away; we count
-/// UTF-16 units with it, which are never fewer.
+/// The Bot API's limit in characters, counted without markup. The bridge counts UTF-16 units with
+/// markup, which is never less.
 pub const LONGEST_MESSAGE: usize = 4096;
 
-/// A group becomes a supergroup once. Who is sent on and on is refused.
+/// A group becomes a supergroup only once, so repeated migrations are treated as an error.
 const MOST_MOVES: u32 = 3;
 
 const BETWEEN_ALERTS: &str = "\n\n";
 
-/// The way to one chat.
+/// A handle to one chat's queue.
 pub struct Chat {
     waiting: mpsc::UnboundedSender<Waiting>,
 }
 
-/// Where the message is, if Telegram said so.
+/// The result of sending, with the message's location if Telegram returned one.
 type Outcome = Result<Option<Place>, HandlerError>;
 
-/// A message on its way.
+/// A queued message.
 struct Waiting {
     message: Message,
-    /// It has buttons, or was refused, perhaps because of another alert: it goes alone.
+    /// Whether it must be sent alone: it is more than plain text, or its merged message was
+    /// rejected.
     is_alone: bool,
-    /// Closed when nobody cares any more, since the row's lease is lost.
+    /// Closed when the sender stops waiting because the row's lease is lost.
     outcome: oneshot::Sender<Outcome>,
 }
 
 impl Chat {
-    /// Opens the way to a chat. It is closed when this is dropped.
+    /// Starts a chat's queue, which ends when this is dropped.
     pub fn open(bot: Arc<Bot>, id: String) -> Self {
         let (waiting, queue) = mpsc::unbounded_channel();
         tokio::spawn(run(bot, id, queue));
         Self { waiting }
     }
 
-    /// Shows a message; done when it, or the one that it became part of, was accepted.
+    /// Sends a message. Returns when Telegram has accepted it, or the merged message that contains
+    /// it.
     ///
     /// # Errors
-    /// When Telegram did not take it.
+    /// When Telegram does not accept it.
     pub async fn show(&self, message: Message) -> Outcome {
         let (outcome, told) = oneshot::channel();
         let waiting = Waiting {
@@ -87,7 +89,7 @@ async fn run(bot: Arc<Bot>, mut id: String, mut arriving: mpsc::UnboundedReceive
     }
 }
 
-/// What the rate lets go next; none when the chat is closed.
+/// Waits for the rate limit and returns the next batch. `None` when the chat is closed.
 async fn next_message(
     arriving: &mut mpsc::UnboundedReceiver<Waiting>,
     queue: &mut VecDeque<Waiting>,
@@ -109,8 +111,7 @@ async fn next_message(
     }
 }
 
-/// As much of the front of the queue as fits into one message. An alert alone always does (see
-/// `wording`).
+/// Takes as many queued messages as fit into one. A single alert always fits (see `wording`).
 fn take_message(queue: &mut VecDeque<Waiting>) -> Vec<Waiting> {
     let mut batch: Vec<Waiting> = queue.pop_front().into_iter().collect();
     let text = |waiting: &Waiting| units(&waiting.message.markdown);
@@ -162,12 +163,12 @@ fn tell_outcome(chat: &str, batch: Vec<Waiting>, answer: Answer, queue: &mut Vec
         }
     };
     for waiting in batch {
-        // Nobody listens when the lease was lost meanwhile: then it comes again.
+        // The receiver is gone if the lease was lost. The message is then redelivered.
         let _ = waiting.outcome.send(outcome.clone());
     }
 }
 
-/// One of them may be what Telegram does not take; the others must not go down with it.
+/// Requeues a rejected batch as separate messages, so that one bad message does not fail the rest.
 fn again_one_by_one(batch: Vec<Waiting>, queue: &mut VecDeque<Waiting>) {
     for mut waiting in batch.into_iter().rev() {
         waiting.is_alone = true;

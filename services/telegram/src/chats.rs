@@ -1,4 +1,4 @@
-//! The ways to chats, each opened when it is first needed.
+//! The send queues of all chats, each created on first use.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use crate::bot::Bot;
 use crate::chat::Chat;
 
-/// Beyond so many, those that nobody uses are closed. They only know when their last message went.
+/// At this size, unused queues are closed. They only hold the time of their last message.
 const MOST_OPEN: usize = 1000;
 
 /// The chats of a bot, by their ids.
@@ -23,9 +23,9 @@ impl Chats {
         }
     }
 
-    /// The way to a chat. It stays open as long as somebody holds it.
+    /// Returns a chat's queue, which stays open while it is referenced.
     pub fn get(&self, id: &str) -> Arc<Chat> {
-        // The map is whole between any two statements, so a panic elsewhere does not spoil it.
+        // Poisoning is harmless, because the map is consistent between any two statements.
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(chat) = open.get(id) {
             return Arc::clone(chat);

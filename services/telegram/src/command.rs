@@ -1,26 +1,26 @@
-//! What people write to the bot, as the database takes it.
+//! Parses users' messages and button presses into commands for the database.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::question::REASONS;
 
-/// What can be paused by itself.
+/// The kinds of object that can be paused individually.
 const KINDS: [&str; 4] = ["agent", "service", "run", "task"];
 
 /// The name of a command, and its arguments.
 pub type Command = (&'static str, Value);
 
-/// What a text asks for. One that asks for nothing, or not properly, asks for help.
+/// Parses a message. An unknown or malformed command becomes a help request.
 pub fn read(text: &str) -> Command {
     let (name, rest) = first_word(text);
     let Some(name) = name.strip_prefix('/') else {
         return help(None);
     };
-    // Behind an @ is the bot's name.
+    // Strip the bot's name, which follows an @.
     let name = name.split('@').next().unwrap_or_default();
     match (name.to_lowercase().as_str(), rest) {
-        // What a link to the bot sends.
+        // A deep link to the bot sends /start with the code.
         ("start" | "link", code) if !code.is_empty() => ("link", json!({"code": code})),
         ("link", _) => help(Some("link")),
         ("stop", "") => help(Some("stop")),
@@ -42,9 +42,9 @@ pub fn read(text: &str) -> Command {
     }
 }
 
-/// What somebody decides by answering a message that asks: `/reject WHY`, `/revise WHAT` or
-/// `/delegate EMAIL`. None: it is no such thing. (A yes is a button, which is there where all that is
-/// approved can be seen.)
+/// Parses a reply to an approval request: `/reject WHY`, `/revise WHAT` or `/delegate EMAIL`.
+/// Returns `None` for any other text. Approving requires a button, which is offered only when the
+/// whole request is shown.
 pub fn decided(text: &str, chat_id: i64, message_id: i64) -> Option<Command> {
     let (name, rest) = first_word(text);
     let name = name.strip_prefix('/')?.split('@').next()?.to_lowercase();
@@ -63,7 +63,7 @@ pub fn decided(text: &str, chat_id: i64, message_id: i64) -> Option<Command> {
     Some(("decide", decided))
 }
 
-/// What a button asks for.
+/// Parses a button's callback data.
 pub fn pressed(data: &str) -> Option<Command> {
     if data == "stop" {
         return Some(("stop", json!({"reason": "by a button in Telegram"})));
@@ -71,7 +71,8 @@ pub fn pressed(data: &str) -> Option<Command> {
     let (name, id) = data.split_once(':')?;
     let id = Uuid::parse_str(id).ok()?;
     match name {
-        // An older message has a button for no without a reason: people are told that it takes one.
+        // Older messages have a reject button without a reason. The user is told that one is
+        // required.
         "approve" | "reject" => Some(("decide", json!({"question": id, "decision": name}))),
         "inbox" => Some(("inbox", json!({"before": id}))),
         _ => {
@@ -86,7 +87,7 @@ fn help(about: Option<&str>) -> Command {
     ("help", json!({"about": about}))
 }
 
-/// Kind and id, and what comes behind.
+/// Parses a kind and an ID, and returns them with the remaining text.
 fn thing(text: &str) -> Option<(&'static str, Uuid, &str)> {
     let (kind, rest) = first_word(text);
     let kind = KINDS.into_iter().find(|it| it.eq_ignore_ascii_case(kind))?;

@@ -14,7 +14,7 @@ use crate::bot::{Bot, LONGEST_WAIT};
 use crate::rate_limit::MOST_CHATS;
 use crate::updates::Source;
 
-/// Telegram itself.
+/// Telegram's API.
 const OFFICIAL: &str = "https://api.telegram.org";
 
 /// Sends alerts to Telegram and handles users' commands and approvals.
@@ -26,7 +26,7 @@ pub struct Config {
     pub telegram_bot_token: Option<SecretString>,
 
     /// Alert recipients: up to 30 chat IDs or channel @names, comma-separated.
-    // Ids of groups are negative.
+    // Group IDs are negative.
     #[arg(
         long,
         env = "TELEGRAM_CHAT_ID",
@@ -66,29 +66,29 @@ pub struct Config {
     pub sidecar: SidecarArgs,
 }
 
-/// Who speaks, and to whom.
+/// The bot and its alert chats.
 pub struct Telegram {
     pub bot: Bot,
-    /// At least one.
+    /// The alert chats. There is at least one.
     pub chats: Vec<String>,
     pub updates: Updates,
 }
 
-/// How it is learnt what people do.
+/// How the bridge receives updates.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Updates {
-    /// Telegram may wait for so long.
+    /// Long polling with this timeout.
     Poll(Duration),
-    /// Telegram calls this address.
+    /// A webhook at this URL.
     Webhook(String),
     Off,
 }
 
 impl Config {
-    /// What the settings say about Telegram; none without a token.
+    /// Builds the Telegram configuration, or returns `None` if no token is set.
     ///
     /// # Errors
-    /// When the token, the chats or the URL cannot be right. The token is not repeated.
+    /// When the token, the chats or a URL is invalid. The error does not contain the token.
     pub fn telegram(&self) -> anyhow::Result<Option<Telegram>> {
         let token = self
             .telegram_bot_token
@@ -142,7 +142,7 @@ impl Config {
     fn http_options(&self) -> HttpOptions {
         let proxy = self.telegram_proxy_url.clone();
         HttpOptions {
-            // An empty variable, as `.env` files have them, means none.
+            // Treat an empty variable, common in `.env` files, as unset.
             proxy: proxy.filter(|url| !url.expose_secret().trim().is_empty()),
             ..HttpOptions::default()
         }

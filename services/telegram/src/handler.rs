@@ -1,4 +1,5 @@
-//! From the outbox to the chats: alerts and questions to every one, answers to whoever asked.
+//! The outbox handler. Sends alerts and approval requests to all alert chats, and replies to the
+//! chat that sent a command.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -18,10 +19,10 @@ use crate::notification::Notification;
 use crate::people::{People, Shown};
 use crate::question::InTelegram;
 
-/// Alerts of which some chat has to be told again. More than can be under way at a time.
+/// The limit on tracked, partly delivered alerts. It exceeds the number that can be in flight.
 const MOST_REMEMBERED: usize = 100_000;
 
-/// Delivers what the database has for Telegram.
+/// Delivers the outbox's Telegram messages.
 pub struct Alerts {
     way: Option<Way>,
 }
@@ -30,22 +31,22 @@ struct Way {
     bot: Arc<Bot>,
     people: People,
     chats: Chats,
-    /// Those that get alerts.
+    /// The chats that receive alerts.
     told_of_all: Vec<String>,
-    /// Whether somebody hears when a button is pressed.
+    /// Whether the bridge receives updates, without which buttons would do nothing.
     has_buttons: bool,
     told: Told,
 }
 
-/// What every chat is told.
+/// A message for all alert chats.
 enum ForAll {
     Message(Message),
-    /// About an approval.
+    /// An approval request.
     Question(Uuid),
 }
 
 impl Alerts {
-    /// Tells each of the chats, and whoever wants something of the bot.
+    /// A handler that sends alerts to `chats` and replies to users.
     pub fn to(bot: Arc<Bot>, chats: Vec<String>, people: People, has_buttons: bool) -> Self {
         let way = Way {
             chats: Chats::new(Arc::clone(&bot)),
@@ -58,7 +59,7 @@ impl Alerts {
         Self { way: Some(way) }
     }
 
-    /// Tells nobody, but the log.
+    /// A handler that only logs.
     pub fn only_logged() -> Self {
         Self { way: None }
     }
@@ -141,7 +142,7 @@ impl Way {
         }
     }
 
-    /// Tells every chat that does not know it yet.
+    /// Sends a message to every alert chat that has not received it yet.
     async fn tell_all(&self, id: i64, what: &ForAll) -> Result<(), HandlerError> {
         let chats = self.told_of_all.iter().enumerate();
         let missing = chats.filter(|(number, _)| !self.told.contains(id, *number));
@@ -164,7 +165,7 @@ impl Way {
         outcome
     }
 
-    /// Asks in a chat, unless nothing is asked any more.
+    /// Sends an approval request to a chat, unless it is not needed any more.
     async fn ask(
         &self,
         id: i64,
@@ -199,7 +200,8 @@ impl Way {
     async fn change(&self, place: Place, shown: &Shown) -> Result<(), HandlerError> {
         let chat = self.chats.get(&place.chat_id.to_string());
         match chat.show(self.message(shown, Some(place))).await {
-            // Somebody deleted it, or it is too old, or in a group that became another.
+            // An edit fails permanently if the message was deleted or is too old, or its group
+            // migrated.
             Ok(_) | Err(HandlerError::Permanent(_)) => self.note(place, shown).await,
             Err(error) => Err(error),
         }
@@ -225,7 +227,8 @@ impl Way {
     }
 }
 
-/// Who has blocked the bot gets no answer, and it is no message that an operator must look after.
+/// Ignores a permanent error for a private chat. A user may block the bot, and that needs no dead
+/// letter for an operator.
 fn to_a_person(outcome: Result<(), HandlerError>) -> Result<(), HandlerError> {
     match outcome {
         Err(HandlerError::Permanent(why)) => {
@@ -236,7 +239,7 @@ fn to_a_person(outcome: Result<(), HandlerError>) -> Result<(), HandlerError> {
     }
 }
 
-/// One outcome of all: as long as one chat may still be told, the alert is tried again.
+/// Combines the chats' outcomes. The alert is retried if any chat may still accept it.
 fn together(outcomes: Vec<Result<(), HandlerError>>) -> Result<(), HandlerError> {
     let worst = outcomes
         .into_iter()
@@ -248,8 +251,8 @@ fn together(outcomes: Vec<Result<(), HandlerError>>) -> Result<(), HandlerError>
     worst.map_or(Ok(()), Err)
 }
 
-/// Which chats know of which alert, while another chat does not yet: trouble with one chat must not
-/// repeat the alert in the others. What a crash forgets is told again.
+/// Tracks which chats have received each partly delivered alert, so that a retry for one chat does
+/// not repeat it in the others. After a crash the alert is sent to all of them again.
 #[derive(Default)]
 struct Told(Mutex<BTreeMap<i64, BTreeSet<usize>>>);
 
@@ -263,7 +266,7 @@ impl Told {
     fn insert(&self, id: i64, chat: usize) {
         let mut alerts = self.alerts();
         alerts.entry(id).or_default().insert(chat);
-        // The oldest: another process may have told the rest.
+        // Evict the oldest entry, which another process may have completed.
         if alerts.len() > MOST_REMEMBERED {
             alerts.pop_first();
         }

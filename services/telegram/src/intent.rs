@@ -1,30 +1,31 @@
-//! What somebody wants, read from an update of the Bot API.
+//! Extracts a user's command from a Bot API update.
 
 use serde_json::Value;
 
 use crate::command;
 
-/// Somebody wants something.
+/// A command from a user.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Intent {
     pub update_id: i64,
-    /// Their number at Telegram.
+    /// The user's Telegram ID.
     pub sender: i64,
-    /// Where they are answered; none: only whoever pressed the button sees what became of it.
+    /// The chat for the reply. `None` if the result is shown only to the user who pressed a button.
     pub chat: Option<i64>,
-    /// The button's press, which Telegram wants to have answered.
+    /// The ID of the button press, which must be acknowledged.
     pub press: Option<String>,
     pub command: &'static str,
     pub arguments: Value,
 }
 
 impl Intent {
-    /// What an update asks for. None for all else: Telegram tells of more than we know, and adds to
-    /// it. Only a private chat can command; in others there are buttons, and answers to questions.
+    /// Parses an update. Returns `None` for unknown kinds, since Telegram keeps adding new ones.
+    /// Commands are accepted only in private chats. Other chats allow buttons and replies to
+    /// approval requests.
     pub fn of(update: &Value) -> Option<Self> {
         let update_id = update_id(update)?;
         if let Some(message) = update.get("message") {
-            // The database has no such character.
+            // Postgres text cannot contain NUL.
             let text = message.get("text")?.as_str()?.replace('\0', " ");
             let decided = decided(message, &text);
             let chat = match &decided {
@@ -47,7 +48,8 @@ impl Intent {
         Some(Self {
             update_id,
             sender: number(press, "/from/id")?,
-            // The message itself shows what became of an approval.
+            // A decision needs no reply, because the approval's message is edited to show the
+            // result.
             chat: chat.filter(|_| command != "decide"),
             press: Some(press.get("id")?.as_str()?.to_owned()),
             command,
@@ -55,7 +57,7 @@ impl Intent {
         })
     }
 
-    /// The same person told that it could not be done.
+    /// The intent that tells the same user that the command failed.
     pub fn given_up(&self) -> Self {
         Self {
             command: "failed",
@@ -65,12 +67,12 @@ impl Intent {
     }
 }
 
-/// By which Telegram knows an update.
+/// Telegram's ID of an update.
 pub fn update_id(update: &Value) -> Option<i64> {
     number(update, "/update_id")
 }
 
-/// What a message decides that answers another.
+/// The decision in a reply to another message, if any.
 fn decided(message: &Value, text: &str) -> Option<command::Command> {
     let answered = number(message, "/reply_to_message/message_id")?;
     command::decided(text, number(message, "/chat/id")?, answered)

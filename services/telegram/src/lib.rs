@@ -1,15 +1,13 @@
-//! The bridge to Telegram: alerts and approvals that the database writes to the outbox are told to
-//! people, and what linked people want is handed to the database, which does it with their rights.
+//! The Telegram bridge. It sends alerts and approval requests from the outbox, and passes linked
+//! users' commands to the database, which runs them with those users' permissions.
 //!
-//! ```text
-//! outbox ──► handler ──► chat (one message a second) ──► bot ──► Telegram
-//! database ◄── people ◄── updates (poll or webhook) ◄───────────────┘
-//! ```
+//! Outgoing messages go through `handler`, `chat` and `bot`. Incoming ones arrive in `updates`, by
+//! polling or webhook, and reach the database through `people`.
 //!
-//! Telegram takes about one message per second and chat. A process keeps to that (`rate_limit`):
-//! alerts that wait for a chat become one message, as many as fit (`chat`). Processes do not know
-//! of each other, so N replicas may write N messages a second; then Telegram answers 429, and they
-//! wait as long as it says. One replica is enough: a second one only shortens an outage.
+//! Telegram accepts about one message per second per chat. Each process observes that limit
+//! (`rate_limit`) and merges as many waiting alerts as fit into one message (`chat`). Replicas do
+//! not coordinate, so N of them may send N messages per second. Telegram then returns 429, and they
+//! wait as instructed. One replica is enough: a second one only shortens an outage.
 
 mod answer;
 mod bot;
@@ -38,11 +36,11 @@ use handler::Alerts;
 use people::People;
 use updates::{Polling, Webhook};
 
-/// The process, from its settings to its orderly end. Here and not in `main.rs`, where all that
-/// this library has compiled of other crates would be compiled again.
+/// Runs the process from configuration to graceful shutdown. This is not in `main.rs`, where the
+/// generic code of other crates would be compiled a second time.
 ///
 /// # Errors
-/// When a setting is unusable, the address of health and metrics is taken, or the database role may
+/// When a setting is invalid, the health and metrics address is in use, or the database role may
 /// not deliver the topic.
 #[tokio::main]
 pub async fn main() -> anyhow::Result<()> {
@@ -51,8 +49,8 @@ pub async fn main() -> anyhow::Result<()> {
     sidecar.lead(|sidecar| run(&config, sidecar)).await
 }
 
-/// Tells people, and does what they want, until the process is asked to stop. Needs neither
-/// Telegram nor the database to be up.
+/// Sends messages and handles commands until shutdown. Needs neither Telegram nor the database to
+/// be up.
 async fn run(config: &Config, sidecar: Sidecar) -> anyhow::Result<()> {
     match config.telegram()? {
         Some(telegram) => speak(telegram, sidecar).await,

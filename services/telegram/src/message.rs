@@ -1,31 +1,31 @@
-//! What a chat is shown: text, and buttons below it.
+//! An outgoing Telegram message: text with optional buttons.
 
 use serde::Serialize;
 use serde_json::Value;
 
-/// A message, new or in the place of an older one.
+/// A new message, or an edit of an existing one.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Message {
-    /// In MarkdownV2.
+    /// The text in MarkdownV2.
     pub markdown: String,
-    /// Row by row.
+    /// The buttons, row by row.
     pub buttons: Vec<Vec<Button>>,
-    /// The message that becomes this one.
+    /// The ID of the message to edit.
     pub replaces: Option<i64>,
-    /// Whether people answer it: then it must be about one thing.
+    /// Whether users reply to it, in which case it must not be merged with others.
     pub takes_answers: bool,
 }
 
-/// A button, as the Bot API takes it.
+/// A button in the Bot API's format.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Button {
     pub text: String,
-    /// What Telegram tells us when it is pressed: at most 64 bytes.
+    /// The data that Telegram sends when it is pressed, at most 64 bytes.
     #[serde(rename = "callback_data")]
     pub data: String,
 }
 
-/// Where a message is.
+/// The location of a sent message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Place {
     pub chat_id: i64,
@@ -41,7 +41,7 @@ impl Message {
         }
     }
 
-    /// Whether it can share a message with others: it is new, and nothing but text.
+    /// Whether it can be merged with other messages: it is new and has only text.
     pub fn is_mere_text(&self) -> bool {
         self.buttons.is_empty() && self.replaces.is_none() && !self.takes_answers
     }
@@ -57,7 +57,7 @@ impl Button {
 }
 
 impl Place {
-    /// Of the message that Telegram gives back; none when it says no such thing.
+    /// Reads the location from the message that Telegram returns. `None` if the fields are missing.
     pub fn of(message: &Value) -> Option<Self> {
         Some(Self {
             chat_id: message.pointer("/chat/id")?.as_i64()?,

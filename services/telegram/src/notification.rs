@@ -1,4 +1,4 @@
-//! What a row of the outbox has for Telegram.
+//! The outbox payloads of the Telegram bridge.
 
 use devart_messages::alert::Alert;
 use serde::{Deserialize, Deserializer, de};
@@ -18,14 +18,14 @@ pub enum Notification {
         project: String,
         alert: Alert,
     },
-    /// People are asked: in every such chat, or in one where somebody wants to see it.
+    /// An approval request, for all alert chats or for one chat that asked to see it.
     Question {
         approval_id: Uuid,
         chat: Option<String>,
     },
-    /// The messages that ask about this approval show something that is no more so.
+    /// The messages about this approval are outdated and must be edited.
     QuestionChanged { approval_id: Uuid },
-    /// For whoever wanted something of the bot.
+    /// A reply to a command.
     Answer { chat: String, answer: Answer },
 }
 
@@ -48,7 +48,7 @@ struct ForMember {
     alert: Alert,
 }
 
-/// By its kind. Not by serde's own means: what they keep of amounts in between is not exact.
+/// Dispatches on `kind`. serde's tagged enums would buffer amounts with a loss of precision.
 impl<'de> Deserialize<'de> for Notification {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let payload = Value::deserialize(deserializer)?;

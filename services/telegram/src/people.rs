@@ -1,5 +1,5 @@
-//! The database's side of people at Telegram, one function per call. It decides who they are, what
-//! they may do, and whether it was done before.
+//! The bridge's database calls, one method per SQL function. The database identifies users, checks
+//! their permissions and deduplicates their commands.
 
 use devart_kit::db::{OneTrip, Pool};
 use serde::de::DeserializeOwned;
@@ -11,13 +11,13 @@ use crate::intent::Intent;
 use crate::message::Place;
 use crate::question::Question;
 
-/// The door to what the database knows of people at Telegram.
+/// Calls the Telegram functions of the database.
 #[derive(Debug, Clone)]
 pub struct People {
     pool: Pool,
 }
 
-/// What is shown of an approval, and the same as the database wants it back.
+/// An approval's summary, parsed and as the original JSON that is passed back to the database.
 #[derive(Debug, Clone)]
 pub struct Shown {
     pub question: Question,
@@ -31,7 +31,7 @@ impl People {
         Self { pool }
     }
 
-    /// Does what somebody wants, once; none when it was done before, or nobody is answered.
+    /// Runs a user's command once. Returns `None` for a duplicate, or if there is no reply.
     pub async fn take(&self, bot: i64, wish: &Intent) -> Result<Option<Answer>> {
         let answer: Option<String> = sqlx::query_scalar(
             "select devart_private.take_telegram_update($1, $2, $3, $4, $5, $6)::text",
@@ -47,7 +47,8 @@ impl People {
         answer.map(|answer| parse(&answer)).transpose()
     }
 
-    /// Whether this process may ask for the bot's news for so many seconds; 0 gives the turn back.
+    /// Acquires or renews the bot's polling lease for `seconds`, and returns whether this process
+    /// holds it. 0 releases the lease.
     pub async fn take_turn(&self, bot: i64, holder: Uuid, seconds: u64) -> Result<bool> {
         sqlx::query_scalar("select devart_private.take_telegram_turn($1, $2, $3)")
             .bind(bot)
@@ -57,7 +58,8 @@ impl People {
             .await
     }
 
-    /// What a chat is to be asked; none when it need not be. `is_wanted`: somebody there wants it.
+    /// Returns the approval request to send to a chat, or `None` if none is needed. `is_wanted` is
+    /// true if a user in that chat asked for it.
     pub async fn ask(
         &self,
         approval_id: Uuid,
@@ -76,7 +78,7 @@ impl People {
         words.map(|words| Shown::read(&words)).transpose()
     }
 
-    /// The messages about an approval that must change, and what to.
+    /// Returns an approval's outdated messages, with their new content.
     pub async fn outdated(&self, approval_id: Uuid) -> Result<Vec<(Place, Shown)>> {
         let rows: Vec<(i64, i64, String)> = sqlx::query_as(
             "select chat_id, message_id, words::text
@@ -95,7 +97,7 @@ impl People {
         outdated.collect()
     }
 
-    /// Notes what a message shows now.
+    /// Records the content that a message shows.
     pub async fn shown(&self, place: Place, shown: &Shown) -> Result<()> {
         sqlx::query("select devart_private.telegram_question_shown($1, $2, $3)")
             .bind(place.chat_id)

@@ -5,8 +5,8 @@ use devart_messages::text::Text;
 
 use crate::message::Button;
 
-/// Why people say no by a button: the button's name, and what is kept with their vote. Who has other
-/// words answers the message.
+/// The reject buttons: each one's name, and the reason stored with the vote. For any other reason,
+/// the user replies to the message.
 pub const REASONS: [(&str, &str); 2] = [("unneeded", "not needed"), ("risky", "too risky")];
 
 /// What Telegram adds to the shared description of a request.
@@ -25,8 +25,9 @@ impl InTelegram for Question {
         }
     }
 
-    /// Yes, and below it no with its reasons, as long as either counts. Nobody says yes to what they
-    /// do not see; and an agent that asks for an exact action is told why not in words of their own.
+    /// The approve and reject buttons of an open approval. Approve is offered only if the whole
+    /// request is shown. An exact action has no reject buttons, because its agent needs a written
+    /// reason.
     fn buttons(&self) -> Vec<Vec<Button>> {
         let button = |text: &str, name: &str| {
             Button::new(text, format!("{name}:{}", self.question_id.simple()))
@@ -40,13 +41,13 @@ impl InTelegram for Question {
         yes.into_iter().chain(no).collect()
     }
 
-    /// Whether a word in answer to it decides it.
+    /// Whether the request is decided by replying to its message.
     fn takes_answers(&self) -> bool {
         self.is_open && self.action.is_some()
     }
 }
 
-/// What the buttons do not say.
+/// Instructions for the decisions that have no button.
 fn how_to_decide(question: &Question) -> &'static str {
     match (question.is_open, question.is_whole, &question.action) {
         (false, _, _) | (true, true, None) => "",
@@ -67,7 +68,7 @@ pub mod examples {
 
     use super::Question;
 
-    /// A question about a task, with some members changed.
+    /// An approval request for a task, with some fields changed.
     pub fn question(changes: Value) -> Question {
         let mut words = json!({
             "question_id": "01890000-0000-4000-8000-000000000009", "subject": "task",

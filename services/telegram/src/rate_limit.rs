@@ -1,4 +1,4 @@
-//! Telegram's rate: what it takes from one bot, and how long a chat waits for its next message.
+//! Telegram's rate limits, per bot and per chat.
 
 use std::time::Duration;
 
@@ -6,11 +6,11 @@ use tokio::time::{Instant, sleep_until};
 
 use crate::bot::Answer;
 
-/// Telegram takes 30 messages a second from one bot, and every chat may get one a second.
+/// Telegram accepts 30 messages per second from a bot, and each chat may get one per second.
 pub const MOST_CHATS: usize = 30;
 
-/// Between an answer and the next message to a chat, so that Telegram never gets two in a second
-/// however long one is under way.
+/// The pause between a response and the chat's next message. Measuring from the response keeps
+/// messages a second apart at any latency.
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// When a chat may be sent its next message.
@@ -19,7 +19,7 @@ pub struct RateLimit {
 }
 
 impl RateLimit {
-    /// Nothing was sent yet.
+    /// Allows the first message immediately.
     pub fn new() -> Self {
         Self {
             free_at: Instant::now(),
@@ -31,7 +31,7 @@ impl RateLimit {
         sleep_until(self.free_at).await;
     }
 
-    /// Notes the answer to a message, from which on the pause counts.
+    /// Records a response, which starts the pause.
     pub fn answered(&mut self, answer: &Answer) {
         self.free_at = Instant::now() + silence(answer);
     }

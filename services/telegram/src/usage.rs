@@ -1,11 +1,11 @@
-//! What people can tell the bot.
+//! The bot's help texts.
 
-/// To people who are not linked.
+/// The instructions for a user whose account is not linked.
 pub const HOW_TO_LINK: &str = "Your Telegram account is not linked. Get a code \
      (POST /api/me/telegram-link, or devart telegram link EMAIL), \
      and send me /link CODE in private";
 
-/// Commands, and what comes behind them.
+/// Each command's name, arguments and description.
 const COMMANDS: [(&str, &str, &str); 9] = [
     ("status", "", "show stops, pauses and unavailable services"),
     ("stop", " REASON", "stop all new work"),
@@ -26,7 +26,7 @@ const COMMANDS: [(&str, &str, &str); 9] = [
     ("unlink", "", "unlink your account"),
 ];
 
-/// How a command is used, or all of them.
+/// The usage of one command, or of all.
 pub fn of(command: Option<&str>) -> String {
     let is_wanted = |name: &str| command.is_none_or(|it| it == name);
     let wanted = COMMANDS.iter().filter(|(name, ..)| is_wanted(name));

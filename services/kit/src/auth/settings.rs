@@ -3,7 +3,7 @@
 use clap::{Args, ValueEnum};
 use secrecy::SecretString;
 
-/// Whose tokens count. For every service that people or agents can reach.
+/// Token verification settings, for every service that users or agents can reach.
 #[derive(Debug, Clone, Args)]
 pub struct CheckingArgs {
     /// Secret that signs and verifies HS256 tokens; at least 32 bytes.
@@ -25,7 +25,7 @@ pub struct CheckingArgs {
     pub jwks_url: String,
 }
 
-/// How tokens are signed, where they are.
+/// Token signing settings, for services that issue tokens.
 #[derive(Debug, Clone, Args)]
 pub struct SigningArgs {
     /// What tokens are signed with: SUPABASE_JWT_SECRET (HS256) or API_JWT_SIGNING_KEY (ES256).

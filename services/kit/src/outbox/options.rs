@@ -11,7 +11,7 @@ pub(super) const DATABASE_BACKOFF: Backoff = Backoff {
     max_seconds: 5.0,
 };
 
-/// Sizes and patience of an outbox worker.
+/// The sizes and timeouts of an outbox worker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Args)]
 pub struct OutboxOptions {
     /// Rows leased with one call, 1 to 1000.

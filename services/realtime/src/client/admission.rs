@@ -1,4 +1,4 @@
-//! Whether a client may join a channel, and what it follows there.
+//! Authenticates a channel join and prepares its subscriptions.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,36 +14,36 @@ use crate::registry::Follows;
 use crate::viewer::{NotLetIn, Viewer};
 use crate::wal::Stream;
 
-/// Clients wait for ten seconds.
+/// Shorter than the clients' join timeout of ten seconds.
 const PATIENCE: Duration = Duration::from_secs(8);
 
-/// Somebody who is let into a channel.
+/// An admitted join.
 pub struct Admitted {
     pub viewer: Arc<Viewer>,
     pub follows: Vec<Follows>,
     pub response: Value,
-    /// How it stands with the changes that are followed, if any are: `ok` or `error`, and a sentence.
+    /// The subscription status (`ok` or `error`) and its message, if the channel has bindings.
     pub said: Option<(&'static str, String)>,
-    /// What was asked for.
+    /// The requested bindings.
     pub bindings: Vec<Binding>,
-    /// That of the registry, from before.
+    /// The registry's epoch from before the check.
     pub epoch: u64,
 }
 
-/// Who a client was in an epoch. A page joins several channels at once: they are let in one after the
-/// other, so that no client takes the database from others.
+/// A client's cached viewer. A page joins several channels at once, and the lock admits them one at
+/// a time so that no client monopolizes the database.
 #[derive(Default)]
 pub struct Known(Mutex<Option<Introduced>>);
 
-/// By which token, in which epoch, who.
+/// A token, the epoch in which it was checked, and its viewer.
 type Introduced = (Arc<str>, u64, Arc<Viewer>);
 
 type Turn<'a> = MutexGuard<'a, Option<Introduced>>;
 
-/// Checks who joins and what is wanted, once changes come.
+/// Waits for the change stream, then checks the token and the bindings.
 ///
 /// # Errors
-/// A sentence for the client, which tries again by itself.
+/// A message for the client, which retries by itself.
 pub async fn admit(
     shared: &Shared,
     known: &Known,
@@ -66,8 +66,8 @@ pub async fn admit(
                     filter,
                 }),
                 Err(problem) if problem.is::<Away>() => return Err(problem.to_string()),
-                // Its client may have asked before it had the token, and sends it with the next attempt
-                // only.
+                // The client may have joined before it had a token, which it sends only with its
+                // next attempt.
                 Err(problem) if viewer.is_nobody() => {
                     return Err(format!("sign in first: {problem}"));
                 }
@@ -94,8 +94,8 @@ pub async fn admit(
     })
 }
 
-/// Whose token this is; asked once for all channels of a page. But of agents each time: a lease or a
-/// key that is over begins no epoch.
+/// Authenticates a token once for all channels of a page. Agents are checked on every join, because
+/// an expired lease or key does not start a new epoch.
 async fn let_in(
     shared: &Shared,
     known: &mut Turn<'_>,
@@ -117,8 +117,8 @@ async fn let_in(
     Ok(viewer)
 }
 
-/// Waits until changes come. The epoch is read before that: should they stop again, it is another
-/// one when the channel is added.
+/// Waits until the change stream is live. The epoch is read first, so that a later interruption is
+/// detected when the channel is added.
 async fn until_live(shared: &Shared) -> u64 {
     let mut stream = shared.stream.clone();
     loop {
@@ -127,13 +127,13 @@ async fn until_live(shared: &Shared) -> u64 {
             return epoch;
         }
         if stream.changed().await.is_err() {
-            // The process ends.
+            // The process is shutting down.
             std::future::pending::<()>().await;
         }
     }
 }
 
-/// The filter of a binding, made ready.
+/// Prepares the filter of a binding.
 async fn filter(shared: &Shared, binding: &Binding, role: &'static str) -> anyhow::Result<Filter> {
     let (schema, table) = (&binding.schema, &binding.table);
     if schema == "*" || table == "*" {

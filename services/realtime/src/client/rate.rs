@@ -1,12 +1,11 @@
-//! How much a client may say.
+//! Limits the rate of a client's messages.
 
 use std::time::{Duration, Instant};
 
-/// Messages per second, of which a page sends one now and then, and a few for each channel when it
-/// connects.
+/// Messages per second. A page sends a few per channel when it connects, and then very few.
 const MOST: u32 = 300;
 
-/// What it said in this second.
+/// The message count in the current one-second window.
 pub struct Rate {
     since: Instant,
     count: u32,
@@ -22,7 +21,7 @@ impl Default for Rate {
 }
 
 impl Rate {
-    /// Counts a message.
+    /// Counts a message, and returns whether it is within the limit.
     pub fn allows_one_more(&mut self) -> bool {
         if self.since.elapsed() >= Duration::from_secs(1) {
             *self = Self::default();

@@ -1,4 +1,4 @@
-//! Who hears about the changes of a table.
+//! Determines which channels receive each change of a table.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -18,20 +18,20 @@ use crate::table::{Shape, Table, View};
 use crate::viewer::Viewer;
 use crate::wal::Told;
 
-/// How many groups are judged at the same time.
+/// The number of groups whose row security is checked concurrently.
 const AT_ONCE: usize = 4;
 
-/// How much of a change somebody is shown.
+/// How much of a change a group is shown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Shown {
     Whole,
-    /// Of the old row only the key: it is not known, or was not to be seen.
+    /// Only the key of the old row, which is unknown or was not visible.
     WithoutOld,
-    /// Only the key: the row can be seen no more.
+    /// Only the key, because the row was deleted or became invisible.
     Gone,
 }
 
-/// The clients that follow a table, in groups that see the same.
+/// The channels subscribed to a table, grouped by what they may see.
 pub struct Audience<'a> {
     table: &'a Table,
     shape: Option<&'a Shape>,
@@ -42,12 +42,12 @@ pub struct Audience<'a> {
 
 struct Group {
     view: Arc<View>,
-    /// What they have in common: a role, or claims.
+    /// The role or claims that the members share.
     key: Arc<str>,
     viewers: Vec<Arc<Viewer>>,
-    /// Places among the listeners.
+    /// Indexes into `listeners`.
     listeners: Vec<usize>,
-    /// Which rows they see, by what the view's condition reads of them.
+    /// The visibility of each row, keyed by the columns that the view's condition reads.
     seen: HashMap<String, bool>,
 }
 
@@ -57,7 +57,8 @@ struct Listener {
 }
 
 impl<'a> Audience<'a> {
-    /// Finds out who sees which of these changes.
+    /// Groups a table's subscribers, and evaluates their filters and row security for these
+    /// changes.
     pub async fn gather(fanout: &Fanout, table: &'a Table, changes: &[&Told]) -> Self {
         let mut audience = Self {
             table,
@@ -84,12 +85,12 @@ impl<'a> Audience<'a> {
         audience
     }
 
-    /// How many clients there are.
+    /// The number of subscribed channels.
     pub fn len(&self) -> usize {
         self.listeners.len()
     }
 
-    /// Puts those together who see the same.
+    /// Groups the channels whose viewers see the same rows.
     async fn divide(&mut self, fanout: &Fanout, channels: &[Arc<Channel>]) -> sqlx::Result<()> {
         self.shape = Some(self.table.shape(&fanout.pool).await?);
         let mut places = HashMap::new();
@@ -126,9 +127,9 @@ impl<'a> Audience<'a> {
         Ok(())
     }
 
-    /// Asks Postgres what only it can say about values, once for all who ask the same. Nobody waits
-    /// for the filters of others: who has one that was not answered in time joins again, and is left
-    /// out for good once that happens again and again.
+    /// Evaluates the filter conditions that need Postgres, once per distinct condition. Slow
+    /// filters must not delay other clients: a channel whose filter times out must rejoin, and is
+    /// closed if that happens repeatedly.
     async fn ask_filters(&mut self, fanout: &Fanout, changes: &[&Told]) {
         let follows = self.listeners.iter().flat_map(|it| &it.channel.follows);
         let asked = follows.flat_map(|it| it.filter.asked()).collect();
@@ -157,13 +158,13 @@ impl<'a> Audience<'a> {
         })
     }
 
-    /// Has each group judged for the rows that somebody in it wants.
+    /// Checks row security for each group, on the rows that any of its channels wants.
     async fn judge(&mut self, fanout: &Fanout, changes: &[&Told]) {
         let Some(shape) = self.shape else {
             return;
         };
         if self.groups.iter().any(|group| !group.view.by_role) {
-            // Such conditions may be about other rows of the same transaction.
+            // These policies may read other rows written by the same transaction.
             let ids: HashSet<u32> = changes.iter().map(|told| told.transaction.id).collect();
             let ids: Vec<u32> = ids.into_iter().collect();
             if let Err(error) = until_seen(&fanout.pool, &ids).await {
@@ -219,8 +220,8 @@ impl<'a> Audience<'a> {
         }
     }
 
-    /// Whether anybody in a group follows such changes. All of a role see the same, so that asking
-    /// for all changes costs no more.
+    /// Whether any channel in a group wants this change. A role-based group always does, because it
+    /// shares one check and checking every change costs no more.
     fn is_wanted(&self, group: usize, told: &Told) -> bool {
         let group = &self.groups[group];
         let mut listeners = group.listeners.iter().map(|it| &self.listeners[*it]);
@@ -232,7 +233,7 @@ impl<'a> Audience<'a> {
             })
     }
 
-    /// Tells everybody who follows such changes and may see this one.
+    /// Sends a change to every channel that wants it and may see it.
     pub fn tell(&self, fanout: &Fanout, told: &Told) {
         let Some(shape) = self.shape else {
             return;
@@ -264,7 +265,7 @@ impl<'a> Audience<'a> {
         metrics::counter!("devart_realtime_changes_total").increment(1);
     }
 
-    /// What a group is shown of a change; none when nothing.
+    /// The event that a group sees for a change, or `None` if the change is hidden.
     fn shown(&self, group: &Group, told: &Told) -> Option<(Happening, Shown)> {
         if group.seen.is_empty() {
             return None;
@@ -289,7 +290,7 @@ impl<'a> Audience<'a> {
         }
     }
 
-    /// The ids of what a channel follows that a change belongs to, by the columns that are wanted.
+    /// The IDs of the channel's bindings that match a change, grouped by their selected columns.
     fn ids<'c>(
         &self,
         channel: &'c Channel,
@@ -297,7 +298,7 @@ impl<'a> Audience<'a> {
         happening: Happening,
     ) -> Vec<(Option<&'c [String]>, Vec<u64>)> {
         let row = match (&told.change, happening) {
-            // A filter of deletions is about the old row, of which there may be only the key.
+            // For a deletion, filters apply to the old row, of which only the key may be known.
             (Change::Delete(old), _) => old,
             (Change::Update { old: Some(old), .. }, Happening::Delete) => old,
             (Change::Insert(new) | Change::Update { new, .. }, _) => new,
@@ -320,8 +321,8 @@ impl<'a> Audience<'a> {
         ids
     }
 
-    /// Whether a row is among those that are followed. `unknown`: what to make of a value that did
-    /// not come.
+    /// Whether a row matches a subscription. `unknown` is the result for a value that was not
+    /// replicated.
     fn matches(&self, follows: &Follows, row: &Row, unknown: bool) -> bool {
         let (schema, table) = (&follows.binding.schema, &follows.binding.table);
         let relation = &self.table.relation;
@@ -332,7 +333,7 @@ impl<'a> Audience<'a> {
     }
 }
 
-/// The versions of a row that came.
+/// The replicated versions of a change's row, old and new.
 fn rows(change: &Change) -> impl Iterator<Item = &Row> {
     let [old, new] = match change {
         Change::Insert(new) => [None, Some(new)],
@@ -342,14 +343,14 @@ fn rows(change: &Change) -> impl Iterator<Item = &Row> {
     old.into_iter().chain(new)
 }
 
-/// What was written of one change, for those who are told the same.
+/// Caches the serialized forms of one change, which channels can share.
 #[derive(Default)]
 struct Written<'a> {
     data: HashMap<(usize, Option<&'a [String]>, Shown), String>,
     frames: HashMap<FrameKey<'a>, Frame>,
 }
 
-/// The view, the columns that were asked for, how it is written, the topic and its bindings.
+/// The view, the selected columns, the serializer, the topic and the binding IDs.
 type FrameKey<'a> = (usize, Option<&'a [String]>, Serializer, &'a str, Vec<u64>);
 
 impl<'a> Written<'a> {
@@ -361,7 +362,7 @@ impl<'a> Written<'a> {
         (happening, shown): (Happening, Shown),
         ids: Vec<u64>,
     ) -> Frame {
-        // Views are kept by their groups.
+        // The groups keep their views alive, so the address is a stable key.
         let view = std::ptr::from_ref(eyes.view) as usize;
         let (serializer, topic) = (channel.serializer, channel.topic.as_str());
         let key = (view, eyes.select, serializer, topic, ids);

@@ -1,4 +1,4 @@
-//! What filters ask of the values in changes, where only Postgres can say it.
+//! Evaluates in Postgres the filter conditions that cannot be decided by comparing text.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -9,23 +9,23 @@ use crate::pgoutput::Row;
 use crate::table::Table;
 use devart_kit::db::Pool;
 
-/// Conditions in one question: a hundred take hardly longer than one.
+/// Conditions per query. A hundred take barely longer than one.
 const AT_ONCE: usize = 100;
 
-/// All who follow the table wait for the answers.
+/// The total time limit, because all subscribers of the table wait for the results.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// What came of asking.
+/// The results of evaluating conditions.
 #[derive(Default)]
 pub struct Answered {
     pub answers: Answers,
-    /// Took too long by themselves.
+    /// Conditions that timed out or failed when evaluated alone.
     pub slow: Vec<Arc<Asked>>,
-    /// Their turn did not come.
+    /// Conditions that were skipped because the time limit was reached.
     pub unasked: Vec<Arc<Asked>>,
 }
 
-/// Asks each condition, given with its column, about the values of these rows.
+/// Evaluates each condition on its column's values in these rows.
 pub async fn ask(
     pool: &Pool,
     table: &Table,
@@ -45,7 +45,7 @@ pub async fn ask(
             if answered.take(pool, portion, &values, until).await {
                 continue;
             }
-            // One of them is slow, or was slowed by the others.
+            // The batch failed. Evaluate its conditions one by one to find the slow ones.
             for alone in portion.chunks(1) {
                 if !answered.take(pool, alone, &values, until).await {
                     answered.slow.extend_from_slice(alone);
@@ -56,7 +56,7 @@ pub async fn ask(
     answered
 }
 
-/// By column and its type, which another version of the table may have had.
+/// Groups conditions by column and type. The type may differ between versions of the table.
 fn together<'a>(
     asked: HashSet<(&'a str, &'a Arc<Asked>)>,
 ) -> HashMap<(&'a str, &'a str), Vec<Arc<Asked>>> {
@@ -69,7 +69,8 @@ fn together<'a>(
 }
 
 impl Answered {
-    /// Asks these together; whether that is settled.
+    /// Evaluates conditions in one query, or skips them after `until`. Returns false if the query
+    /// fails.
     async fn take(
         &mut self,
         pool: &Pool,

@@ -1,7 +1,7 @@
-//! Tells each client of the changes that it follows and may see, in the order in which they happened.
+//! Sends each client the changes that it subscribes to and may see, in commit order.
 //!
-//! Rows are judged for groups of viewers (`judge`), and a message is written once for all whom it
-//! reaches. What came meanwhile is told together.
+//! Row security is checked per group of viewers (`judge`), and each message is serialized once for
+//! all its recipients. Changes that arrive in the meantime are sent as one batch.
 
 mod audience;
 mod filter_queries;
@@ -21,25 +21,25 @@ use audience::Audience;
 use devart_kit::db::Pool;
 pub use slow_filters::SlowFilters;
 
-/// How many changes are judged together.
+/// The maximum number of backlog events taken at once.
 const BATCH: usize = 1_000;
 
-/// For each hundred clients that were told something the next changes wait a moment, and then come
-/// together: waking a client costs more than telling it.
+/// The pause per hundred notified clients, which lets the next changes accumulate. Waking a client
+/// costs more than sending to it.
 const PAUSE_PER_HUNDRED: Duration = Duration::from_millis(2);
 const LONGEST_PAUSE: Duration = Duration::from_millis(25);
 
-/// Who is told, and who is asked.
+/// Distributes changes to the registry's channels.
 pub struct Fanout {
     pub registry: Arc<Registry>,
     pub pool: Pool,
-    /// For the conditions of clients, which must not keep others waiting.
+    /// A separate pool for clients' filters, so that slow ones do not block other queries.
     pub filters: Pool,
     pub slow_filters: SlowFilters,
 }
 
 impl Fanout {
-    /// Tells what is read until nothing more is.
+    /// Distributes events until the reader is gone.
     pub async fn run(self, mut waiting: Waiting) {
         while let Some(events) = waiting.next(BATCH).await {
             let mut clients = 0;
@@ -54,7 +54,7 @@ impl Fanout {
         }
     }
 
-    /// Gives how many clients were told something.
+    /// Handles one event, and returns the size of its audience.
     async fn handle(&self, event: Event) -> usize {
         match event {
             Event::Changes(changes, _held) => self.tell_all(&changes).await,
@@ -72,7 +72,7 @@ impl Fanout {
         }
     }
 
-    /// Whatever decides who sees what comes to bear before the changes after it.
+    /// Sends changes in order. An access change takes effect before any later change is sent.
     async fn tell_all(&self, changes: &[Told]) -> usize {
         let mut clients = 0;
         let decides = |told: &Told| {
@@ -109,7 +109,7 @@ impl Fanout {
         audiences.values().map(Audience::len).max().unwrap_or(0)
     }
 
-    /// Tells a client that is too far behind to fetch again, for each of its channels.
+    /// Interrupts all channels of a client that is too far behind, so that it refetches.
     fn give_up_on(&self, slow: &Channel) {
         let mut theirs = self.registry.all();
         theirs.retain(|channel| Arc::ptr_eq(&channel.queue, &slow.queue));

@@ -1,4 +1,4 @@
-//! A change as clients get it.
+//! Serializes a change for clients.
 
 use std::fmt::Write;
 
@@ -10,21 +10,21 @@ use crate::protocol::Happening;
 use crate::table::{Shape, Table, View, write_text};
 use crate::wal::{Told, moment};
 
-/// Larger ones come without their large values, as with Supabase.
+/// A larger change is sent without its large values, as in Supabase.
 const MOST_BYTES: usize = 1024 * 1024;
 const SMALL_VALUE_BYTES: usize = 64;
 
-/// Who is told.
+/// A recipient's view of a table, which determines the columns that it is sent.
 pub struct Eyes<'a> {
     pub table: &'a Table,
     pub shape: &'a Shape,
     pub view: &'a View,
-    /// The columns that are wanted; none for all.
+    /// The selected columns, or `None` for all.
     pub select: Option<&'a [String]>,
 }
 
 impl Eyes<'_> {
-    /// The member `data` of the message, in JSON.
+    /// The message's `data` field, as JSON.
     pub fn data(&self, told: &Told, happening: Happening, shown: Shown) -> String {
         let data = self.data_up_to(told, happening, shown, usize::MAX);
         match data.len() > MOST_BYTES {
@@ -108,7 +108,7 @@ impl Eyes<'_> {
         json.push_str(if separator == '{' { "{}" } else { "}" });
     }
 
-    /// Whether a column is told: one that may be read, and is wanted or part of the key.
+    /// Whether a column is sent: it must be readable, and either selected or part of the key.
     fn reads(&self, place: usize) -> bool {
         let is_wanted = |select: &[String]| {
             let name = &self.table.relation.columns[place].name;
@@ -118,7 +118,7 @@ impl Eyes<'_> {
     }
 }
 
-/// With milliseconds, as JavaScript writes it.
+/// Formats a timestamp with milliseconds, as JavaScript does.
 fn timestamp(at: OffsetDateTime) -> String {
     let (date, (hour, minute, second, millisecond)) = (at.date(), at.to_hms_milli());
     format!("{date}T{hour:02}:{minute:02}:{second:02}.{millisecond:03}Z")

@@ -1,7 +1,7 @@
-//! Whether somebody may see a row, by the policies of its table, put to the row as it came.
+//! Checks whether a viewer may see a row, by evaluating its table's policies on the replicated row.
 //!
-//! It is not looked up: replication tells of a commit a moment before others see it, and of a
-//! deleted row there is nothing to look up.
+//! The row is not read from the table: replication reports a commit shortly before it is visible to
+//! other sessions, and a deleted row cannot be read at all.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -14,15 +14,14 @@ use crate::pgoutput::{self, Value};
 use crate::table::{Kind, Shape, Table, View, write_text};
 use crate::viewer::{PEOPLES_STANDING, Viewer};
 
-/// How many of a group are tried before it is given up on: one may have lost a role or a session
-/// since.
+/// The number of a group's viewers to try, since one may have lost its role or session.
 pub const MOST_TRIES: usize = 3;
 
-/// Why nobody could be judged for.
+/// The visibility of the rows could not be determined.
 #[derive(Debug)]
 pub struct Unjudged;
 
-/// What the condition of a view reads of a row; none when not all of it is known.
+/// The columns of a row that the view's condition reads, as JSON. `None` if any value is unknown.
 pub fn projected(table: &Table, shape: &Shape, view: &View, row: &pgoutput::Row) -> Option<String> {
     let mut json = String::from("{");
     for place in &view.looks_at {
@@ -35,7 +34,7 @@ pub fn projected(table: &Table, shape: &Shape, view: &View, row: &pgoutput::Row)
             Value::Unknown => return None,
             Value::Null => json.push_str("null"),
             Value::Text(text) if *shape.columns[*place].kind == Kind::Json => json.push_str(text),
-            // Read by the type's own function, as it was written.
+            // Passed as text, which the type's input function parses.
             Value::Text(text) => write_text(text, &mut json),
         }
     }
@@ -43,17 +42,17 @@ pub fn projected(table: &Table, shape: &Shape, view: &View, row: &pgoutput::Row)
     Some(json)
 }
 
-/// What came of a question.
+/// The result of one row security query.
 enum Answer {
-    /// For each row.
+    /// The visibility of each row.
     Seen(Vec<bool>),
-    /// One of the rows makes the condition fail.
+    /// The condition raises an error for one of the rows.
     BadRow(sqlx::Error),
-    /// It fails whatever the row.
+    /// The condition raises an error for any row.
     Never(sqlx::Error),
 }
 
-/// A question about rows of one table, for viewers who all see the same.
+/// Checks rows of one table for a group of viewers that see the same rows.
 pub struct Judge<'a> {
     pub pool: &'a Pool,
     pub table: &'a Table,
@@ -63,11 +62,11 @@ pub struct Judge<'a> {
 }
 
 impl Judge<'_> {
-    /// Which of these rows (`projected`) they see. A row that makes the policies fail is seen by
-    /// nobody, and takes no other with it.
+    /// Returns the visibility of each row (see `projected`). A row for which a policy raises an
+    /// error is hidden, without affecting the other rows.
     ///
     /// # Errors
-    /// When that cannot be told.
+    /// When the visibility cannot be determined.
     pub async fn judge(&self, rows: &[String]) -> Result<Vec<bool>, Unjudged> {
         let mut seen = vec![false; rows.len()];
         let mut open: Vec<_> = std::iter::once(0..rows.len()).collect();
@@ -91,8 +90,8 @@ impl Judge<'_> {
         Ok(seen)
     }
 
-    /// Asks for one viewer after the other: whoever has another role by now says nothing about those
-    /// who do not.
+    /// Tries the viewers in turn. A viewer whose role has changed does not represent the group, so
+    /// it is skipped.
     async fn ask(&self, rows: &[String]) -> Result<Answer, Unjudged> {
         let Some(condition) = &self.view.condition else {
             return Ok(Answer::Seen(vec![false; rows.len()]));
@@ -127,7 +126,7 @@ impl Judge<'_> {
     }
 }
 
-/// Whether the same question would fail again.
+/// Classifies an error by whether the same query would fail again.
 fn verdict(error: sqlx::Error) -> Result<Answer, Unjudged> {
     let code = error.as_database_error().and_then(|it| it.code());
     let class = code.as_ref().and_then(|code| code.get(..2));
@@ -142,8 +141,8 @@ fn verdict(error: sqlx::Error) -> Result<Answer, Unjudged> {
     }
 }
 
-/// The rows as a table of its name, with the columns that the condition reads: should it read
-/// another one after all, that is an error, and nobody sees anything.
+/// A FROM clause that presents the rows under the table's name, with only the columns that the
+/// condition reads. A reference to any other column is an error, which hides the rows.
 fn from(table: &Table, shape: &Shape, view: &View, rows: &[String]) -> String {
     let columns = view.looks_at.iter().map(|place| {
         let (name, sql_type) = (

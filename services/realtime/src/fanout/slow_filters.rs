@@ -1,22 +1,22 @@
-//! Filters that Postgres could not answer in time. Now and then that is the machine's fault.
+//! Counts the timeouts of each filter condition. An occasional one may be caused by load.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use crate::filter::Asked;
 
-/// How often it may happen to one.
+/// The number of timeouts at which a condition's channels are closed.
 const PATIENCE: u32 = 3;
 
-/// How many are remembered.
+/// The maximum number of tracked conditions.
 const MOST: usize = 1_000;
 
-/// How often each was too slow.
+/// The timeout count of each condition.
 #[derive(Default)]
 pub struct SlowFilters(Mutex<HashMap<Arc<Asked>, u32>>);
 
 impl SlowFilters {
-    /// Notes that these were too slow; whether one of them has been so too often.
+    /// Counts a timeout for each condition. Returns whether any of them has reached the limit.
     pub fn note(&self, filters: &[Arc<Asked>]) -> bool {
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if known.len() > MOST {

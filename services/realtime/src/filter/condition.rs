@@ -1,8 +1,8 @@
-//! A filter as clients write it.
+//! Parses the filter syntax of clients.
 
 use anyhow::{Context, bail, ensure};
 
-/// Longer ones nobody writes by hand, and all who follow the table would wait for them.
+/// Real filters are shorter, and longer ones would delay all subscribers of the table.
 const MOST_CONDITIONS: usize = 20;
 const MOST_BYTES: usize = 4096;
 
@@ -12,7 +12,7 @@ pub struct Condition {
     pub column: String,
     pub is_negated: bool,
     pub operator: Operator,
-    /// One, or those of `in`.
+    /// A single value, or the list of an `in`.
     pub values: Vec<String>,
 }
 
@@ -50,10 +50,10 @@ const OPERATORS: [(&str, Operator); 13] = [
 ];
 
 impl Condition {
-    /// Reads a filter.
+    /// Parses a filter.
     ///
     /// # Errors
-    /// When it is none. The sentence is made for the client.
+    /// When the syntax is invalid. The message is meant for the client.
     pub fn read_all(filter: &str) -> anyhow::Result<Vec<Self>> {
         ensure!(
             filter.len() <= MOST_BYTES,
@@ -75,7 +75,7 @@ impl Condition {
         Ok(conditions)
     }
 
-    /// One condition, and what comes behind the comma after it.
+    /// Parses one condition. Also returns the text after the following comma, if any.
     fn read(text: &str) -> anyhow::Result<(Self, Option<&str>)> {
         let (column, is_negated, operator, rest) = beginning(text).context("no operator")?;
         let (values, rest) = match operator {
@@ -105,7 +105,7 @@ impl Condition {
     }
 }
 
-/// `column=not.op.`, and the rest.
+/// Parses `column=not.op.` and returns it with the remaining text.
 fn beginning(text: &str) -> Option<(&str, bool, Operator, &str)> {
     let (column, rest) = text.split_once('=')?;
     let (rest, is_negated) = match rest.strip_prefix("not.") {
@@ -117,7 +117,7 @@ fn beginning(text: &str) -> Option<(&str, bool, Operator, &str)> {
     (!column.is_empty() && !column.contains(',')).then_some((column, is_negated, *operator, rest))
 }
 
-/// `(a,"b")`, and the rest.
+/// Parses `(a,"b")` and returns it with the remaining text.
 fn list(text: &str) -> anyhow::Result<(Vec<String>, &str)> {
     let mut rest = text
         .strip_prefix('(')
@@ -137,7 +137,7 @@ fn list(text: &str) -> anyhow::Result<(Vec<String>, &str)> {
     }
 }
 
-/// A value in quotes, or one up to where it ends.
+/// Parses a quoted value, or an unquoted one up to where `ends` matches.
 fn value(text: &str, ends: impl Fn(&str) -> bool) -> anyhow::Result<(String, &str)> {
     let Some(quoted) = text.strip_prefix('"') else {
         let mut places = text.char_indices().map(|(place, _)| place);

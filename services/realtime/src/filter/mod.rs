@@ -1,8 +1,8 @@
-//! Which rows a client wants of a table: `status=eq.TODO,priority=in.(HIGH,CRITICAL)`.
+//! Row filters, such as `status=eq.TODO,priority=in.(HIGH,CRITICAL)`.
 //!
-//! Values are compared as Postgres compares them, by the type of their column. Where that is the
-//! same as comparing their text it happens here (`Test::Among`, `Test::Null`), else Postgres is
-//! asked, once for all who ask the same.
+//! Values are compared as in Postgres, by their column's type. Where that equals a text comparison
+//! it is done here (`Test::Among`, `Test::Null`). Otherwise Postgres evaluates each distinct
+//! condition once for all clients.
 
 mod condition;
 mod prepare;
@@ -14,7 +14,7 @@ pub use prepare::{Asked, Away, prepare};
 
 use crate::pgoutput::Value;
 
-/// What holds for the rows that are wanted; all of it.
+/// The conditions that a row must all satisfy.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Filter(Vec<Prepared>);
 
@@ -24,19 +24,18 @@ pub struct Prepared {
     pub test: Test,
 }
 
-/// What is asked of a value.
+/// A test of one column's value.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Test {
-    /// Whether it is one of these, or (false) none; null is neither.
+    /// The value is in the list (true) or not in it (false). Null never matches.
     Among(Vec<String>, bool),
-    /// Whether it is null, or (false) is not.
+    /// The value is null (true) or not null (false).
     Null(bool),
-    /// What only Postgres can say: a condition in SQL, with the column's type; and what holds for
-    /// null.
+    /// An SQL condition that Postgres must evaluate, and its result for null.
     Asked(Arc<Asked>, bool),
 }
 
-/// What Postgres said, by condition and value; nothing of what it was not asked about.
+/// Postgres' results, by condition and value. Values that were not evaluated are absent.
 pub type Answers = HashMap<Arc<Asked>, HashMap<String, bool>>;
 
 impl Filter {
@@ -44,7 +43,7 @@ impl Filter {
         Self(tests)
     }
 
-    /// What Postgres has to be asked, with the column.
+    /// The conditions that Postgres must evaluate, with their columns.
     pub fn asked(&self) -> impl Iterator<Item = (&str, &Arc<Asked>)> {
         self.0.iter().filter_map(|it| match &it.test {
             Test::Asked(asked, _) => Some((it.column.as_str(), asked)),
@@ -52,8 +51,8 @@ impl Filter {
         })
     }
 
-    /// Whether a row is wanted. `value`: of a column, none when the table has lost it. `unknown`:
-    /// what to make of a value that did not come.
+    /// Whether a row matches. `value` returns a column's value, or `None` if the column was
+    /// dropped. `unknown` is the result for a value that was not replicated.
     pub fn matches<'a>(
         &self,
         value: impl Fn(&str) -> Option<&'a Value>,

@@ -1,4 +1,4 @@
-//! Filters, made ready: columns are looked up, and values read by Postgres once.
+//! Prepares filters: looks up their columns, and has Postgres parse their values once.
 
 use std::sync::Arc;
 
@@ -11,24 +11,24 @@ use super::{Filter, Prepared, Test};
 use crate::as_caller::literal;
 use crate::followed::{Column, Followed};
 
-/// A condition that only Postgres can judge.
+/// A condition that Postgres must evaluate.
 #[derive(Debug, PartialEq, Eq, Hash)]
 pub struct Asked {
     sql_type: String,
-    /// About `typed.value`.
+    /// An SQL expression over `typed.value`.
     condition: String,
 }
 
 impl Asked {
-    /// The type of the column that it is about.
+    /// The type of the condition's column.
     pub fn sql_type(&self) -> &str {
         &self.sql_type
     }
 
-    /// For each of these values, which of the conditions hold. They are about the same type.
+    /// Evaluates each condition for each value. All conditions must have the same type.
     ///
     /// # Errors
-    /// When Postgres takes too long or is gone.
+    /// When the query fails or times out.
     pub async fn ask(
         asked: &[Arc<Self>],
         pool: &Pool,
@@ -55,10 +55,10 @@ impl Asked {
     }
 }
 
-/// Makes a filter ready for a table.
+/// Prepares a filter for a table.
 ///
 /// # Errors
-/// When it does not fit the table. The sentence is made for the client.
+/// When the filter is invalid for the table. The message is meant for the client.
 pub async fn prepare(pool: &Pool, filter: &str, table: &Followed) -> anyhow::Result<Filter> {
     let mut tests = Vec::new();
     for condition in Condition::read_all(filter)? {
@@ -86,7 +86,7 @@ async fn test(pool: &Pool, condition: &Condition, column: &Column) -> anyhow::Re
         }
         _ => {
             let asked = [Arc::new(asked(condition, &column.sql_type)?)];
-            // A pattern that is none, or a value of another type, shows with any value.
+            // A trial run detects an invalid pattern or a value of the wrong type.
             let sample = match condition.operator {
                 Operator::Is | Operator::Like | Operator::Ilike => None,
                 _ => condition.values.first().map(String::as_str),
@@ -99,7 +99,7 @@ async fn test(pool: &Pool, condition: &Condition, column: &Column) -> anyhow::Re
     }
 }
 
-/// The values as Postgres writes them.
+/// Converts values to Postgres' canonical text form.
 async fn canonical(pool: &Pool, values: &[String], sql_type: &str) -> sqlx::Result<Vec<String>> {
     let question = format!(
         "select format('%s', given.value::{sql_type}) \
@@ -113,12 +113,12 @@ async fn canonical(pool: &Pool, values: &[String], sql_type: &str) -> sqlx::Resu
     .await
 }
 
-/// The database could not be asked: what is wanted may be right.
+/// The database is unavailable, so the request may still be valid.
 #[derive(Debug, thiserror::Error)]
 #[error("the database is temporarily unavailable; join again")]
 pub struct Away;
 
-/// What a client is told whose value Postgres does not take.
+/// Converts a Postgres error about a condition into an error for the client.
 fn unfit(error: sqlx::Error, condition: &Condition) -> anyhow::Error {
     tracing::debug!(%error, "a filter is refused: {error}");
     let code = error.as_database_error().and_then(|it| it.code());

@@ -1,4 +1,4 @@
-//! What a client wants to follow when it joins.
+//! Parses the subscriptions of a channel join.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
@@ -6,35 +6,35 @@ use anyhow::{Context, bail, ensure};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-/// More of them in one channel nobody needs, and each costs every change a look.
+/// The limit per channel, because every change is matched against each binding.
 const MOST_BINDINGS: usize = 100;
 
 /// The payload of `phx_join`.
 #[derive(Debug)]
 pub struct Join {
     pub bindings: Vec<Binding>,
-    /// Of the person or agent; without one the key of the connection counts.
+    /// The user's or agent's token. If absent, the connection's key is used.
     pub access_token: Option<String>,
 }
 
-/// Changes of a kind: an entry of `postgres_changes`.
+/// A subscription to one kind of change: an entry of `postgres_changes`.
 #[derive(Debug, Clone)]
 pub struct Binding {
-    /// The same for the same entry: then the same message goes to many.
+    /// A hash of the entry, so that clients with the same entry can share a message.
     pub id: u64,
-    /// None for all.
+    /// `None` for all events.
     pub event: Option<Happening>,
     pub schema: String,
-    /// `*` for all of the schema.
+    /// `*` for all tables of the schema.
     pub table: String,
     pub filter: Option<String>,
-    /// The columns that are wanted; none for all.
+    /// The selected columns, or `None` for all.
     pub select: Option<Vec<String>>,
-    /// As it came.
+    /// The entry as the client sent it.
     entry: Value,
 }
 
-/// What can happen to a row.
+/// The kind of a row change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Happening {
     Insert,
@@ -88,10 +88,10 @@ struct Entry {
 }
 
 impl Join {
-    /// Reads a payload; members that are not known are passed over.
+    /// Parses a payload, ignoring unknown fields.
     ///
     /// # Errors
-    /// When it asks for what there is not. The sentence is made for the client.
+    /// When it is invalid. The message is meant for the client.
     pub fn read(payload: &Value) -> anyhow::Result<Self> {
         let payload =
             Payload::deserialize(payload).context("the payload of phx_join is invalid")?;
@@ -107,7 +107,7 @@ impl Join {
         })
     }
 
-    /// What a client is answered that was let in. It compares the entries with its own.
+    /// The reply to an admitted join. The client compares its entries with its own.
     pub fn response(bindings: &[Binding]) -> Value {
         let entries: Vec<_> = bindings.iter().map(Binding::answer).collect();
         json!({ "postgres_changes": entries })
@@ -121,7 +121,7 @@ impl Binding {
         entry.to_string().hash(&mut hasher);
         let given = |text: Option<String>| text.filter(|it| !it.is_empty());
         Ok(Self {
-            // As many bits as a number of JavaScript has, and never zero.
+            // Fits in a JavaScript number, and is never zero.
             id: (hasher.finish() >> 12) | 1,
             event: Happening::parse(&read.event)?,
             schema: given(read.schema).unwrap_or_else(|| "public".to_owned()),

@@ -1,5 +1,4 @@
-//! What clients and this service say to each other: Phoenix channels, in the two serializers that
-//! the client of Supabase has.
+//! The wire protocol: Phoenix channels, with the two serializers of the Supabase client.
 
 mod join;
 
@@ -13,7 +12,7 @@ pub use join::{Binding, Happening, Join};
 
 use crate::table::write_text;
 
-/// How messages are written: the parameter `vsn` of the address.
+/// The message format, selected by the URL parameter `vsn`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Serializer {
     /// 1.0.0: objects.
@@ -25,7 +24,7 @@ pub enum Serializer {
 /// A message from a client.
 #[derive(Debug, Deserialize)]
 pub struct Message {
-    /// Of the join that it belongs to.
+    /// The reference of the join that it belongs to.
     #[serde(default)]
     pub join_ref: Option<String>,
     #[serde(rename = "ref", default)]
@@ -37,7 +36,7 @@ pub struct Message {
 }
 
 impl Serializer {
-    /// From the parameter; without one the older, as Phoenix has it.
+    /// Selects the format by `vsn`. As in Phoenix, the default is the older one.
     pub fn of_version(version: Option<&str>) -> Self {
         match version {
             Some(version) if version.starts_with("2.") => Self::Arrays,
@@ -45,13 +44,13 @@ impl Serializer {
         }
     }
 
-    /// Reads a message.
+    /// Parses a message.
     ///
     /// # Errors
-    /// When it is none.
+    /// When it is malformed.
     pub fn read(self, text: &str) -> serde_json::Result<Message> {
         match self {
-            // (A struct would be read from an array, too.)
+            // Parse an object first, because serde would also accept an array for a struct.
             Self::Objects => {
                 let object: serde_json::Map<String, Value> = serde_json::from_str(text)?;
                 serde_json::from_value(object.into())
@@ -97,20 +96,21 @@ impl Serializer {
         text
     }
 
-    /// An answer to a message.
+    /// Builds the reply to a message.
     pub fn reply(self, to: &Message, status: &str, response: &Value) -> String {
         let payload = json!({"status": status, "response": response}).to_string();
         let (join_ref, reference) = (to.join_ref.as_deref(), to.reference.as_deref());
         self.write(join_ref, reference, &to.topic, "phx_reply", &payload)
     }
 
-    /// Says that something was missed: the client joins again, and the page fetches again.
+    /// Builds a `phx_error` for missed changes, after which the client rejoins and the page
+    /// refetches.
     pub fn error(self, topic: &str, reason: &str) -> String {
         let payload = json!({"reason": reason}).to_string();
         self.write(None, None, topic, "phx_error", &payload)
     }
 
-    /// Says how it stands with a channel; `extension`: what about it.
+    /// Builds a status message for a channel. `extension` names the feature that it concerns.
     pub fn system(self, topic: &str, extension: &str, status: &str, message: &str) -> String {
         let name = topic.strip_prefix("realtime:").unwrap_or(topic);
         let payload = json!({

@@ -1,5 +1,5 @@
-//! Values as text, written as `to_jsonb` would: numbers, booleans, JSON, arrays and rows as JSON,
-//! times with a T.
+//! Converts Postgres text values to JSON as `to_jsonb` does: numbers, booleans, JSON, arrays and
+//! rows become JSON values, and timestamps use ISO 8601.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -9,21 +9,21 @@ use sqlx::FromRow;
 
 use super::Column;
 
-/// How deep a type may be made of others.
+/// The maximum nesting depth of types.
 const DEEPEST: usize = 16;
 
-/// What a type's values look like in JSON.
+/// The JSON representation of a type's values.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Kind {
     Boolean,
     Number,
     Json,
-    /// With a date and a time.
+    /// A date with a time.
     Timestamp,
-    /// Of values that are separated so.
+    /// An array, with its element kind and delimiter.
     Array(Arc<Kind>, u8),
     Composite(Vec<(String, Arc<Kind>)>),
-    /// All else.
+    /// Any other type.
     Text,
 }
 
@@ -41,10 +41,10 @@ struct Type {
     part_names: Vec<String>,
 }
 
-/// Asks the catalog for types.
+/// Reads types from the catalog.
 ///
 /// # Errors
-/// When the database is gone.
+/// When the database is unavailable.
 pub async fn ask(pool: &Pool, ids: &[i64]) -> sqlx::Result<Types> {
     let types: Vec<Type> = db::retrying(pool, || {
         sqlx::query_as(include_str!("types.sql"))
@@ -56,12 +56,12 @@ pub async fn ask(pool: &Pool, ids: &[i64]) -> sqlx::Result<Types> {
 }
 
 impl Types {
-    /// A column of this type.
+    /// Describes a column of this type.
     pub fn column(&self, id: i64) -> Column {
         let known = self.0.get(&id);
         let (type_name, sql_type) = match known {
             Some(known) => (known.name.clone(), known.sql_name.clone()),
-            // Dropped since.
+            // The type has been dropped.
             None => ("text".to_owned(), "text".to_owned()),
         };
         Column {
@@ -106,7 +106,7 @@ impl Kind {
     pub fn write(&self, text: &str, json: &mut String) {
         match self {
             Self::Boolean => json.push_str(if text == "t" { "true" } else { "false" }),
-            // NaN and infinities are none in JSON.
+            // NaN and the infinities are not JSON numbers, and are written as strings.
             Self::Number if text.ends_with(|last: char| last.is_ascii_digit()) => {
                 json.push_str(text);
             }
@@ -114,7 +114,7 @@ impl Kind {
             Self::Timestamp => write_text(&timestamp(text), json),
             Self::Array(element, delimiter) => {
                 let begin = json.len();
-                // Those with other bounds begin with them: [0:1]={a,b}.
+                // Skip the prefix of an array with custom bounds: [0:1]={a,b}.
                 let elements = text.find('{').map_or(text, |start| &text[start..]);
                 let mut rest = Scanner(elements);
                 if rest.array(element, *delimiter, json).is_none() {
@@ -148,7 +148,7 @@ fn timestamp(text: &str) -> String {
     }
 }
 
-/// What is left of an array or a row as text.
+/// The unparsed remainder of an array or row literal.
 struct Scanner<'a>(&'a str);
 
 impl Scanner<'_> {
@@ -214,7 +214,7 @@ impl Scanner<'_> {
         Some(())
     }
 
-    /// A value up to one of these characters, and whether it was in quotes.
+    /// Parses a value up to one of `ends`. Also returns whether it was quoted.
     fn value(&mut self, ends: &[char]) -> Option<(String, bool)> {
         let (mut text, mut in_quotes, mut was_quoted) = (String::new(), false, false);
         loop {
@@ -225,7 +225,7 @@ impl Scanner<'_> {
             self.next();
             match next {
                 '\\' => text.push(self.next()?),
-                // Doubled in a row's text.
+                // Row literals escape a quote by doubling it.
                 '"' if in_quotes && self.skip('"') => text.push('"'),
                 '"' => {
                     in_quotes = !in_quotes;

@@ -1,7 +1,7 @@
-//! A table as its changes come: its columns, and what the catalog says of it and of who may see it.
+//! A replicated table: its columns, its catalog information and each role's view of it.
 //!
-//! Postgres describes a table again once anything about it changed, its policies and grants among
-//! it, before the next change of a row. So what is known here is forgotten in time, by itself.
+//! After any change to a table's definition, including its policies and grants, Postgres sends a
+//! new relation message before the next row change. That replaces the data cached here.
 
 mod kind;
 mod view;
@@ -18,35 +18,35 @@ pub use view::View;
 
 use crate::pgoutput::Relation;
 
-/// Memberships of roles can change what a role sees, and are no part of the table.
+/// Views also expire, because role memberships affect them without changing the table.
 const VIEW_LASTS: Duration = Duration::from_secs(5);
 
 /// A table at the time of its changes.
 #[derive(Debug)]
 pub struct Table {
     pub relation: Relation,
-    /// Of its columns, by their names.
+    /// Column indexes by name.
     places: HashMap<String, usize>,
     shape: OnceCell<Shape>,
-    /// By role.
+    /// Cached views by role.
     views: Mutex<HashMap<&'static str, (Instant, Arc<View>)>>,
 }
 
-/// What the catalog says of a table.
+/// A table's catalog information.
 #[derive(Debug)]
 pub struct Shape {
     /// In the order of the relation's columns.
     pub columns: Vec<Column>,
-    /// Places of the primary key's columns; none without one.
+    /// The indexes of the primary key's columns. Empty if there is no primary key.
     pub key: Vec<usize>,
 }
 
 /// A column's type.
 #[derive(Debug, Clone)]
 pub struct Column {
-    /// As pg_type has it.
+    /// The name in pg_type.
     pub type_name: String,
-    /// As SQL has it.
+    /// The name in SQL syntax.
     pub sql_type: String,
     pub kind: Arc<Kind>,
 }
@@ -67,15 +67,15 @@ impl Table {
         self.relation.schema == "devart" && self.relation.name == "tasks"
     }
 
-    /// The place of a column.
+    /// The index of a column.
     pub fn place(&self, column: &str) -> Option<usize> {
         self.places.get(column).copied()
     }
 
-    /// What the catalog says of it.
+    /// Returns the table's catalog information, which is read once.
     ///
     /// # Errors
-    /// When the database is gone.
+    /// When the database is unavailable.
     pub async fn shape(&self, pool: &Pool) -> sqlx::Result<&Shape> {
         self.shape.get_or_try_init(|| self.ask_shape(pool)).await
     }
@@ -96,10 +96,10 @@ impl Table {
         })
     }
 
-    /// What a role sees of it; none when the table is gone.
+    /// Returns a role's view of the table, or `None` if the table was dropped.
     ///
     /// # Errors
-    /// When the database is gone.
+    /// When the database is unavailable.
     pub async fn view(&self, pool: &Pool, role: &'static str) -> sqlx::Result<Option<Arc<View>>> {
         let known = self.views().get(role).cloned();
         if let Some((_, view)) = known.filter(|(since, _)| since.elapsed() < VIEW_LASTS) {

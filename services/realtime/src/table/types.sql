@@ -1,4 +1,4 @@
--- Types, and those that they are made of. $1: their ids.
+-- The given types and, recursively, their component types. $1: their OIDs.
 with recursive wanted (id) as (
     select unnest($1::bigint[])::oid
     union

@@ -1,4 +1,4 @@
-//! What a role sees of a table.
+//! The rows and columns of a table that a role may see.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -8,26 +8,26 @@ use sqlx::FromRow;
 
 use super::Table;
 
-/// By the viewers' project and role, then by what the condition reads of a row.
+/// Cached visibility, by the viewers' project and role, then by the row's projected columns.
 type Verdicts = HashMap<Arc<str>, HashMap<String, bool>>;
 
-/// What a role sees of a table.
+/// A role's row security condition and readable columns for one table.
 #[derive(Debug)]
 pub struct View {
-    /// What holds for rows that it sees; none when it sees no row.
+    /// The SQL condition for visible rows. `None` if no row is visible.
     pub condition: Option<String>,
-    /// Places of the columns that the condition reads.
+    /// The indexes of the columns that the condition reads.
     pub looks_at: Vec<usize>,
-    /// Whether all with the same project and roles see the same.
+    /// Whether all viewers with the same project and roles see the same rows.
     pub by_role: bool,
-    /// Places of the columns that it may read.
+    /// The indexes of the columns that the role may read.
     pub columns: HashSet<usize>,
     /// Whether the condition reads no column but `project_id`, and so has few distinct results.
     reads_only_project: bool,
     by_app_role: Mutex<Verdicts>,
 }
 
-/// The answer of `devart_private.realtime_view`.
+/// The result of `devart_private.realtime_view`.
 #[derive(FromRow)]
 struct Answer {
     condition: Option<String>,
@@ -37,10 +37,10 @@ struct Answer {
 }
 
 impl View {
-    /// Asks the catalog; none when the table is gone.
+    /// Reads the view from the catalog. Returns `None` if the table was dropped.
     ///
     /// # Errors
-    /// When the database is gone.
+    /// When the database is unavailable.
     pub async fn ask(pool: &Pool, table: &Table, role: &str) -> sqlx::Result<Option<Self>> {
         let answer: Answer = db::retrying(pool, || {
             sqlx::query_as("select * from devart_private.realtime_view($1, $2, $3)")
@@ -67,12 +67,12 @@ impl View {
         }))
     }
 
-    /// Whether viewers with this project and role see such a row, if that was asked before.
+    /// The cached visibility of a row for viewers with this project and role, if any.
     pub fn known(&self, app_role: &str, row: &str) -> Option<bool> {
         self.by_app_role().get(app_role)?.get(row).copied()
     }
 
-    /// Notes what was answered about a row.
+    /// Caches a row's visibility, if it depends only on roles and the project.
     pub fn learn(&self, app_role: &Arc<str>, row: &str, sees: bool) {
         if self.by_role && self.reads_only_project {
             let mut known = self.by_app_role();
@@ -87,7 +87,7 @@ impl View {
             .unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Whether it sees nothing at all.
+    /// Whether the role can see no row or no column.
     pub fn is_empty(&self) -> bool {
         self.condition.is_none() || self.columns.is_empty()
     }

@@ -1,4 +1,4 @@
-//! Where the WAL is read: the parts of a database URL, as a walsender is told them.
+//! Parses a database URL into the parameters of a replication connection.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -13,7 +13,7 @@ use super::tls::Mode;
 /// The parts of a database URL.
 #[derive(Debug, Clone)]
 pub struct Address {
-    /// A name, an address, or the folder of a Unix socket.
+    /// A host name, an IP address, or the directory of a Unix socket.
     pub host: String,
     pub port: u16,
     pub user: String,
@@ -22,21 +22,21 @@ pub struct Address {
     pub tls: Tls,
 }
 
-/// What the URL says about TLS.
+/// The TLS parameters of the URL.
 #[derive(Debug, Clone)]
 pub struct Tls {
     pub mode: Mode,
-    /// Who vouches for the server; by default whom this machine trusts.
+    /// The CA file for verifying the server. The default is this machine's trust store.
     pub authorities: Option<PathBuf>,
-    /// Certificate and key of ours.
+    /// The client certificate and key.
     pub identity: Option<(PathBuf, PathBuf)>,
 }
 
 impl Address {
-    /// Reads a URL as the rest of the program does.
+    /// Parses a URL with the same rules as the connection pool.
     ///
     /// # Errors
-    /// When it is none.
+    /// When it is invalid.
     pub fn parse(url: &str) -> anyhow::Result<Self> {
         let url = Url::parse(&libpq_url::rewrite(url)?).context("it is not a URL")?;
         let mut parts: BTreeMap<String, String> = url.query_pairs().into_owned().collect();
@@ -58,7 +58,7 @@ impl Address {
         })
     }
 
-    /// The folder of the Unix socket, if it is one.
+    /// The path of the Unix socket, if the host is a directory.
     pub fn socket(&self) -> Option<PathBuf> {
         let socket = format!("{}/.s.PGSQL.{}", self.host, self.port);
         self.host.starts_with('/').then(|| socket.into())

@@ -1,5 +1,5 @@
-//! A connection to a walsender, which the drivers of this workspace cannot make: they know neither
-//! the parameter `replication` nor a COPY in both directions.
+//! A connection to a walsender. The workspace's drivers cannot open one, because they support
+//! neither the `replication` parameter nor bidirectional COPY.
 
 use std::io;
 use std::time::Duration;
@@ -24,13 +24,13 @@ use super::tls::{self, Mode};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How much is read at once.
+/// The read buffer size.
 const READ_BYTES: usize = 64 * 1024;
 
-/// The answer to a COPY in both directions, laid out as that to one outwards.
+/// CopyBothResponse, which has the same layout as CopyOutResponse.
 const COPY_BOTH_RESPONSE_TAG: u8 = b'W';
 
-/// What every session here begins with: how values look that come as text.
+/// Session settings that fix the text format of values.
 const SETTINGS: &str = "-c datestyle=ISO -c intervalstyle=postgres -c timezone=UTC \
                         -c extra_float_digits=1 -c bytea_output=hex";
 
@@ -38,7 +38,7 @@ trait Stream: AsyncRead + AsyncWrite + Unpin + Send {}
 
 impl<S: AsyncRead + AsyncWrite + Unpin + Send> Stream for S {}
 
-/// A refusal by Postgres.
+/// An error response from Postgres.
 #[derive(Debug, thiserror::Error)]
 #[error("{message}")]
 pub struct Refusal {
@@ -57,7 +57,7 @@ impl Connection {
     /// Connects and logs in.
     ///
     /// # Errors
-    /// [`Refusal`] when Postgres refuses, and what the network says.
+    /// [`Refusal`] for a Postgres error, or a network error.
     pub async fn open(address: &Address) -> anyhow::Result<Self> {
         let opened = tokio::time::timeout(CONNECT_TIMEOUT, Self::open_slowly(address));
         opened.await.context("the database is not responding")?
@@ -110,7 +110,7 @@ impl Connection {
         }
     }
 
-    /// SCRAM (RFC 5802): proves that we know the password, and sees that the server does.
+    /// Performs SCRAM authentication (RFC 5802), which also verifies the server.
     async fn prove(&mut self, password: &[u8]) -> anyhow::Result<()> {
         let mut proof = ScramSha256::new(password, ChannelBinding::unsupported());
         frontend::sasl_initial_response(SCRAM_SHA_256, proof.message(), &mut self.outgoing)?;
@@ -127,26 +127,26 @@ impl Connection {
         Ok(proof.finish(body.data())?)
     }
 
-    /// Runs a command whose answer says nothing.
+    /// Runs a command and discards its result.
     ///
     /// # Errors
-    /// [`Refusal`] when Postgres refuses, and what the network says.
+    /// [`Refusal`] for a Postgres error, or a network error.
     pub async fn run(&mut self, command: &str) -> anyhow::Result<()> {
         frontend::query(command, &mut self.outgoing)?;
         self.flush().await?;
         self.finish().await
     }
 
-    /// Passes over everything until the server is ready for the next command.
+    /// Skips messages until the server is ready for the next command.
     async fn finish(&mut self) -> anyhow::Result<()> {
         while !matches!(self.message().await?, Message::ReadyForQuery(_)) {}
         Ok(())
     }
 
-    /// Begins a COPY in both directions.
+    /// Starts a bidirectional COPY.
     ///
     /// # Errors
-    /// [`Refusal`] when Postgres refuses, and what the network says.
+    /// [`Refusal`] for a Postgres error, or a network error.
     pub async fn begin_copy(&mut self, command: &str) -> anyhow::Result<()> {
         frontend::query(command, &mut self.outgoing)?;
         self.flush().await?;
@@ -154,10 +154,10 @@ impl Connection {
         Ok(())
     }
 
-    /// The next piece of the COPY.
+    /// Waits for the next CopyData message.
     ///
     /// # Errors
-    /// [`Refusal`] when Postgres ends it, and what the network says.
+    /// [`Refusal`] for a Postgres error. Also fails on a network error or at the end of the COPY.
     pub async fn receive(&mut self) -> anyhow::Result<Bytes> {
         loop {
             match self.message().await? {
@@ -170,10 +170,10 @@ impl Connection {
         }
     }
 
-    /// The next piece, if it is here already.
+    /// Returns the next CopyData message if it is already buffered.
     ///
     /// # Errors
-    /// As [`Self::receive`].
+    /// As for [`Self::receive`].
     pub fn receive_now(&mut self) -> anyhow::Result<Option<Bytes>> {
         while let Some(message) = self.parse()? {
             if let Message::CopyData(body) = message {
@@ -183,10 +183,10 @@ impl Connection {
         Ok(None)
     }
 
-    /// Sends a piece in the other direction.
+    /// Sends a CopyData message to the server.
     ///
     /// # Errors
-    /// What the network says.
+    /// On a network error.
     pub async fn send(&mut self, piece: &[u8]) -> io::Result<()> {
         let length = u32::try_from(piece.len() + 4).map_err(io::Error::other)?;
         self.outgoing.put_u8(b'd');

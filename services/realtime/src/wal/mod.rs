@@ -1,5 +1,5 @@
-//! Reads what is committed: by logical decoding, over a slot that ends with its connection. So a
-//! process that is gone holds no WAL back; whoever listened fetches again.
+//! Reads committed changes by logical decoding. The slot is temporary, so a dead process retains no
+//! WAL. After a disconnect, clients refetch.
 
 mod address;
 mod connection;
@@ -32,35 +32,35 @@ use crate::table::Table;
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
 const LONGEST_PAUSE: Duration = Duration::from_secs(5);
 
-/// A server that was silent for so long is asked whether it still lives: a cut network says nothing.
+/// An idle server is pinged after this time, because a network partition raises no error.
 const ASK_AFTER_SILENCE: Duration = Duration::from_secs(15);
-/// It waits for transactions that had begun before.
+/// Creating a slot waits for all earlier transactions to end.
 const SLOT_TIMEOUT: Duration = Duration::from_secs(300);
-/// It does not hear while it decodes a large transaction.
+/// The server does not respond while it decodes a large transaction.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Changes of one transaction are handed on in portions of so many.
+/// A transaction's changes are passed on in batches of this size.
 const PORTION: usize = 500;
 
-/// Between 1970 and 2000, from which Postgres counts.
+/// The seconds between the Unix epoch and the Postgres epoch (2000).
 const EPOCH_2000_S: i64 = 946_684_800;
 
-/// Of a file that cannot be used, wal_level among other things.
+/// The SQLSTATE for an insufficient wal_level, among other causes.
 const OBJECT_NOT_IN_PREREQUISITE_STATE: &str = "55000";
 const INSUFFICIENT_PRIVILEGE: &str = "42501";
 
-/// Whether changes come.
+/// The state of the change stream.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Stream {
     Live,
-    /// Why they do not.
+    /// The stream is unavailable, for this reason.
     Away(String),
 }
 
 /// Reads the WAL for as long as the process lives.
 pub struct Reader {
     pub address: Address,
-    /// Whose tables are read.
+    /// Determines which tables have subscribers.
     pub registry: Arc<Registry>,
     pub backlog: Backlog,
     pub stream: watch::Sender<Stream>,
@@ -123,7 +123,7 @@ impl Reader {
             while let Some(piece) = connection.receive_now()? {
                 session.take(piece)?;
             }
-            // One answer for all that came at once.
+            // Send one status update for the whole batch.
             if std::mem::take(&mut session.owes_answer) {
                 connection.send(&session.status(false)).await?;
             }
@@ -131,7 +131,7 @@ impl Reader {
     }
 }
 
-/// What is known during one connection.
+/// The state of one replication connection.
 struct Session<'a> {
     reader: &'a Reader,
     tables: HashMap<u32, Arc<Table>>,
@@ -139,7 +139,7 @@ struct Session<'a> {
     deleted_task: DeletedTask,
     portion: Vec<Told>,
     portion_bytes: usize,
-    /// Up to where the WAL was taken.
+    /// The WAL position that has been processed.
     seen: u64,
     owes_answer: bool,
 }
@@ -207,7 +207,8 @@ impl Session<'_> {
         Ok(())
     }
 
-    /// Most changes are not worth reading: nobody follows their table.
+    /// Whether a change can be skipped without parsing, because its table has no subscribers and
+    /// does not affect access. Most changes can.
     fn is_for_nobody(&self, message: &[u8]) -> bool {
         let [b'I' | b'U' | b'D', a, b, c, d, ..] = *message else {
             return false;
@@ -228,7 +229,8 @@ impl Session<'_> {
         }
     }
 
-    /// Tells the server how far it was read: what is in our memory needs no WAL.
+    /// Builds a standby status update. Changes already in memory are reported as flushed, so the
+    /// server can release their WAL.
     fn status(&self, wants_answer: bool) -> Vec<u8> {
         let mut status = vec![b'r'];
         for _written_flushed_applied in 0..3 {
@@ -240,20 +242,20 @@ impl Session<'_> {
     }
 }
 
-/// In microseconds since 2000, as Postgres has it.
+/// The current time in microseconds since the Postgres epoch.
 pub fn now_in_microseconds() -> i64 {
     let now = time::OffsetDateTime::now_utc() - time::Duration::seconds(EPOCH_2000_S);
     i64::try_from(now.unix_timestamp_nanos() / 1_000).unwrap_or(i64::MAX)
 }
 
-/// The moment that Postgres has as microseconds since 2000.
+/// Converts microseconds since the Postgres epoch to a timestamp.
 pub fn moment(microseconds: i64) -> time::OffsetDateTime {
     let since_1970 = i128::from(microseconds) * 1_000 + i128::from(EPOCH_2000_S) * 1_000_000_000;
     time::OffsetDateTime::from_unix_timestamp_nanos(since_1970)
         .unwrap_or(time::OffsetDateTime::UNIX_EPOCH)
 }
 
-/// What an operator is told.
+/// Describes an error for operators.
 fn trouble(error: &anyhow::Error) -> String {
     let Some(refusal) = error.downcast_ref::<Refusal>() else {
         return format!("the WAL cannot be read: {error:#}");

@@ -1,4 +1,4 @@
-//! TLS towards Postgres, as libpq's sslmode has it.
+//! TLS for the replication connection, following libpq's sslmode.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -15,21 +15,21 @@ use rustls::{
 
 use super::address::Tls;
 
-/// How much is asked of TLS.
+/// The level of protection that sslmode requests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Mode {
     Off,
-    /// If the server has it.
+    /// Use TLS if the server supports it.
     Prefer,
-    /// Against who only listens: no certificate is checked.
+    /// Encrypt without checking the certificate, which only prevents eavesdropping.
     Encrypt,
-    /// Somebody trusted vouches for the server, whatever its name.
+    /// Require a certificate from a trusted CA, for any host name.
     CheckAuthority,
     CheckName,
 }
 
 impl Mode {
-    /// From sslmode, whose values were checked.
+    /// Converts an sslmode that has already been validated.
     pub fn parse(sslmode: Option<&str>) -> Self {
         match sslmode {
             Some("disable" | "allow") => Self::Off,
@@ -41,10 +41,10 @@ impl Mode {
     }
 }
 
-/// What the client side of TLS is set up with.
+/// Builds the TLS client configuration.
 ///
 /// # Errors
-/// When a file cannot be used, or nobody is trusted and somebody has to be.
+/// When a file is unusable, or the mode requires a CA and none is available.
 pub fn configuration(tls: &Tls) -> anyhow::Result<ClientConfig> {
     let provider = Arc::new(ring::default_provider());
     let verifier = match tls.mode {
@@ -90,7 +90,7 @@ fn certificates(file: &Path) -> anyhow::Result<Vec<CertificateDer<'static>>> {
 
 #[derive(Debug)]
 struct Verifier {
-    /// None: every certificate is taken.
+    /// `None` accepts every certificate.
     verifier: Option<Arc<WebPkiServerVerifier>>,
     checks_name: bool,
     provider: Arc<CryptoProvider>,

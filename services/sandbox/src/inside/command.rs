@@ -1,4 +1,4 @@
-//! One command, from its order to its exit code.
+//! Runs one command inside the sandbox and reports its exit code.
 
 use std::io::{self, ErrorKind, Read, Write};
 use std::os::fd::OwnedFd;
@@ -15,11 +15,12 @@ use uuid::Uuid;
 use super::descendants::{self, MARK};
 use crate::wire::Order;
 
-/// As a shell tells of a program that is not there, and of one that cannot be run.
+/// The shell's exit codes for a program that is not found or not executable.
 const NOT_FOUND: i32 = 127;
 const NOT_RUN: i32 = 126;
 
-/// Runs what `runner` orders and answers with the exit code. Kills it when the runner hangs up.
+/// Runs the command that `runner` sends, and replies with the exit code. Kills the command if the
+/// runner disconnects.
 pub fn run(streams: [OwnedFd; 3], mut runner: UnixStream) {
     let Ok(order) = read(&mut runner) else {
         return;
@@ -29,7 +30,7 @@ pub fn run(streams: [OwnedFd; 3], mut runner: UnixStream) {
         Ok(child) => wait(child, mark, &runner),
         Err(exit_code) => exit_code,
     };
-    // A runner that is gone needs no answer.
+    // The runner may have disconnected.
     let _ = runner.write_all(&exit_code.to_le_bytes());
 }
 
@@ -41,7 +42,7 @@ fn read(runner: &mut UnixStream) -> io::Result<Order> {
     Ok(serde_json::from_slice(&order)?)
 }
 
-/// Gives the exit code of a command that cannot be begun, which says why on its standard error.
+/// Starts the command. On failure, writes the reason to its stderr and returns an exit code.
 fn begin(order: &Order, mark: &str, [stdin, stdout, stderr]: [OwnedFd; 3]) -> Result<Child, i32> {
     let (program, arguments) = order.command.split_first().ok_or(NOT_RUN)?;
     let complaints = stderr.try_clone();
@@ -76,7 +77,7 @@ fn wait(mut child: Child, mark: String, runner: &UnixStream) -> i32 {
         Builder::new().spawn(move || kill_without(runner, leader, &mark, &is_over))
     });
     if watch.is_err() {
-        // Nobody could end it.
+        // Without the watcher thread, the command could never be cancelled.
         let _ = child.kill();
     }
     let status = child.wait();
@@ -84,10 +85,10 @@ fn wait(mut child: Child, mark: String, runner: &UnixStream) -> i32 {
     status.map_or(NOT_RUN, exit_code)
 }
 
-/// Kills a command and what it has begun as soon as the runner hangs up. What a command that is
-/// over has left behind goes on.
+/// Kills a command and its descendants when the runner disconnects. Background processes of a
+/// command that has already exited keep running.
 fn kill_without(mut runner: UnixStream, leader: Pid, mark: &str, is_over: &AtomicBool) {
-    // It says nothing more.
+    // The runner sends nothing more, so this returns when it disconnects.
     let _ = runner.read(&mut [0]);
     if !is_over.load(SeqCst) {
         descendants::kill(leader, mark);

@@ -1,5 +1,5 @@
-//! What the processes of a sandbox may use. Where there are control groups (`cgroup`), the kernel
-//! holds all of them together, too.
+//! Per-process resource limits of a sandbox. Where cgroups are available (`cgroup`), the kernel
+//! also limits their total.
 
 use std::{fs, io};
 
@@ -7,33 +7,33 @@ use rustix::process::{Resource, Rlimit, getrlimit, nice, setrlimit};
 use rustix::thread::{CpuSet, sched_getaffinity, sched_setaffinity};
 use serde::{Deserialize, Serialize};
 
-/// So many processes and threads are in a sandbox at most.
+/// The maximum number of processes and threads in a sandbox.
 pub const PROCESSES: u64 = 512;
 
-/// Files that one process has open.
+/// The maximum number of open files per process.
 const FILES: u64 = 4096;
 
-/// How much everybody else comes first.
+/// The niceness, which gives other processes priority.
 const NICE: i32 = 10;
 
-/// What the processes of a sandbox may use.
+/// The resource limits of a sandbox's processes.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Limits {
-    /// Of each process; the runner looks at their sum.
+    /// The limit per process. The runner enforces it on their sum.
     pub memory_bytes: u64,
-    /// Processors, whole ones.
+    /// The number of whole CPUs.
     pub processors: usize,
-    /// Which is the first of them: sandboxes have different ones, as far as there are any.
+    /// The index of the first CPU, which spreads sandboxes over the available ones.
     pub first_processor: usize,
-    /// Whether somebody is to be reached from there.
+    /// Whether the sandbox has any egress.
     pub has_egress: bool,
 }
 
 impl Limits {
-    /// Puts them on this process and all that it begins. They cannot be raised again.
+    /// Applies the limits to this process and its descendants. They cannot be raised again.
     ///
     /// # Errors
-    /// When the kernel does not take one.
+    /// When the kernel rejects one.
     pub fn hold(&self) -> io::Result<()> {
         for (resource, most) in [
             (Resource::Nproc, PROCESSES),
@@ -47,7 +47,7 @@ impl Limits {
         }
         nice(NICE)?;
         self.keep_to_processors()?;
-        // When the machine runs out of memory, one of these is ended first.
+        // Make these processes the OOM killer's first choice.
         fs::write("/proc/self/oom_score_adj", "1000")
     }
 

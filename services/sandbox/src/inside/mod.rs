@@ -1,7 +1,7 @@
-//! The first process in a sandbox. It puts limits on itself, which all others inherit, runs the
-//! commands that the runner sends, and ends when the runner does.
+//! The first process in a sandbox. It sets limits that all other processes inherit, runs the
+//! commands that the runner sends, and exits when the runner does.
 //!
-//! It is no wall: what is in the sandbox may take it over, and has then no more than before.
+//! It is not a security boundary: code in the sandbox may take it over, and gains nothing by that.
 
 mod command;
 mod descendants;
@@ -27,22 +27,22 @@ pub use limits::{Limits, PROCESSES};
 /// The argument that makes this program the first process in a sandbox. [`Limits`] follow.
 pub const ARGUMENT: &str = "inside";
 
-/// How often it looks whether all others have ended.
+/// How often to check whether all other processes have exited.
 const LOOK: Duration = Duration::from_millis(20);
 
-/// Where `/tmp` leads to, which is to be made: the memory that `/work` has is for both.
+/// The target of `/tmp`, created at startup so that `/tmp` and `/work` share one size limit.
 pub const TEMPORARY: &str = "/work/.tmp";
 
-/// Runs commands until the runner hangs up or wants an end.
+/// Runs commands until the runner disconnects or requests the end.
 ///
 /// # Errors
-/// When the limits cannot be had: nothing runs without them.
+/// When the limits cannot be applied. No command runs without them.
 pub fn main(limits: &str) -> anyhow::Result<()> {
     let limits: Limits = serde_json::from_str(limits).context("reading the limits")?;
     limits.hold().context("setting limits")?;
     seccomp::install().context("filtering system calls")?;
     fs::create_dir(TEMPORARY).context("making a folder for temporary files")?;
-    // Nobody in here takes its descriptors.
+    // Prevent other processes in the sandbox from accessing this one's descriptors.
     set_dumpable_behavior(DumpableBehavior::NotDumpable)?;
     let runner = io::stdin();
     greet(&runner, limits.has_egress).context("greeting the runner")?;
@@ -56,8 +56,8 @@ pub fn main(limits: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The runner answers what comes to the proxy's address, although it is outside: a socket stays in
-/// the network in which it was made.
+/// Reports readiness, and passes the proxy's listening socket to the runner. The runner can serve
+/// it from outside, because a socket stays in the network namespace where it was created.
 fn greet(runner: impl AsFd, has_egress: bool) -> io::Result<()> {
     if !has_egress {
         return wire::say(runner, READY, &[]);
@@ -70,13 +70,12 @@ fn run(descriptors: Vec<OwnedFd>) {
     let Ok([stdin, stdout, stderr, runner]) = <[OwnedFd; 4]>::try_from(descriptors) else {
         return;
     };
-    // Where there is no room for a thread there is none for a process, and the runner hears that it
-    // hung up.
+    // If no thread can be spawned, no process could be either. The runner sees the socket close.
     let _ = Builder::new().spawn(move || command::run([stdin, stdout, stderr], runner.into()));
 }
 
 fn end() -> anyhow::Result<()> {
-    // All but this one and what bubblewrap has as the first.
+    // Signals every process except this one and bubblewrap's init.
     let _ = kill_process_group(Pid::INIT, Signal::TERM);
     while test_kill_process_group(Pid::INIT).is_ok() {
         sleep(LOOK);

@@ -1,11 +1,11 @@
-//! System calls that do not exist in a sandbox: those that lead past its walls, or past its limits.
+//! A seccomp filter for system calls that could bypass a sandbox's isolation or limits.
 //!
-//! A network of its own does not hold sockets to the host of a virtual machine, keys are everybody's,
-//! and memory that belongs to no process is counted for none. Bubblewrap's own process in there has
-//! neither this filter nor limits: whoever got into it would be rid of both.
+//! A network namespace does not confine sockets to a virtual machine's host, kernel keyrings are
+//! shared, and memory that belongs to no process is not accounted. Bubblewrap's own process in the
+//! sandbox has neither this filter nor limits, so taking it over would escape both.
 //!
-//! The program is written by hand because `seccompiler` cannot refuse a range of call numbers, which
-//! is what closes the x32 ABI, and has one error code per filter.
+//! The BPF program is assembled directly because `seccompiler` cannot reject a range of call
+//! numbers, which is needed to block the x32 ABI, and has only one error code per filter.
 
 use std::io;
 
@@ -19,16 +19,16 @@ const ARCHITECTURE: u32 = 0xc000_003e;
 #[cfg(target_arch = "aarch64")]
 const ARCHITECTURE: u32 = 0xc000_00b7;
 
-/// From here on x86-64 has the same calls again, with other numbers.
+/// The first system call number of the x32 ABI, which duplicates the x86-64 calls.
 const SECOND_NUMBERS: u32 = 0x4000_0000;
 
-/// Where the kernel shows a filter the number of a call, its architecture, and its arguments.
+/// The offsets of the call number, architecture and arguments in `seccomp_data`.
 const NUMBER: u32 = 0;
 const CALLERS_ARCHITECTURE: u32 = 4;
 const FIRST_ARGUMENT: u32 = 16;
 const SECOND_ARGUMENT: u32 = 24;
 
-/// Bubblewrap's process in a sandbox. Its folder in `/proc` is hidden (`bubblewrap`).
+/// The PID of bubblewrap's process in a sandbox. Its `/proc` directory is hidden (`bubblewrap`).
 const BUBBLEWRAP: u32 = 1;
 
 const REFUSED: [c_long; 16] = [
@@ -50,21 +50,21 @@ const REFUSED: [c_long; 16] = [
     libc::SYS_userfaultfd,
 ];
 
-/// Kinds of sockets that a network of its own holds.
+/// The socket families that a network namespace confines.
 const FAMILIES: [i32; 4] = [AF_UNIX, AF_INET, AF_INET6, AF_NETLINK];
 
-/// Filters the calls of this process and of all that it begins.
+/// Installs the filter for this process and its descendants.
 ///
 /// # Errors
-/// When the kernel has no filters.
+/// When the kernel does not support seccomp filters.
 pub fn install() -> io::Result<()> {
     let mut program = program();
     let program = sock_fprog {
         len: program.len() as u16,
         filter: program.as_mut_ptr(),
     };
-    // SAFETY: the kernel copies the program, which lives until then. It is short, and each of its
-    // jumps stays within it, which the kernel checks, too.
+    // SAFETY: the kernel copies the program, which outlives this call. It is short, and each of its
+    // jumps stays within it, which the kernel also checks.
     let installed = unsafe {
         libc::prctl(
             libc::PR_SET_SECCOMP,
@@ -91,7 +91,7 @@ fn program() -> Vec<sock_filter> {
     for call in REFUSED {
         program.extend([skip_unless(BPF_JEQ, call as u32, 1), no_such_call]);
     }
-    // Programs debug their own.
+    // Allow ptrace for debuggers, except on bubblewrap's process.
     program.extend([
         skip_unless(BPF_JEQ, libc::SYS_ptrace as u32, 4),
         load(SECOND_ARGUMENT),

@@ -1,4 +1,4 @@
-//! From an update to what the database makes of it.
+//! Passes updates to the database.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,14 +11,14 @@ use crate::bot::Bot;
 use crate::intent::Intent;
 use crate::people::People;
 
-/// How often the database may refuse one update before it is given up.
+/// The number of times that the database may reject an update before it is dropped.
 const MOST_ATTEMPTS: u32 = 5;
 
-/// SQLSTATEs, or their classes, that say nothing about what somebody wants: the database is away,
-/// full, read-only, or older than this program.
+/// SQLSTATEs and classes that the command did not cause: the database is unavailable, full,
+/// read-only or older than this program.
 const ABOUT_THE_DATABASE: [&str; 9] = ["08", "25", "42", "3F", "531", "532", "533", "57P", "58"];
 
-/// Does what people want.
+/// Runs users' commands.
 pub struct Intake {
     people: People,
     bot: Arc<Bot>,
@@ -29,11 +29,11 @@ impl Intake {
         Self { people, bot }
     }
 
-    /// Does what one update asks for, once. Whoever pressed a button is told what became of it, while
-    /// other updates go on.
+    /// Runs an update's command once. A button press is acknowledged in the background, so that
+    /// other updates are not delayed.
     ///
     /// # Errors
-    /// When the database has not done it. It may be told again.
+    /// When the database call fails. The update can be retried.
     pub async fn take(&self, update: &Value) -> Result<(), sqlx::Error> {
         match Intent::of(update) {
             Some(wish) => self.fulfil(&wish).await,
@@ -41,8 +41,8 @@ impl Intake {
         }
     }
 
-    /// The same, for as long as it takes; but one that the database refuses again and again is given
-    /// up, so that it holds up no other.
+    /// Like `take`, but retries until it succeeds. An update that the database keeps rejecting is
+    /// dropped, so that it does not block the others.
     pub async fn take_patiently(&self, update: &Value) {
         let Some(wish) = Intent::of(update) else {
             return;
@@ -78,7 +78,7 @@ impl Intake {
     }
 }
 
-/// A press that is not answered in time is no error: the chat shows what became of it.
+/// Acknowledges a button press. Failures are ignored, because the chat also shows the result.
 async fn note_press(bot: Arc<Bot>, press: String, note: String) {
     bot.answer_press(&press, &note).await;
 }

@@ -1,13 +1,9 @@
-//! What people do in Telegram: read from the Bot API's updates, done by the database.
+//! Receives users' actions as Bot API updates, from `poll` or `webhook`. `intake` passes them to
+//! the database, which runs each one once.
 //!
-//! ```text
-//! poll (asks Telegram) ──┐
-//!                        ├──► wish (what is wanted) ──► intake (the database does it, once)
-//! webhook (is called) ───┘
-//! ```
-//!
-//! Telegram tells an update again until we confirm it, and we do so when the database has committed:
-//! a crash in between loses nothing, and the database knows what it did.
+//! Telegram resends an update until it is confirmed, and the bridge confirms it only after the
+//! database has committed. A crash in between loses nothing, and the database ignores the
+//! duplicate.
 
 mod intake;
 mod poll;
@@ -32,6 +28,6 @@ pub enum Source {
     Off,
 }
 
-/// Between attempts of what did not work.
+/// The backoff between failed attempts.
 const FIRST_PAUSE: Duration = Duration::from_millis(200);
 const LONGEST_PAUSE: Duration = Duration::from_secs(30);

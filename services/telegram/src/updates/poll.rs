@@ -1,4 +1,4 @@
-//! Asking Telegram for news, one process at a time.
+//! Long polling for updates. A lease ensures that one process polls at a time.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,17 +16,16 @@ use crate::bot::{Answer, Bot};
 use crate::intent::update_id;
 use crate::people::People;
 
-/// How long a turn lasts beyond the time that Telegram may wait: a successor of a process that was
-/// killed comes so much later.
+/// How long the lease outlasts the polling timeout. It delays the takeover from a killed process.
 const TURN_MARGIN: Duration = Duration::from_secs(15);
 
-/// How often a process asks for its turn while another has it.
+/// How often a process tries to acquire the lease while another holds it.
 const BETWEEN_TURNS: Duration = Duration::from_secs(2);
 
-/// For giving the turn back at the end.
+/// The timeout for releasing the lease at shutdown.
 const FAREWELL: Duration = Duration::from_secs(2);
 
-/// A process that asks for news.
+/// A handle to the polling task.
 pub struct Polling {
     stop: CancellationToken,
     running: JoinHandle<()>,
@@ -36,7 +35,7 @@ struct Poller {
     bot: Arc<Bot>,
     people: People,
     intake: Intake,
-    /// Who we are among the processes of this bot.
+    /// Identifies this process among the bot's replicas.
     holder: Uuid,
     wait: Duration,
     /// Confirms the last batch; 0 when there is nothing to confirm. It must not be kept any longer:
@@ -45,7 +44,7 @@ struct Poller {
 }
 
 impl Polling {
-    /// Asks until `stop`; Telegram may wait for `wait` before it says that there is nothing.
+    /// Polls until `stop`, with the long polling timeout `wait`.
     pub fn begin(bot: Arc<Bot>, people: People, wait: Duration, stop: CancellationToken) -> Self {
         let poller = Poller {
             intake: Intake::new(people.clone(), Arc::clone(&bot)),
@@ -59,10 +58,10 @@ impl Polling {
         Self { stop, running }
     }
 
-    /// Ends it in good order, so that the next process has its turn at once.
+    /// Stops polling and releases the lease, so that another process can take over immediately.
     pub async fn end(self) {
         self.stop.cancel();
-        // It takes no longer than that, unless it panicked.
+        // The task ends within this time, or has panicked.
         let _ = timeout(2 * FAREWELL, self.running).await;
     }
 }
@@ -71,7 +70,7 @@ impl Poller {
     async fn run(mut self, stop: CancellationToken) {
         stop.run_until_cancelled(self.ask_for_ever()).await;
         let farewell = self.people.take_turn(self.bot.id(), self.holder, 0);
-        // Unless it is given back it ends by itself.
+        // If the release fails, the lease expires by itself.
         let _ = timeout(FAREWELL, farewell).await;
     }
 
@@ -89,7 +88,7 @@ impl Poller {
         }
     }
 
-    /// Whether it was our turn.
+    /// Polls once. Returns false if another process holds the lease.
     async fn ask(&mut self) -> anyhow::Result<bool> {
         let turn = (self.wait + TURN_MARGIN).as_secs();
         let is_ours = self.people.take_turn(self.bot.id(), self.holder, turn);
@@ -105,7 +104,8 @@ impl Poller {
                 bail!(error);
             }
             Answer::Refused { reason, .. } | Answer::Moved { reason, .. } => {
-                // It does not answer as long as it calls somebody: as we were told before, perhaps.
+                // Polling is rejected while a webhook is registered, perhaps by an earlier
+                // configuration.
                 self.bot.close_webhook().await;
                 bail!(reason);
             }
@@ -114,7 +114,7 @@ impl Poller {
         Ok(true)
     }
 
-    /// One after the other, as they were done. With the next question Telegram forgets them.
+    /// Handles updates in order. The next poll confirms them.
     async fn take(&mut self, updates: &[Value]) -> anyhow::Result<()> {
         for update in updates {
             self.intake.take_patiently(update).await;

@@ -1,4 +1,4 @@
-//! Being called by Telegram with each update.
+//! Receives updates by webhook.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,17 +16,17 @@ use super::{FIRST_PAUSE, Intake, LONGEST_PAUSE};
 use crate::bot::{Answer, Bot};
 use crate::people::People;
 
-/// Where Telegram calls this process, or whatever stands before it.
+/// The path that Telegram calls, directly or through a proxy.
 const PATH: &str = "/telegram";
 
-/// The header by which we know Telegram.
+/// The header that authenticates Telegram.
 const SECRET: &str = "x-telegram-bot-api-secret-token";
 
-/// An update has at most a message of 4096 characters, and the one that a button belongs to.
+/// An update has at most a message of 4096 characters, plus the message of a pressed button.
 const LARGEST_UPDATE: usize = 1 << 20;
 const BODY_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// What is behind [`PATH`].
+/// The handler of [`PATH`].
 pub struct Webhook {
     intake: Intake,
     secret: String,
@@ -40,14 +40,14 @@ impl Webhook {
         }
     }
 
-    /// Takes what Telegram calls with.
+    /// The route that receives updates.
     pub fn router(self) -> Router {
         Router::new()
             .route(PATH, post(receive))
             .with_state(Arc::new(self))
     }
 
-    /// Has Telegram call `url`; tries until it agrees.
+    /// Registers `url` as the webhook, retrying until Telegram accepts it.
     pub async fn open(bot: Arc<Bot>, url: String) {
         let mut pauses = Pauses::new(FIRST_PAUSE, LONGEST_PAUSE);
         loop {
@@ -70,7 +70,7 @@ impl Webhook {
     }
 }
 
-/// Anything but 200 makes Telegram call again.
+/// Handles an update. Telegram resends it after any status other than 200.
 async fn receive(State(webhook): State<Arc<Webhook>>, request: Request) -> StatusCode {
     if !webhook.knows(&request) {
         return StatusCode::UNAUTHORIZED;
