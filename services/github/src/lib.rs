@@ -49,8 +49,7 @@ pub async fn main() -> anyhow::Result<()> {
     sidecar.lead(|sidecar| run(&config, sidecar)).await
 }
 
-/// Delivers messages until the process is asked to stop. Needs neither GitHub nor the database to be
-/// up.
+/// Delivers messages until shutdown. Needs neither GitHub nor the database to be up.
 async fn run(config: &Config, mut sidecar: Sidecar) -> anyhow::Result<()> {
     let bridge = Arc::new(Bridge {
         github: config.github()?,

@@ -65,7 +65,7 @@ pub fn look(image: &str, runtime_class: Option<&str>, has_own_users: bool) -> Va
     pod
 }
 
-/// Like [`look`], but the node ignores its cache and asks the registry. Returns the pod with its id.
+/// Like [`look`], but the node ignores its cache and asks the registry. Also returns the pod's ID.
 pub fn registry_look(
     image: &str,
     runtime_class: Option<&str>,

@@ -1,5 +1,5 @@
-//! Why a node cannot create a pod. The pod's status only says `ContainerCreating`; a missing runtime,
-//! a failed mount or a failing network plugin is reported in events.
+//! Finds out why a node cannot create a pod. The pod's status only says `ContainerCreating`. A
+//! missing runtime, a failed mount or a failing network plugin is reported in events.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -27,7 +27,7 @@ const FORBIDDEN: &str = "its node has not created it yet. The bridge may not lis
 pub struct Warnings(Mutex<HashMap<String, String>>);
 
 impl Warnings {
-    /// Gives a pod that waits without a reason its latest warning.
+    /// Sets the latest warning as the reason of a waiting pod that has none.
     pub fn explain(&self, pod: SeenPod) -> SeenPod {
         let reason = pod
             .uid
@@ -75,8 +75,8 @@ fn waiting(pods: &Watched<SeenPod>) -> Vec<String> {
     waiting.filter_map(|it| it.uid.clone()).collect()
 }
 
-/// The latest warning about each pod. The scheduler's are left out: the pod's status has them for as
-/// long as they hold.
+/// The latest warning about each pod. The scheduler's are omitted, because the pod's status has
+/// them while they apply.
 fn latest(mut events: Vec<Event>) -> HashMap<String, String> {
     events.sort_by_key(|it| it.last_timestamp.as_ref().map(|it| it.0));
     let reasons = events.into_iter().filter_map(|event| {

@@ -67,8 +67,7 @@ async fn run(config: &Config, mut sidecar: Sidecar) -> anyhow::Result<()> {
     sidecar.deliver(handler).await
 }
 
-/// Makes the offered model the current one. At the first start of an installation there is no schema
-/// yet, so this retries.
+/// Makes the offered model the current one. Retries, because a new installation has no schema yet.
 ///
 /// # Errors
 /// When the database refuses the model or a setting.

@@ -102,7 +102,8 @@ impl Provider {
         })
     }
 
-    /// The `dimensions` of a request. Most models refuse the parameter, so it is sent only if needed.
+    /// The `dimensions` of a request. Most models reject the parameter, so it is sent only if
+    /// needed.
     fn dimensions(&self, model: &str) -> Option<usize> {
         let configured = self.dimensions.filter(|_| model == self.model);
         // Proxies add prefixes, as in openai/text-embedding-3-large.

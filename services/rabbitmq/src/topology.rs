@@ -162,11 +162,11 @@ impl Topology {
 
     /// Deletes the lane's queue unless it has messages or consumers. Returns whether it is gone.
     ///
-    /// Quorum queues respond to `if-unused` and `if-empty` by closing the connection, so this checks
-    /// first and then deletes unconditionally. A message that arrives in between is lost.
+    /// Quorum queues respond to `if-unused` and `if-empty` by closing the connection, so this
+    /// checks first and then deletes unconditionally. A message that arrives in between is lost.
     ///
     /// # Errors
-    /// When the broker refuses for another reason, or is gone.
+    /// When the broker refuses for another reason, or is unavailable.
     pub async fn remove_unused(&self, lane: &str) -> lapin::Result<bool> {
         let mut looking = self.looking.lock().await;
         let queue = Route::Lane(lane.to_owned()).queue();

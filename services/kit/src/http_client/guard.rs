@@ -1,5 +1,5 @@
-//! Which addresses a supplied URL may reach. The guard is the HTTP client's resolver, so a connection
-//! is made only to an address that was checked, even if a name's records change.
+//! Restricts the addresses that a supplied URL may reach. The guard is the HTTP client's resolver,
+//! so a connection is made only to an address that was checked, even if a name's records change.
 
 use std::error::Error;
 use std::net::{IpAddr, SocketAddr};

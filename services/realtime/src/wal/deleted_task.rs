@@ -1,5 +1,5 @@
-//! The WAL has only the id of a deleted task, and its policies need the project. Outside the default
-//! project, a trigger writes it as a logical message just before the deletion.
+//! The WAL has only the ID of a deleted task, and its policies need the project. Outside the
+//! default project, a trigger writes it as a logical message just before the deletion.
 
 use axum::body::Bytes;
 use axum::extract::ws::Utf8Bytes;

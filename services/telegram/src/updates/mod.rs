@@ -17,7 +17,7 @@ pub use intake::Intake;
 pub use poll::Polling;
 pub use webhook::Webhook;
 
-/// How we learn what people do.
+/// How the bridge receives updates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Source {
     /// Use long polling.
