@@ -1,9 +1,9 @@
-//! How tokens are checked and signed: settings, read from flags or the environment.
+//! Settings for verifying and signing tokens, read from flags or the environment.
 
 use clap::{Args, ValueEnum};
 use secrecy::SecretString;
 
-/// Whose tokens count. For every service that people or agents can reach.
+/// Token verification settings, for every service that users or agents can reach.
 #[derive(Debug, Clone, Args)]
 pub struct CheckingArgs {
     /// Secret that signs and verifies HS256 tokens; at least 32 bytes.
@@ -25,7 +25,7 @@ pub struct CheckingArgs {
     pub jwks_url: String,
 }
 
-/// How tokens are signed, where they are.
+/// Token signing settings, for services that issue tokens.
 #[derive(Debug, Clone, Args)]
 pub struct SigningArgs {
     /// What tokens are signed with: SUPABASE_JWT_SECRET (HS256) or API_JWT_SIGNING_KEY (ES256).
@@ -61,9 +61,8 @@ pub enum SigningAlgorithm {
 }
 
 impl CheckingArgs {
-    /// The same for an installation whose people log in at Supabase Auth at `url`: its issuer is
-    /// accepted, and its keys are fetched where it publishes them unless another place is set. An
-    /// empty address changes nothing.
+    /// Adds Supabase Auth at `url` as an accepted issuer, and uses its published keys unless
+    /// another key URL is set. An empty `url` changes nothing.
     #[must_use]
     pub fn beside_supabase(mut self, url: &str) -> Self {
         let url = url.trim().trim_end_matches('/');

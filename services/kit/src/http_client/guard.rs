@@ -1,5 +1,5 @@
-//! Which addresses a supplied URL may reach. The guard is the HTTP client's resolver, so a connection
-//! is made only to an address that was checked, even if a name's records change.
+//! Restricts the addresses that a supplied URL may reach. The guard is the HTTP client's resolver,
+//! so a connection is made only to an address that was checked, even if a name's records change.
 
 use std::error::Error;
 use std::net::{IpAddr, SocketAddr};
@@ -19,7 +19,7 @@ pub struct Refused(pub &'static str);
 
 #[derive(Clone)]
 pub struct Guard {
-    /// What the names of its settings begin with.
+    /// The prefix of its environment variables.
     pub prefix: &'static str,
     internet: Vec<Network>,
     allowed: Vec<Network>,
