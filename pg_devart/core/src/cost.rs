@@ -115,7 +115,7 @@ impl Cost {
     /// count as free.
     pub fn is_free(&self, prices: Option<&Prices>) -> bool {
         let usage = self.usage.as_ref();
-        usage.is_some_and(|usage| prices.is_some_and(|prices| prices.make_free(usage)))
+        usage.is_some_and(|usage| prices.is_some_and(|prices| prices.is_free(usage)))
     }
 
     pub fn usage(&self) -> Option<&Usage> {

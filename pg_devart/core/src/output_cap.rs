@@ -28,7 +28,7 @@ pub struct Demand<'a> {
 impl Demand<'_> {
     /// Returns the cap when money is no constraint, or `None` if output is free and has no cap.
     pub fn wanted(&self, prices: &Prices) -> Option<u32> {
-        let is_free = prices.make_free(&Usage::of([(OUTPUT, 1)]));
+        let is_free = prices.is_free(&Usage::of([(OUTPUT, 1)]));
         self.most
             .or((!is_free).then_some(DEFAULT_CAP.max(self.least)))
     }

@@ -323,7 +323,7 @@ impl Prices {
     }
 
     /// Whether all units of the usage are free, however many are used.
-    pub fn make_free(&self, usage: &Usage) -> bool {
+    pub fn is_free(&self, usage: &Usage) -> bool {
         let price_of = |unit| self.0.get(unit).copied();
         let is_free = |price: Price| price.dearest().is_zero();
         usage
@@ -573,13 +573,13 @@ mod tests {
 
     #[test]
     fn only_prices_make_usage_free_and_not_that_there_is_none_of_it() {
-        assert!(prices().make_free(&usage(json!({"free": 3}))));
+        assert!(prices().is_free(&usage(json!({"free": 3}))));
         for costly in [json!({"free": 3, "request": 0}), json!({"gpu": 0})] {
-            assert!(!prices().make_free(&usage(costly)));
+            assert!(!prices().is_free(&usage(costly)));
         }
         let above = json!({"token": {"usd": 0, "above_units": 100, "usd_above": 1}});
         let above = Prices::from_json(&above).expect("prices");
-        assert!(!above.make_free(&usage(json!({"token": 1}))));
+        assert!(!above.is_free(&usage(json!({"token": 1}))));
     }
 
     fn long_context() -> Prices {

@@ -41,12 +41,12 @@ pub struct Budgets {
 }
 
 impl Budgets {
-    /// Locks the limits that apply. Returns `None` if `patient` is false and another transaction
+    /// Locks the limits that apply. Returns `None` if `may_wait` is false and another transaction
     /// has locked one of them.
-    pub fn lock(session: &Session, payer: &Payer, patient: bool) -> Option<Self> {
+    pub fn lock(session: &Session, payer: &Payer, may_wait: bool) -> Option<Self> {
         let ids = applicable(session, payer);
-        let locked = Self::lock_these(session, &ids, patient);
-        (locked.limits.len() == ids.len() || patient).then_some(locked)
+        let locked = Self::lock_these(session, &ids, may_wait);
+        (locked.limits.len() == ids.len() || may_wait).then_some(locked)
     }
 
     /// Rereads the limits, which are already locked.
@@ -54,12 +54,12 @@ impl Budgets {
         Self::lock_these(session, &self.ids(), true)
     }
 
-    fn lock_these(session: &Session, ids: &[Uuid], patient: bool) -> Self {
+    fn lock_these(session: &Session, ids: &[Uuid], may_wait: bool) -> Self {
         if ids.is_empty() {
             return Budgets::default();
         }
         LOCK.with(|statement| {
-            let rows = statement.rows(session, &[ids.to_vec().into(), patient.into()]);
+            let rows = statement.rows(session, &[ids.to_vec().into(), may_wait.into()]);
             let (limits, window_ids) = rows.iter().map(|row| read(&row)).unzip();
             Budgets { limits, window_ids }
         })

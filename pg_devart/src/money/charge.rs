@@ -87,7 +87,7 @@ fn charge_service(
                 purpose,
                 granted: Decimal::ZERO,
                 with_prices: false,
-                patient: true,
+                may_wait: true,
             };
             charge(&ask, idempotency_key.as_deref())
         })
@@ -106,7 +106,7 @@ fn charge(ask: &Ask, key: Option<&str>) -> Result<(Value, bool), Error> {
             Ok((hide_shared(ask.session, ask.service_id, answer), false))
         }
         Verdict::Stopped(stop) => Ok((answer::charge_stopped(&stop), false)),
-        Verdict::Busy => unreachable!("a patient request waits"),
+        Verdict::Busy => unreachable!("the request waits for locks"),
     }
 }
 

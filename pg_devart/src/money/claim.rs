@@ -82,7 +82,7 @@ pub enum Outcome {
 impl CostlyTask<'_> {
     /// Reserves the money and starts the task, or makes it wait.
     ///
-    /// If `patient` is false, never waits for a lock. A transaction that already holds money must
+    /// If `may_wait` is false, never waits for a lock. A transaction that already holds money must
     /// pass false, to avoid a deadlock.
     ///
     /// # Errors
@@ -91,7 +91,7 @@ impl CostlyTask<'_> {
         &self,
         session: &Session,
         agent_id: Uuid,
-        patient: bool,
+        may_wait: bool,
     ) -> Result<Outcome, Failure> {
         let estimate = usd::amount(self.estimate).ok_or_else(no_amount)?;
         let left = self.left(session, estimate);
@@ -103,7 +103,7 @@ impl CostlyTask<'_> {
             let hold_id = if is_paid {
                 None
             } else {
-                let held = self.hold(session, agent_id, left, patient);
+                let held = self.hold(session, agent_id, left, may_wait);
                 Some(held.map_err(|refused| refusal = refused).ok()?)
             };
             START.with(|statement| statement.rows(session, &[self.task_id.into()]).len());
@@ -184,7 +184,7 @@ impl CostlyTask<'_> {
         session: &Session,
         agent_id: Uuid,
         estimate: Decimal,
-        patient: bool,
+        may_wait: bool,
     ) -> Result<Uuid, Option<serde_json::Value>> {
         let ask = Ask {
             session,
@@ -200,7 +200,7 @@ impl CostlyTask<'_> {
             purpose: Purpose::Hold,
             granted: Decimal::ZERO,
             with_prices: false,
-            patient,
+            may_wait,
         };
         match self.grant(session, agent_id, estimate) {
             None => new_hold(&ask),
@@ -209,7 +209,7 @@ impl CostlyTask<'_> {
                 Ok(self.adopt(session, agent_id, grant.hold_id))
             }
             // Releasing the approved hold would wait for locks.
-            Some(_) if !patient => Err(None),
+            Some(_) if !may_wait => Err(None),
             Some(grant) => {
                 reserve::give_back(&ask, vec![grant.hold_id]);
                 new_hold(&Ask {

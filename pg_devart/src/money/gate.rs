@@ -95,7 +95,7 @@ pub struct Ask<'a> {
     /// Whether to load the billed service's prices even if the cost does not need them.
     pub with_prices: bool,
     /// If false, returns [`Verdict::Busy`] instead of waiting for a lock.
-    pub patient: bool,
+    pub may_wait: bool,
 }
 
 /// An admitted request, whose money has been taken.
@@ -129,7 +129,7 @@ pub enum Verdict {
     Refused(Refused),
     /// A stop or pause applies, regardless of the budget.
     Stopped(Stop),
-    /// A lock was busy. Returned only if `patient` is false.
+    /// A lock was busy. Returned only if `may_wait` is false.
     Busy,
 }
 
@@ -161,7 +161,7 @@ impl Ask<'_> {
         if !self.lock_share() {
             return Ok(Verdict::Busy);
         }
-        let Some(budgets) = Budgets::lock(self.session, &self.payer, self.patient) else {
+        let Some(budgets) = Budgets::lock(self.session, &self.payer, self.may_wait) else {
             return Ok(Verdict::Busy);
         };
         if self.purpose == Purpose::Spent {
@@ -204,7 +204,7 @@ impl Ask<'_> {
             .cost
             .estimate(prices.as_ref())
             .ok()
-            .filter(|_| self.patient)?;
+            .filter(|_| self.may_wait)?;
         // Whether a zero estimate is really free depends on the service, so use a slower path.
         if amount.is_zero() && !self.purpose.is_of_known_cost() {
             return None;
@@ -227,7 +227,7 @@ impl Ask<'_> {
     ) -> Option<Admission> {
         let candidate = &candidates[offer.index];
         let spent = self.deltas(offer.amount).spent;
-        if !self.patient || !candidate.is_calm(spent) {
+        if !self.may_wait || !candidate.is_calm(spent) {
             return None;
         }
         let take = || self.take(candidate.id, offer.amount, true);
@@ -242,13 +242,13 @@ impl Ask<'_> {
         let ids: Vec<Uuid> = candidates.iter().map(|candidate| candidate.id).collect();
         let locked = LOCK.with(|statement| {
             statement
-                .rows(self.session, &[ids.clone().into(), self.patient.into()])
+                .rows(self.session, &[ids.clone().into(), self.may_wait.into()])
                 .len()
         });
-        if locked < ids.len() && !self.patient {
+        if locked < ids.len() && !self.may_wait {
             return Ok(Verdict::Busy);
         }
-        if self.patient {
+        if self.may_wait {
             EXPIRE.with(|statement| {
                 statement
                     .rows(self.session, &[ids.into(), budgets.ids().into()])
@@ -374,13 +374,13 @@ impl Ask<'_> {
     }
 
     /// Serializes an agent's requests if its total holds across services are limited, because one
-    /// service's lock does not cover the others. Returns false if the lock is busy and `patient` is
-    /// false.
+    /// service's lock does not cover the others. Returns false if the lock is busy and `may_wait`
+    /// is false.
     fn lock_share(&self) -> bool {
         let is_limited =
             self.purpose.is_for_a_call() && settings::current(self.session).limits_held_usd;
         let agent_id = self.payer.agent_id.filter(|_| is_limited);
-        agent_id.is_none_or(|agent_id| share::lock(self.session, agent_id, self.patient))
+        agent_id.is_none_or(|agent_id| share::lock(self.session, agent_id, self.may_wait))
     }
 
     /// Returns the agent if its share limits this request. Charges and approved amounts are exempt.
@@ -399,7 +399,7 @@ impl Ask<'_> {
     fn may_change(&self, candidates: &[Candidate]) -> bool {
         let window_ended = candidates.iter().any(|candidate| candidate.window_ended);
         let any_due = || ANY_DUE.with(|statement| !statement.rows(self.session, &[]).is_empty());
-        window_ended || (self.patient && any_due())
+        window_ended || (self.may_wait && any_due())
     }
 
     /// Returns the increases of the spent and held amounts.

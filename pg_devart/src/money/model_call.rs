@@ -96,7 +96,7 @@ impl Call<'_> {
                 }
                 Verdict::Refused(refused) => refused,
                 Verdict::Stopped(stop) => return Ok(answer::stopped(&stop)),
-                Verdict::Busy => unreachable!("a patient request waits"),
+                Verdict::Busy => unreachable!("the request waits for locks"),
             };
             if cap == floor || !refused.refusal.reason.is_for_want_of_money() {
                 let mut answer = answer::not_admitted(&refused);
@@ -147,7 +147,7 @@ impl Call<'_> {
             purpose: Purpose::ModelCall,
             granted,
             with_prices: true,
-            patient: true,
+            may_wait: true,
         }
     }
 

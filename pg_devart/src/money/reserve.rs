@@ -127,7 +127,7 @@ fn reserve_charge(
                 purpose: Purpose::Hold,
                 granted: Decimal::ZERO,
                 with_prices: true,
-                patient: true,
+                may_wait: true,
             };
             let longest = settings::current(session).max_hold_seconds;
             let terms = Terms {
@@ -214,7 +214,7 @@ fn reserve(ask: &Ask, terms: Terms) -> Result<(Value, bool), Error> {
         }
         Verdict::Refused(refused) => Ok((answer::not_admitted(&refused), false)),
         Verdict::Stopped(stop) => Ok((answer::stopped(&stop), false)),
-        Verdict::Busy => unreachable!("a patient request waits"),
+        Verdict::Busy => unreachable!("the request waits for locks"),
     }
 }
 
@@ -299,7 +299,7 @@ mod devart_private {
                 purpose: Purpose::Promise,
                 granted: Decimal::ZERO,
                 with_prices: false,
-                patient: true,
+                may_wait: true,
             };
             reserve(&ask, terms).map(|(answer, _)| JsonB(answer))
         })?)
@@ -333,7 +333,7 @@ mod devart_private {
                 purpose: Purpose::Hold,
                 granted: Decimal::ZERO,
                 with_prices: true,
-                patient: true,
+                may_wait: true,
             };
             reserve(&ask, terms).map(|(answer, _)| JsonB(answer))
         })?)

@@ -21,10 +21,10 @@ statement!(
 );
 
 /// Locks the agent's share across all services. Returns false if another of its requests has the
-/// lock and `patient` is false.
-pub fn lock(session: &Session, agent_id: Uuid, patient: bool) -> bool {
+/// lock and `may_wait` is false.
+pub fn lock(session: &Session, agent_id: Uuid, may_wait: bool) -> bool {
     LOCK.with(|statement| {
-        let rows = statement.rows(session, &[agent_id.into(), patient.into()]);
+        let rows = statement.rows(session, &[agent_id.into(), may_wait.into()]);
         rows.first().is_some_and(|row| row.required(1))
     })
 }

@@ -9,8 +9,8 @@ use crate::pg::database;
 const OURS: u16 = 0xDA;
 
 /// Takes the lock with this number until the transaction ends. Returns false if another transaction
-/// holds it and `patient` is false.
-pub fn take(number: i64, patient: bool) -> bool {
+/// holds it and `may_wait` is false.
+pub fn take(number: i64, may_wait: bool) -> bool {
     let [high, low] = [(number >> 32) as u32, number as u32];
     let tag = pg_sys::LOCKTAG {
         locktag_field1: database::own(),
@@ -23,7 +23,7 @@ pub fn take(number: i64, patient: bool) -> bool {
     // SAFETY: the tag outlives the call. This is not a session lock, so it is released when the
     // transaction ends or the subtransaction aborts.
     let result =
-        unsafe { pg_sys::LockAcquire(&tag, pg_sys::ExclusiveLock as i32, false, !patient) };
+        unsafe { pg_sys::LockAcquire(&tag, pg_sys::ExclusiveLock as i32, false, !may_wait) };
     result != pg_sys::LockAcquireResult::LOCKACQUIRE_NOT_AVAIL
 }
 

@@ -14,7 +14,7 @@ use devart_api_base::error::ApiError;
 use devart_api_base::pools;
 use devart_api_base::state::AppState;
 use devart_kit::config::comma_separated;
-use devart_kit::connections::{self, Door, Tls};
+use devart_kit::connections::{self, Handlers, Tls};
 use devart_kit::listener::{Listener, Wakeups};
 use devart_kit::startup_check::StartupCheck;
 use metrics_exporter_prometheus::PrometheusHandle;
@@ -87,7 +87,7 @@ pub async fn serve(
             state.maintenance.run(pool, shutdown).await;
         });
     }
-    let door = Door {
+    let handlers = Handlers {
         router: app::router(state.clone(), providers, cors),
         turned_away: too_many_connections,
         tls,
@@ -100,7 +100,7 @@ pub async fn serve(
     tracing::info!(%bind, "serving on {scheme}://{bind}");
     let server = connections::serve(
         socket,
-        door,
+        handlers,
         Arc::clone(&state.places),
         config.connections.times(),
         shutdown.clone(),

@@ -53,7 +53,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use axum::response::IntoResponse;
-use devart_kit::connections::{self, Door, Places, Times};
+use devart_kit::connections::{self, Handlers, Places, Times};
 use devart_kit::db::Pool;
 use devart_kit::endpoint::ReadyCheck;
 use devart_kit::health::database_problem;
@@ -127,7 +127,7 @@ pub async fn serve(
     );
     gateway.tasks.spawn(reporting);
     let probes = devart_kit::endpoint::router(metrics, ready_check(pool, shutdown.clone()));
-    let door = Door {
+    let handlers = Handlers {
         router: probes
             .merge(tools)
             .merge(routes::router(Arc::clone(&gateway))),
@@ -138,7 +138,7 @@ pub async fn serve(
     // A call takes two descriptors: the client's and the provider's.
     let (most, descriptors) = (config.max_clients, descriptors::raise_limit() / 2);
     let places = Arc::new(Places::new(most, most, descriptors));
-    connections::serve(socket, door, places, TIMES, shutdown).await;
+    connections::serve(socket, handlers, places, TIMES, shutdown).await;
 
     gateway.tasks.close();
     gateway.tasks.wait().await;

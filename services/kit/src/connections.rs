@@ -60,7 +60,7 @@ const PAUSE_AFTER_ERROR: Duration = Duration::from_millis(100);
 /// Accepts connections until shutdown, then waits for the open ones to finish.
 pub async fn serve(
     listener: TcpListener,
-    door: Door,
+    handlers: Handlers,
     places: Arc<Places>,
     times: Times,
     shutdown: CancellationToken,
@@ -78,7 +78,7 @@ pub async fn serve(
         };
         let connection = Connection {
             peer,
-            door: door.clone(),
+            handlers: handlers.clone(),
             place: places.take(peer.ip()),
             times,
             shutdown: shutdown.clone(),
@@ -97,7 +97,7 @@ pub async fn serve(
 
 /// The handlers and TLS settings of a server.
 #[derive(Clone)]
-pub struct Door {
+pub struct Handlers {
     /// Serves connections that have a slot.
     pub router: Router,
     /// The response on overflow connections, except for health probes.
@@ -108,7 +108,7 @@ pub struct Door {
     pub unreadable: Words,
 }
 
-impl Door {
+impl Handlers {
     async fn answer(
         &mut self,
         request: Request<Incoming>,
@@ -264,7 +264,7 @@ impl SideDoor {
 
 struct Connection {
     peer: SocketAddr,
-    door: Door,
+    handlers: Handlers,
     /// `None` for an overflow connection.
     place: Option<Place>,
     times: Times,
@@ -283,7 +283,7 @@ impl Connection {
         let _ = stream.set_nodelay(true);
         let stream = Lingering::new(WriteTimeout::new(stream, times.write));
         let stream = WithPermit::new(stream, place);
-        let Some(tls) = &self.door.tls else {
+        let Some(tls) = &self.handlers.tls else {
             return self.answer(stream, times, at_side_door).await;
         };
         let shaken = tls.shake_hands(stream, times.handshake);
@@ -297,13 +297,13 @@ impl Connection {
     where
         S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     {
-        let stream = HeaderErrors::new(stream, self.door.unreadable);
+        let stream = HeaderErrors::new(stream, self.handlers.unreadable);
         let heard = CancellationToken::new();
-        let (door, peer, hears) = (self.door.clone(), self.peer, heard.clone());
+        let (handlers, peer, hears) = (self.handlers.clone(), self.peer, heard.clone());
         let answer = service_fn(move |request: Request<Incoming>| {
             hears.cancel();
-            let mut door = door.clone();
-            async move { door.answer(request, peer, at_side_door).await }
+            let mut handlers = handlers.clone();
+            async move { handlers.answer(request, peer, at_side_door).await }
         });
         let connection = http1::Builder::new()
             .timer(TokioTimer::new())
@@ -430,7 +430,7 @@ mod tests {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let address = listener.local_addr().expect("bound");
         let places = places(8, 8);
-        let door = Door {
+        let handlers = Handlers {
             router: Router::new().fallback(move |request| upgrade(sender.clone(), request)),
             turned_away: || StatusCode::SERVICE_UNAVAILABLE.into_response(),
             tls: None,
@@ -444,7 +444,7 @@ mod tests {
             write: second,
         };
         let stop = CancellationToken::new();
-        let server = serve(listener, door, Arc::clone(&places), times, stop.clone());
+        let server = serve(listener, handlers, Arc::clone(&places), times, stop.clone());
         let server = tokio::spawn(server);
         let mut client = TcpStream::connect(address).await.expect("connected");
         let head = b"GET / HTTP/1.1\r\nhost: h\r\nconnection: upgrade\r\nupgrade: echo\r\n\r\n";
@@ -459,12 +459,12 @@ mod tests {
 
     #[tokio::test]
     async fn at_the_side_door_the_eldest_gives_way() {
-        let door = SideDoor::default();
+        let handlers = SideDoor::default();
         let eldest = tokio::spawn(std::future::pending::<()>());
-        door.let_in(eldest.abort_handle());
+        handlers.let_in(eldest.abort_handle());
         for _ in 0..SIDE_DOOR {
             assert!(!eldest.is_finished());
-            door.let_in(tokio::spawn(std::future::pending::<()>()).abort_handle());
+            handlers.let_in(tokio::spawn(std::future::pending::<()>()).abort_handle());
         }
         assert!(eldest.await.expect_err("aborted").is_cancelled());
     }

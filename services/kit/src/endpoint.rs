@@ -16,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
 pub use crate::connections::is_probe;
-use crate::connections::{self, Door, Places, Times};
+use crate::connections::{self, Handlers, Places, Times};
 use crate::descriptors;
 
 /// The connection limits, in total and per address. Monitors are few and poll rarely, and probes
@@ -49,7 +49,7 @@ pub async fn serve(
         .await
         .with_context(|| format!("cannot listen on {bind}: is the port already taken?"))?;
     tracing::info!(bind = %socket.local_addr()?, "health and metrics on http://{}", socket.local_addr()?);
-    let door = Door {
+    let handlers = Handlers {
         router: router(metrics, ready).merge(routes),
         turned_away: || StatusCode::SERVICE_UNAVAILABLE.into_response(),
         tls: None,
@@ -57,7 +57,7 @@ pub async fn serve(
     };
     let places = Arc::new(Places::new(places.0, places.1, descriptors::raise_limit()));
     let never = CancellationToken::new();
-    let server = connections::serve(socket, door, places, TIMES, never);
+    let server = connections::serve(socket, handlers, places, TIMES, never);
     Ok(AbortOnDropHandle::new(tokio::spawn(server)))
 }
 
@@ -88,7 +88,7 @@ mod tests {
 
     use super::*;
 
-    /// How many of one address are held: those with a place, and those at the side door.
+    /// How many of one address are held: those with a place, and those at the side handlers.
     const HELD: usize = PLACES.1 + 32;
 
     async fn serving() -> (AbortOnDropHandle<()>, SocketAddr) {
@@ -122,7 +122,7 @@ mod tests {
         let mut probe = send(address, head).await;
         probe.read_to_string(&mut answer).await.expect("an answer");
         assert!(answer.starts_with("HTTP/1.1 200"), "{answer}");
-        // Those between the first, who have places, and the last, who are at the side door.
+        // Those between the first, who have places, and the last, who are at the side handlers.
         for connection in &mut half_sent[PLACES.1..HELD] {
             let mut rest = Vec::new();
             let cut = timeout(Duration::from_secs(30), connection.read_to_end(&mut rest));

@@ -26,7 +26,7 @@ const WRITE_BUFFER: usize = 16 * 1024;
 const MOST_MESSAGE_BYTES: usize = 256 * 1024;
 
 /// The state of the handshake handler.
-pub struct Door {
+pub struct ServerConfig {
     pub shared: Arc<Shared>,
     /// Other origins that pages may connect from.
     pub origins: Vec<String>,
@@ -43,28 +43,28 @@ struct Parameters {
 }
 
 /// The WebSocket route.
-pub fn routes(door: Door) -> Router {
+pub fn routes(server_config: ServerConfig) -> Router {
     Router::new()
         .route("/realtime/v1/websocket", get(come_in))
-        .with_state(Arc::new(door))
+        .with_state(Arc::new(server_config))
 }
 
 async fn come_in(
-    State(door): State<Arc<Door>>,
+    State(server_config): State<Arc<ServerConfig>>,
     ConnectInfo(peer): ConnectInfo<SocketAddr>,
     Query(parameters): Query<Parameters>,
     headers: HeaderMap,
     upgrade: WebSocketUpgrade,
 ) -> Response {
-    if !may_connect(&headers, &door.origins) {
+    if !may_connect(&headers, &server_config.origins) {
         let reason = "pages of this origin may not connect (API_CORS_ORIGINS)";
         return refusal(StatusCode::FORBIDDEN, reason);
     }
     let key = parameters.apikey.unwrap_or_default();
-    if let Err(refusal) = check_key(&key, &door.shared).await {
+    if let Err(refusal) = check_key(&key, &server_config.shared).await {
         return refusal;
     }
-    let place = match &door.places {
+    let place = match &server_config.places {
         Some(places) => match places.take(forwarded_for(&headers).unwrap_or(peer.ip())) {
             None => return too_many(),
             place => place,
@@ -79,7 +79,7 @@ async fn come_in(
             "the parameter project is not a valid name",
         );
     }
-    let client = Client::new(Arc::clone(&door.shared), serializer, key, project);
+    let client = Client::new(Arc::clone(&server_config.shared), serializer, key, project);
     upgrade
         .read_buffer_size(READ_BUFFER)
         .write_buffer_size(WRITE_BUFFER)

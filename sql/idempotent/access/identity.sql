@@ -5,10 +5,12 @@
 -- parses and plans the body of a non-inlined SQL function in every statement, which cost a quarter
 -- of the time to create a task.
 
+drop function if exists devart_private.role_of_script;
+
 -- Returns the role of the calling service account, capped by the current role of the user who
 -- issued the presented key. The cap stops a demoted user from keeping their access through a
 -- service account. A key from another issuer restores the account's role.
-create or replace function devart_private.role_of_script(p_account_id uuid)
+create or replace function devart_private.service_account_role(p_account_id uuid)
 returns devart.app_role language plpgsql stable strict
 set search_path = pg_catalog, pg_temp as $$
 begin
@@ -34,7 +36,7 @@ begin
     perform devart_private.require_same_by_now('select devart.get_my_role()::text');
     return coalesce(
         devart_private.role_in(devart.current_project(), devart.my_user_id()),
-        devart_private.role_of_script(devart.my_account_id()));
+        devart_private.service_account_role(devart.my_account_id()));
 end
 $$;
 

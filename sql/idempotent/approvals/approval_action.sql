@@ -21,7 +21,7 @@ begin
     elsif v_last.consumed_at is not null and v_last.subject <> 'sandbox' then
         -- The action has already run, so the other terms of the request do not matter. Sandboxes
         -- are excluded: each attempt has its own, and needs an approval that is still valid.
-        return case when devart_private.is_same_life(v_last.subject_id, v_last.created_at)
+        return case when devart_private.has_not_finished_since(v_last.subject_id, v_last.created_at)
             then v_last end;
     elsif v_last.quorum >= p_question.quorum
        and coalesce(v_last.cost_usd, 0) >= coalesce(p_question.cost_usd, 0)
@@ -195,7 +195,7 @@ begin
         p_question.quorum, coalesce(p_question.requested_by, devart.my_id()),
         p_question.eligible_role, p_question.eligible_people,
         p_question.on_expiry, p_question.detail, now() + p_expires_in, (
-            select case when devart_private.may_speak_for_strangers(t)
+            select case when devart_private.may_have_untrusted_input(t)
                 then 'external' else 'internal' end::devart.task_trust
             from devart.tasks t where t.id = p_question.subject_id)
     )
@@ -235,7 +235,7 @@ set search_path = pg_catalog, pg_temp as $$
         select from devart.tasks t
         where t.id = p_approval.subject_id and (
             t.status = 'AWAITING_APPROVAL' or p_approval.detail ? 'waits_until'
-            and devart_private.is_same_life(t.id, p_approval.created_at)))
+            and devart_private.has_not_finished_since(t.id, p_approval.created_at)))
 $$;
 
 -- Wakes the task and passes the decision to its agent.

@@ -188,7 +188,7 @@ set search_path = pg_catalog, pg_temp as $$
       and a.detail ->> 'service_id' = p_service_id::text
       and (a.detail ->> 'call_usd')::numeric <= p_needed_usd
       and (p_needed_usd = 0 or not a.detail ? 'call_limit')
-      and devart_private.is_same_life(p_task_id, a.created_at)
+      and devart_private.has_not_finished_since(p_task_id, a.created_at)
     order by a.created_at desc limit 1
 $$;
 

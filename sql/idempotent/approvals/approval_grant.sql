@@ -155,9 +155,11 @@ set search_path = pg_catalog, pg_temp as $$
           and a.digest = sha256(devart_private.terms_of_grant(g)) and devart_private.has_votes(a))
 $$;
 
+drop function if exists devart_private.may_speak_for_strangers;
+
 -- Whether this task's requests may contain untrusted input: the task is external, or its agent may
 -- have read another task that is.
-create or replace function devart_private.may_speak_for_strangers(p_task devart.tasks)
+create or replace function devart_private.may_have_untrusted_input(p_task devart.tasks)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select r.task_ids is not null
@@ -210,7 +212,7 @@ declare
     v_grant_id uuid;
 begin
     select t.* into v_task from devart.tasks t where t.id = p_question.subject_id;
-    if devart_private.may_speak_for_strangers(v_task) or p_question.eligible_people is not null
+    if devart_private.may_have_untrusted_input(v_task) or p_question.eligible_people is not null
        or p_question.eligible_role is not null
        or devart_private.restored_at(v_task.id) is not null
        or p_question.quorum > devart_private.setting_number('approval_quorum') then

@@ -21,7 +21,7 @@ set search_path = pg_catalog, pg_temp as $$
     where s.task_id = p_task_id and s.key = p_key
       and a.subject = 'step' and a.detail ->> 'step' = s.key and a.decision = 'revise'
       and a.digest = devart_private.step_digest(s)
-      and devart_private.is_same_life(s.task_id, a.created_at)
+      and devart_private.has_not_finished_since(s.task_id, a.created_at)
     order by a.created_at desc limit 1
 $$;
 

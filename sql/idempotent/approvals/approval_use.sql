@@ -1,8 +1,12 @@
 -- Using an approval. An approved action runs once, and only as the approvers saw it. Call
 -- consume_approval in the transaction that performs the action.
 
+drop function if exists devart_private.is_same_life;
+
 -- Whether the task has not reached a final status since p_since.
-create or replace function devart_private.is_same_life(p_task_id uuid, p_since timestamptz)
+create or replace function devart_private.has_not_finished_since(
+    p_task_id uuid, p_since timestamptz
+)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select not exists (
@@ -20,7 +24,7 @@ returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     return p_approval.voided_at is null
-        and devart_private.is_same_life(p_approval.subject_id, p_approval.created_at)
+        and devart_private.has_not_finished_since(p_approval.subject_id, p_approval.created_at)
         and case
             when p_approval.status <> 'APPROVED' then true
             when p_approval.usable_until <= clock_timestamp() then false

@@ -125,7 +125,7 @@ begin
     perform devart_private.require_supervisor('people');
     perform devart_private.check_decision(
         decide_approval.decision, decide_approval.service_id, decide_approval.delegate_to);
-    v_approval := devart_private.open_approval(decide_approval.approval_id);
+    v_approval := devart_private.lock_pending_approval(decide_approval.approval_id);
     if decide_approval.decision = 'delegate' then
         return devart_private.delegate_vote(
             v_approval, decide_approval.delegate_to, decide_approval.comment);
@@ -208,9 +208,11 @@ begin
 end
 $$;
 
+drop function if exists devart_private.open_approval;
+
 -- Locks and returns the approval. Raises an error unless it still accepts votes and its subject is
 -- unchanged.
-create or replace function devart_private.open_approval(p_approval_id uuid)
+create or replace function devart_private.lock_pending_approval(p_approval_id uuid)
 returns devart.approvals language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare

@@ -26,7 +26,7 @@ declare
 begin
     perform devart_private.require_supervisor('people');
     perform devart_private.check_amount('amount_usd', approve_budget.amount_usd, 1e9);
-    v_approval := devart_private.open_approval(approve_budget.approval_id);
+    v_approval := devart_private.lock_pending_approval(approve_budget.approval_id);
     if v_approval.subject = 'allowance' then
         perform devart_private.change_allowance(v_approval, approve_budget.amount_usd);
         return devart.decide_approval(v_approval.id, 'approve', approve_budget.comment);

@@ -108,12 +108,14 @@ begin
     perform devart_private.forget_tasks(p_ids);
     delete from devart_private.task_copies c where c.original_id = any (p_ids);
     delete from devart_private.rate_limited_requests r where r.task_id = any (p_ids);
-    perform devart_private.erase_remarks(p_ids);
+    perform devart_private.erase_stops_and_errors(p_ids);
 end
 $$;
 
+drop function if exists devart_private.erase_remarks;
+
 -- Deletes the recorded maintenance errors and the stops of these tasks or runs.
-create or replace function devart_private.erase_remarks(p_ids uuid[])
+create or replace function devart_private.erase_stops_and_errors(p_ids uuid[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
@@ -181,7 +183,7 @@ begin
             perform devart_private.reserve_child_keys(v_ids);
             perform devart_private.erase_tasks(v_ids);
         else
-            perform devart_private.erase_remarks(v_ids);
+            perform devart_private.erase_stops_and_errors(v_ids);
             perform devart_private.forget_runs(v_ids);
         end if;
     end case;

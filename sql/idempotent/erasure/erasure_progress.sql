@@ -87,7 +87,8 @@ begin
         -- Without a pause, a batch that times out would come first in every round.
         when query_canceled or others then
             if p_is_preview
-               or devart_private.is_of_the_moment(sqlstate) and not devart_private.is_out_of_time()
+               or devart_private.is_transient_error(sqlstate)
+                  and not devart_private.is_out_of_time()
             then
                 raise;
             end if;

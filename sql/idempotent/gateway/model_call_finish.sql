@@ -71,7 +71,8 @@ begin
     for no key update;
     if found then
         perform devart_private.watch_deferrals(
-            devart_private.put_service_off(p_service_id, v_until, 'the provider returned 429'));
+            devart_private.set_service_deferral(
+                p_service_id, v_until, 'the provider returned 429'));
     end if;
 end
 $$;

@@ -110,7 +110,7 @@ begin
         values (v_model.id, v_provider, v_upstream, coalesce(add_model_deployment.weight, 1))
         returning d.id into v_id;
         -- The new deployment has quota, so end a deferral made by defer_model.
-        perform devart_private.put_service_off(s.id, null, null) from devart.service_registry s
+        perform devart_private.set_service_deferral(s.id, null, null) from devart.service_registry s
         where s.id = v_model.id and s.deferred_until > now()
           and s.deferred_reason = 'the provider returned 429';
     end if;

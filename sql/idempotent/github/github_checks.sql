@@ -216,7 +216,7 @@ begin
         for no key update
     ) l;
 exception when others then
-    if devart_private.is_of_the_moment(sqlstate) then
+    if devart_private.is_transient_error(sqlstate) then
         raise;
     end if;
     raise log 'could not report the status of % to GitHub: % %', p_id, sqlstate, sqlerrm;

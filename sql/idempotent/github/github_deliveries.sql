@@ -88,7 +88,7 @@ begin
         else devart_private.follow_installation(p_event, p_payload)
     end;
 exception when others then
-    if devart_private.is_of_the_moment(sqlstate) then
+    if devart_private.is_transient_error(sqlstate) then
         raise;
     end if;
     raise log 'a delivery of the GitHub event % failed with %: %', p_event, sqlstate, sqlerrm;

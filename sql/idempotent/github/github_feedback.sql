@@ -216,7 +216,7 @@ begin
     select a.* into v_approval from devart.approvals a
     where a.subject_id = p_task_id and a.subject = 'publish' and a.status = 'APPROVED'
       and a.digest = sha256(convert_to(p_words, 'UTF8'))
-      and devart_private.is_same_life(p_task_id, a.created_at)
+      and devart_private.has_not_finished_since(p_task_id, a.created_at)
     order by a.id desc limit 1;
     if v_approval.consumed_at is null
        and not coalesce(devart_private.still_counts(v_approval), false) then

@@ -13,7 +13,7 @@ $$;
 
 -- Makes the next maintain() retry the posts that were held during a suspension or that GitHub
 -- refused. Called when the App may have gained write access. Superseded posts are not sent again
--- (valid_words).
+-- (discard_superseded_posts).
 create or replace function devart_private.say_missed_words(p_installation_id bigint)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$

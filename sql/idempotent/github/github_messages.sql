@@ -42,9 +42,11 @@ begin
 end
 $$;
 
+drop function if exists devart_private.valid_words;
+
 -- Filters dead-lettered messages before a retry: deletes the superseded ones and returns the rest.
 -- A superseded review is still posted, but as a COMMENT without its verdict.
-create or replace function devart_private.valid_words(p_ids bigint[])
+create or replace function devart_private.discard_superseded_posts(p_ids bigint[])
 returns bigint[] language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
@@ -96,7 +98,7 @@ begin
             order by o.buried_at limit p_limit);
         continue when v_ids = '{}';
         perform devart_private.lock_outbox_keys(v_topic, v_ids);
-        v_ids := devart_private.valid_words(v_ids);
+        v_ids := devart_private.discard_superseded_posts(v_ids);
         -- The attempt count is kept, so one more failure dead-letters the message again.
         update devart_private.outbox o
         set buried_at = null, next_attempt_at = now()

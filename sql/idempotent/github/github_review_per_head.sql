@@ -60,7 +60,7 @@ begin
     perform devart_private.begin_run(v_run);
     run_id := v_run.id;
 exception when others then
-    if devart_private.is_of_the_moment(sqlstate) then
+    if devart_private.is_transient_error(sqlstate) then
         raise;
     end if;
     why_not := format('the workflow could not be started: %s',

@@ -62,7 +62,7 @@ create or replace function devart_private.give_task_budget(p_task_id uuid, p_usd
 returns void language plpgsql strict
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_usd constant numeric := devart_private.said_amount('budget_usd', p_usd);
+    v_usd constant numeric := devart_private.validated_amount('budget_usd', p_usd);
     v_project devart.projects;
 begin
     select p.* into v_project
@@ -115,7 +115,7 @@ begin
     perform devart_private.require_admin('money');
     perform devart_private.check_changes(changes, array[
         'customer_budget_usd', 'customer_budget_period', 'task_budget_usd', 'task_call_limit']);
-    perform devart_private.said_amount(c.key, c.value::numeric) from jsonb_each_text(changes) c
+    perform devart_private.validated_amount(c.key, c.value::numeric) from jsonb_each_text(changes) c
     where c.key like '%usd' and c.value is not null;
     select p.* into v_old from devart.projects p
     where p.id = (select devart.current_project()) for no key update;

@@ -136,7 +136,7 @@ begin
     if period is null then
         perform devart_private.refuse_argument('period', 'must be given');
     elsif budget_usd is not null then
-        budget_usd := devart_private.said_amount('budget_usd', budget_usd);
+        budget_usd := devart_private.validated_amount('budget_usd', budget_usd);
     end if;
     update devart.projects p set member_budget_usd = budget_usd, member_budget_period = period
     where p.id = (select devart.current_project())

@@ -38,7 +38,7 @@ begin
     perform devart_private.take_back_void_raises(u.id, array[p_task_id])
     from unnest(p_budget_ids || p_service_id) as u (id);
     if p_by > 0 then
-        perform devart_private.tell_of_windows(p_window_ids);
+        perform devart_private.apply_spending_thresholds(p_window_ids);
     else
         perform devart_private.service_relieved(p_service_id);
         perform devart_private.wake_waiting(u.id)
@@ -55,8 +55,10 @@ set search_path = pg_catalog, pg_temp as $$
     where c.id = p_charge_id or c.corrects = p_charge_id
 $$;
 
+drop function if exists devart_private.said_amount;
+
 -- Validates an amount that a user entered, and rounds it up to a millionth. Errors: 22023.
-create or replace function devart_private.said_amount(p_field text, p_amount numeric)
+create or replace function devart_private.validated_amount(p_field text, p_amount numeric)
 returns numeric language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
 begin
@@ -156,7 +158,7 @@ declare
     v_adjustment_id uuid;
 begin
     perform devart_private.require_admin('money');
-    v_amount := devart_private.said_amount('amount_usd', correct_charge.amount_usd);
+    v_amount := devart_private.validated_amount('amount_usd', correct_charge.amount_usd);
     if coalesce(char_length(btrim(correct_charge.reason)), 0) not between 1 and 1000 then
         perform devart_private.refuse_argument('reason', 'must be 1 to 1000 characters long');
     end if;

@@ -165,9 +165,11 @@ begin
 end
 $$;
 
+drop function if exists devart_private.put_service_off;
+
 -- Sets the end of a service's deferral, or ends it if p_until is null. It defers the first 100
 -- queued tasks. maintain() defers the rest, and later requeues them all.
-create or replace function devart_private.put_service_off(
+create or replace function devart_private.set_service_deferral(
     p_service_id uuid, p_until timestamptz, p_reason text
 )
 returns devart.service_registry language plpgsql
@@ -274,7 +276,7 @@ begin
         and v_until < v_service.deferred_until + interval '1 second' then
         return v_service;
     end if;
-    v_service := devart_private.put_service_off(
+    v_service := devart_private.set_service_deferral(
         defer_service.service_id, v_until, nullif(left(defer_service.reason, 1000), ''));
     if not v_manages then
         perform devart_private.watch_deferrals(v_service);

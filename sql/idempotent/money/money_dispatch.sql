@@ -21,7 +21,7 @@ begin
         return p_refusal || jsonb_build_object('reason', format(
             '%s; an approver sent it back: %s', p_refusal ->> 'reason', v_note));
     end if;
-    if not devart_private.may_leave_another(p_agent_id) then
+    if not devart_private.is_below_wait_limit(p_agent_id) then
         perform devart_private.offer_later(p_task_id, format(
             'is over budget (%s), and its agent has reached its limit of waiting tasks',
             p_refusal ->> 'reason'));
@@ -44,9 +44,9 @@ $$;
 -- task's reservation is refused, the task does not fail. It becomes AWAITING_APPROVAL with an
 -- approval of subject budget, the result has task_status and approval_id, and the lease ends.
 --
--- If the agent has reached its limit of waiting tasks (may_leave_another), the lease also ends, but
--- task_status is TODO or SCHEDULED and there is no approval. The task is offered to other agents,
--- and later to this one, and uses no retry.
+-- If the agent has reached its limit of waiting tasks (is_below_wait_limit), the lease also ends,
+-- but task_status is TODO or SCHEDULED and there is no approval. The task is offered to other
+-- agents, and later to this one, and uses no retry.
 --
 -- The task stays with its agent if:
 -- - ask is false. The agent may reduce its request to max_affordable_units.

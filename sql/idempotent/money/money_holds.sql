@@ -111,7 +111,7 @@ begin
     from devart.holds h where h.id = any (p_ids);
     perform devart_private.lose_model_calls(p_ids);
     perform devart_private.lose_tool_calls(p_ids);
-    perform devart_private.tell_of_windows(array(
+    perform devart_private.apply_spending_thresholds(array(
         select distinct u from devart.holds h, unnest(h.window_id || h.budget_window_ids) u
         where h.id = any (p_ids) and h.amount_usd > 0), p_ids);
     return v_count;
@@ -120,10 +120,12 @@ $$;
 
 drop function if exists devart_private.tell_of_windows(uuid[]);
 
+drop function if exists devart_private.tell_of_windows;
+
 -- Triggers the alerts and suspensions that are due after spending in these windows, if they are
 -- still open. Budgets come before services, and the caller has locked both. p_hold_ids are the
 -- holds that were presumed spent, if any. A service's alert names the agent of the largest one.
-create or replace function devart_private.tell_of_windows(
+create or replace function devart_private.apply_spending_thresholds(
     p_window_ids uuid[], p_hold_ids uuid[] default '{}'
 )
 returns void language plpgsql

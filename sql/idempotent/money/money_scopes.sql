@@ -202,16 +202,18 @@ begin
 end
 $$;
 
+drop function if exists devart_private.lock_budgets(uuid[], boolean);
+
 -- Locks budgets in id order, opens a new window where the last one has ended, and returns them. If
--- p_patient is false, it skips budgets that are already locked.
-create or replace function devart_private.lock_budgets(p_ids uuid[], p_patient boolean)
+-- p_wait is false, it skips budgets that are already locked.
+create or replace function devart_private.lock_budgets(p_ids uuid[], p_wait boolean)
 returns setof devart.budgets language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
 set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 declare
     v_locked uuid[];
 begin
-    if p_patient then
+    if p_wait then
         v_locked := array(
             select b.id from devart.budgets b where b.id = any (p_ids)
             order by b.id for no key update);
@@ -226,15 +228,17 @@ begin
 end
 $$;
 
+drop function if exists devart_private.lock_services(uuid[], boolean);
+
 -- Like lock_budgets, for services. Returns their ids.
-create or replace function devart_private.lock_services(p_ids uuid[], p_patient boolean)
+create or replace function devart_private.lock_services(p_ids uuid[], p_wait boolean)
 returns setof uuid language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
 set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 declare
     v_locked uuid[];
 begin
-    if p_patient then
+    if p_wait then
         v_locked := array(
             select s.id from devart.service_registry s where s.id = any (p_ids)
             order by s.id for no key update);

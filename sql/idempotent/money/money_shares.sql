@@ -28,9 +28,11 @@ begin
 end
 $$;
 
+drop function if exists devart_private.lock_share_of_agent(uuid, boolean);
+
 -- Takes the lock for this agent's cap over all services, if there is a cap. It comes before budgets
--- and services in the lock order. Returns false if another request holds it and p_patient is false.
-create or replace function devart_private.lock_share_of_agent(p_agent_id uuid, p_patient boolean)
+-- and services in the lock order. Returns false if another request holds it and p_wait is false.
+create or replace function devart_private.lock_share_of_agent(p_agent_id uuid, p_wait boolean)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
@@ -39,7 +41,7 @@ begin
     if p_agent_id is null or devart_private.most_held_usd() is null then
         return true;
     end if;
-    if not p_patient then
+    if not p_wait then
         return devart_private.try_lock(v_number);
     end if;
     perform devart_private.take_lock(v_number);

@@ -86,7 +86,7 @@ declare
     v_count int;
 begin
     perform devart_private.lock_outbox_keys(null, v_ids);
-    v_ids := devart_private.valid_words(v_ids);
+    v_ids := devart_private.discard_superseded_posts(v_ids);
     -- The row becomes the first of its key again. If a later row of that key is leased, park this
     -- one until that row leaves.
     update devart_private.outbox o

@@ -8,7 +8,7 @@ begin
     perform devart_private.require_same_by_now('select devart.installation_role()::text');
     return coalesce(
         devart_private.role_in(devart.default_project(), devart.my_user_id()),
-        (select devart_private.role_of_script(a.id) from devart.service_accounts a
+        (select devart_private.service_account_role(a.id) from devart.service_accounts a
          where a.id = devart.my_account_id() and a.project_id = devart.default_project()));
 end
 $$;

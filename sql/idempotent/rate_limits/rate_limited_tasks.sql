@@ -49,7 +49,8 @@ begin
         return;
     elsif (
         select count(distinct r.attempt) > 20 from devart_private.rate_limited_requests r
-        where r.task_id = p_task_id and devart_private.is_same_life(p_task_id, r.refused_at)
+        where r.task_id = p_task_id
+          and devart_private.has_not_finished_since(p_task_id, r.refused_at)
     ) then
         return;
     end if;

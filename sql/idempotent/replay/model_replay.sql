@@ -103,7 +103,7 @@ begin
             offset 0) o
         where devart_private.is_replayable(p_call, o.id) and (
             o.attempt > v_suspect and o.retry_count <= p_call.retry_count
-            and devart_private.is_same_life(p_call.task_id, o.created_at)
+            and devart_private.has_not_finished_since(p_call.task_id, o.created_at)
             or o.id in (select k.response_id from devart_private.committed_calls(p_call.task_id) k))
         limit 1);
 end

@@ -161,7 +161,7 @@ set search_path = pg_catalog, pg_temp as $$
     where a.subject_id = p_task.id and a.subject = 'command' and a.status = 'APPROVED'
       and a.consumed_at is null and a.detail ->> 'reason' is distinct from 'restarted'
       and a.created_at > devart_private.other_work_since(p_task.id)
-      and devart_private.is_same_life(p_task.id, a.created_at)
+      and devart_private.has_not_finished_since(p_task.id, a.created_at)
       and not devart_private.is_same_work(p_task.id, 'approval:' || a.id)
       and exists (
           select from devart.model_calls m
@@ -274,7 +274,7 @@ set search_path = pg_catalog, pg_temp as $$
             coalesce('the call of ' || (p_approval.detail ->> 'tool') || ' repeats an earlier one',
                 'this attempt does the same work as the earlier ones'))
     where t.id = p_approval.subject_id
-      and devart_private.is_same_life(t.id, p_approval.created_at)
+      and devart_private.has_not_finished_since(t.id, p_approval.created_at)
 $$;
 
 -- Counts a use of the standing grant "context field NAME" for each difference, if all have one.

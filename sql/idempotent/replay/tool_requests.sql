@@ -30,7 +30,7 @@ begin
                           select from devart.tool_calls c
                           where c.task_id = w.task_id and c.approval_id = a.id and c.id <> w.id)
                   else true end
-              and devart_private.is_same_life(w.task_id, a.created_at)
+              and devart_private.has_not_finished_since(w.task_id, a.created_at)
         ), unused as (
             select d.* from decided d
             where d.attempt < p_call.attempt
@@ -64,7 +64,7 @@ begin
         select count(distinct w.attempt) from devart.tool_calls w
         where w.task_id = p_call.task_id and w.tool = p_call.tool and w.yielded
           and w.outcome = 'running' and w.attempt < p_call.attempt
-          and devart_private.is_same_life(w.task_id, w.created_at)
+          and devart_private.has_not_finished_since(w.task_id, w.created_at)
           and not exists (
               select from devart.tool_calls c
               where c.task_id = w.task_id and c.digest = w.digest and c.attempt > w.attempt));
@@ -211,7 +211,7 @@ begin
     select a.* into v_request from devart.approvals a
     where a.subject_id = p_task.id and a.status = 'PENDING' and a.detail ? 'waits_until'
       and (a.key in (p_key, p_key || ':customer') or (a.detail -> 'attempt')::int = p_task.attempt)
-      and devart_private.is_same_life(p_task.id, a.created_at);
+      and devart_private.has_not_finished_since(p_task.id, a.created_at);
     if not found then
         return null;
     end if;

@@ -120,10 +120,12 @@ begin
 end
 $$;
 
+drop function if exists devart_private.doubt_settlement;
+
 -- Marks a hold that a database operator settled as presumed, so that the measured cost replaces
 -- that amount. Other callers cannot settle it (pg_devart/src/money/hold.rs). A user's correction is
 -- kept.
-create or replace function devart_private.doubt_settlement(p_hold_id uuid)
+create or replace function devart_private.mark_hold_presumed(p_hold_id uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     update devart.holds h
@@ -150,7 +152,7 @@ begin
     if p_sandbox.charge_id is null then
         return;
     end if;
-    perform devart_private.doubt_settlement(p_sandbox.charge_id);
+    perform devart_private.mark_hold_presumed(p_sandbox.charge_id);
     v_answer := devart_private.as_devart(
         'select devart.settle_charge(($1 ->> ''hold_id'')::uuid, usage => $1 -> ''usage'')',
         jsonb_build_object(

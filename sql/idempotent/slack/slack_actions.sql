@@ -66,7 +66,7 @@ begin
         perform devart_private.decide_from_chat(v_user_id, v_approval, p_decision, p_comment);
         return null;
     exception when others then
-        if devart_private.is_of_the_moment(sqlstate) then
+        if devart_private.is_transient_error(sqlstate) then
             raise;
         end if;
         perform devart_private.refresh_slack_messages(p_approval_id);

@@ -48,6 +48,8 @@ begin
 end
 $$;
 
+drop function if exists devart_private.may_leave_another;
+
 -- Returns whether an agent is below max_tasks_waiting_per_agent. Without this limit, an agent that
 -- may run only a few tasks could claim all of them and put them to sleep. Every way to suspend a
 -- task checks it: a wait (begin_wait), an over-budget call (dispatch_task), and a retry that is
@@ -58,7 +60,7 @@ $$;
 -- each other's waits (under serializable isolation, one fails with 40001). Each can reach the
 -- limit, and later ones are refused. Over HTTP, with one wait per transaction, an agent can exceed
 -- the limit by the number of its concurrent requests.
-create or replace function devart_private.may_leave_another(p_agent_id uuid)
+create or replace function devart_private.is_below_wait_limit(p_agent_id uuid)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set enable_bitmapscan = off
 set enable_hashjoin = off set enable_mergejoin = off set jit = off
@@ -95,7 +97,7 @@ create or replace function devart_private.retry_late(
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if not devart_private.may_leave_another(p_agent_id) then
+    if not devart_private.is_below_wait_limit(p_agent_id) then
         return false;
     end if;
     insert into devart_private.late_retries as r (task_id, agent_id, until)
@@ -126,7 +128,7 @@ begin
     perform devart_private.refuse_running_step(p_task_id);
     select t.agent_id, t.project_id into v_agent_id, v_project_id
     from devart.tasks t where t.id = p_task_id;
-    if not devart_private.may_leave_another(v_agent_id) then
+    if not devart_private.is_below_wait_limit(v_agent_id) then
         perform devart_private.refuse_argument(
             'lease_token',
             format('The agent has reached its limit of %s waiting tasks (the setting '

@@ -32,7 +32,7 @@ set search_path = pg_catalog, pg_temp as $$
         devart_private.role_in(
             coalesce(substring(p_principal from '^user:.*@(.*)')::uuid, devart.default_project()),
             substring(p_principal from '^user:([^@]*)')::uuid),
-        devart_private.role_of_script(substring(p_principal from '^service:(.*)')::uuid))
+        devart_private.service_account_role(substring(p_principal from '^service:(.*)')::uuid))
 $$;
 
 -- Returns whether the principal still has at least p_role, its role at the original request. An
@@ -45,8 +45,10 @@ set search_path = pg_catalog, pg_temp as $$
         or coalesce(devart_private.role_of_principal(p_principal) <= p_role, false)
 $$;
 
+drop function if exists devart_private.hand_of;
+
 -- Returns a running task's agent and sealed lease token, or null if the task is not running.
-create or replace function devart_private.hand_of(p_task_id uuid)
+create or replace function devart_private.lease_holder(p_task_id uuid)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object('agent_id', t.agent_id, 'lease', t.lease_token)
@@ -107,7 +109,7 @@ begin
     end if;
     if v_kept.app_role is null and exists (
         select from jsonb_to_recordset(v_kept.begun) as w (task_id uuid, hand jsonb)
-        where w.hand is not null and not coalesce(devart_private.hand_of(w.task_id)
+        where w.hand is not null and not coalesce(devart_private.lease_holder(w.task_id)
             @> case when names_lease then w.hand else w.hand - 'lease' end, false)
     ) then
         perform devart_private.refuse_argument(
@@ -143,7 +145,7 @@ begin
     set status = finish_idempotent.status, body = finish_idempotent.body,
         begun = case when finish_idempotent.status < 300 then (
             select jsonb_agg(distinct to_jsonb(w)
-                || jsonb_build_object('hand', devart_private.hand_of(w.task_id)))
+                || jsonb_build_object('hand', devart_private.lease_holder(w.task_id)))
             from devart_private.begun_work() w) end
     where i.principal = finish_idempotent.principal and i.key = finish_idempotent.key;
 end

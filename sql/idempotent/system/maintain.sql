@@ -64,8 +64,10 @@ begin
 end
 $$;
 
+drop function if exists devart_private.set_endless_tasks_aside;
+
 -- Fails tasks that are scheduled for the year 3000 or later. They predate the check on run_at.
-create or replace function devart_private.set_endless_tasks_aside(p_limit int)
+create or replace function devart_private.fail_out_of_range_tasks(p_limit int)
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
@@ -296,7 +298,7 @@ begin
     when 'deferrals_ended' then return devart_private.resume_deferred_tasks(2000);
     when 'deferred' then return devart_private.defer_waiting_tasks(2000);
     when 'unblocked' then return devart_private.promote_stuck_tasks(1000);
-    when 'set_aside' then return devart_private.set_endless_tasks_aside(1000);
+    when 'set_aside' then return devart_private.fail_out_of_range_tasks(1000);
     when 'woken_by_events' then return devart_private.go_on_with_events(1000);
     when 'waits_ended' then return devart_private.end_waits(1000);
     when 'parents_woken' then return devart_private.look_after_parents(1000);

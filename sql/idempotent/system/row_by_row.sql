@@ -14,8 +14,10 @@ begin
 end
 $$;
 
+drop function if exists devart_private.is_of_the_moment;
+
 -- Returns whether an error is transient instead of caused by the row, so that a retry may succeed.
-create or replace function devart_private.is_of_the_moment(p_sqlstate text)
+create or replace function devart_private.is_transient_error(p_sqlstate text)
 returns boolean language sql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
     select left(p_sqlstate, 2) in ('08', '25', '40', '53', '57', '58')
@@ -34,7 +36,7 @@ $$;
 -- Runs p_step on these rows as one batch. If that fails, runs it on each row in its own
 -- subtransaction, for up to two seconds, and leaves the rest for the next call. If the batch hits
 -- statement_timeout, the next calls go row by row. The caller must exclude deferred rows. Returns
--- how many were processed. Errors: transient ones (is_of_the_moment).
+-- how many were processed. Errors: transient ones (is_transient_error).
 create or replace function devart_private.do_rows(p_step text, p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -59,7 +61,7 @@ begin
                 perform devart_private.put_off_row(p_step, v_all, sqlstate, sqlerrm);
                 return 0;
             when others then
-                if devart_private.is_of_the_moment(sqlstate) then
+                if devart_private.is_transient_error(sqlstate) then
                     raise;
                 end if;
         end;
@@ -92,7 +94,7 @@ exception
         perform devart_private.put_off_row(p_step, p_id, sqlstate, sqlerrm);
         return 0;
     when others then
-        if devart_private.is_of_the_moment(sqlstate) then
+        if devart_private.is_transient_error(sqlstate) then
             raise;
         end if;
         perform devart_private.put_off_row(p_step, p_id, sqlstate, sqlerrm);

@@ -22,7 +22,7 @@ $$;
 -- Cancels, retries, deletes, pauses or resumes up to 200 tasks. Returns each task with its new
 -- status (null if it no longer exists), or with the problem that left it unchanged. reason applies
 -- to cancel and pause.
--- Errors: 22023, 42501, and transient ones (devart_private.is_of_the_moment).
+-- Errors: 22023, 42501, and transient ones (devart_private.is_transient_error).
 create or replace function devart.change_tasks(
     task_ids uuid[], action text, reason text default null
 )
@@ -59,7 +59,7 @@ begin
             problem := null;
             status := devart_private.change_task(task_id, change_tasks.action, change_tasks.reason);
         exception when others then
-            if devart_private.is_of_the_moment(sqlstate) then
+            if devart_private.is_transient_error(sqlstate) then
                 raise;
             end if;
             problem := devart_private.refusal_in_words(sqlstate, sqlerrm);

@@ -217,7 +217,7 @@ begin
     return jsonb_build_object('command', p_command, 'did', devart_private.do_by_telegram(
         v_person, p_telegram_user_id, p_chat_id, p_command, p_arguments));
 exception when others then
-    if devart_private.is_of_the_moment(sqlstate) then
+    if devart_private.is_transient_error(sqlstate) then
         raise;
     end if;
     if p_command = 'decide' then

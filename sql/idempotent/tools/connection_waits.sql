@@ -134,7 +134,7 @@ declare
         from devart.task_steps s
         where s.task_id = p_call.task_id and s.key = 'connection:' || p_call.server
           and s.result ->> 'reason' in ('declined', 'expired')
-          and devart_private.is_same_life(s.task_id, s.finished_at)));
+          and devart_private.has_not_finished_since(s.task_id, s.finished_at)));
 begin
     if v_error is null and v_found.grant_id is null then
         if p_call.task_id is null then

@@ -26,7 +26,7 @@ create or replace function devart_private.is_error_replayed(
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select p_run.outcome = 'failed' and (p_run.retry_count = p_call.retry_count
-        and devart_private.is_same_life(p_call.task_id, p_run.created_at)
+        and devart_private.has_not_finished_since(p_call.task_id, p_run.created_at)
         and not exists (
             select from devart_private.rate_limited_requests r
             where r.task_id = p_run.task_id and r.attempt = p_run.attempt and p_run.server is null
@@ -48,7 +48,7 @@ returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     return p_run.server is not null and p_run.effect = 'pure' and (
-        not devart_private.is_same_life(p_call.task_id, p_run.created_at)
+        not devart_private.has_not_finished_since(p_call.task_id, p_run.created_at)
         or p_run.retry_count < p_call.retry_count and p_run.attempt
             <= devart_private.last_suspect_attempt(p_call.task_id, p_call.retry_count)
     ) and not devart_private.is_committed(p_run);

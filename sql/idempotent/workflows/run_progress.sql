@@ -324,7 +324,7 @@ begin
         select r.* into v_run from devart.workflow_runs r
         where r.id = v_run.id and r.status in ('RUNNING', 'PAUSED');
         continue when not found;
-        if v_takes_up and not devart_private.take_up_below(v_run.id, v_until) then
+        if v_takes_up and not devart_private.requeue_descendants(v_run.id, v_until) then
             insert into devart_private.due_runs (run_id, takes_up) values (v_run.id, true);
             exit;
         end if;

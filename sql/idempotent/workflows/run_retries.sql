@@ -220,10 +220,12 @@ begin
 end
 $$;
 
+drop function if exists devart_private.take_up_below;
+
 -- Requeues the descendants that failed or were cancelled with the run (cancel_portion), in batches
 -- of 1000 until p_until. Returns whether it requeued all that it could. Locked tasks are skipped,
 -- since they are being retried or deleted individually.
-create or replace function devart_private.take_up_below(p_run_id uuid, p_until timestamptz)
+create or replace function devart_private.requeue_descendants(p_run_id uuid, p_until timestamptz)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp
 set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
@@ -258,14 +260,14 @@ begin
 end
 $$;
 
--- Calls take_up_below again after the run's own tasks are requeued, for the descendants that depend
--- on them. maintain() repeats this while the run has pending work.
+-- Calls requeue_descendants again after the run's own tasks are requeued, for the descendants that
+-- depend on them. maintain() repeats this while the run has pending work.
 create or replace function devart_private.take_up_rest_below(p_run_id uuid, p_until timestamptz)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     if exists (select from devart_private.ended_below b where b.run_id = p_run_id) and (
-        not devart_private.take_up_below(p_run_id, p_until)
+        not devart_private.requeue_descendants(p_run_id, p_until)
         or exists (select from devart_private.due_runs d where d.run_id = p_run_id)
     ) then
         insert into devart_private.due_runs (run_id, takes_up) values (p_run_id, true);
@@ -329,7 +331,7 @@ begin
     on conflict (task_id, editor) do update set edited_at = excluded.edited_at;
     -- Requeue descendants before the tasks that read their results.
     perform devart_private.note_ended_below(v_run.id);
-    if not devart_private.take_up_below(v_run.id, v_until) then
+    if not devart_private.requeue_descendants(v_run.id, v_until) then
         v_until := '-infinity';
     end if;
     perform devart_private.go_on_from_nodes(v_run, v_until);

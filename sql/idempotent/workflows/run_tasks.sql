@@ -282,7 +282,7 @@ exception
         reason := format('creating its tasks took longer than %s, %s times',
                          current_setting('statement_timeout'), v_overruns);
     when others then
-        if devart_private.is_of_the_moment(sqlstate) then
+        if devart_private.is_transient_error(sqlstate) then
             raise;
         end if;
         outcome := 'failed';

@@ -423,7 +423,7 @@ begin
     perform devart_private.begin_run(v_started.run);
     run_id := (v_started.run).id;
 exception when others then
-    if devart_private.is_of_the_moment(sqlstate) then
+    if devart_private.is_transient_error(sqlstate) then
         raise;
     end if;
     run_id := null;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use futures::{StreamExt, stream};
 
-use super::record::Eyes;
+use super::record::Projection;
 use super::row_security::{Judge, MOST_TRIES, Unjudged, projected};
 use super::{Fanout, filter_queries};
 use crate::filter::{Answers, Asked};
@@ -249,13 +249,13 @@ impl<'a> Audience<'a> {
                 continue;
             }
             for (select, ids) in self.ids(channel, told, happening) {
-                let eyes = Eyes {
+                let projection = Projection {
                     table: self.table,
                     shape,
                     view: &self.groups[listener.group].view,
                     select,
                 };
-                let frame = written.frame(channel, &eyes, told, (happening, shown), ids);
+                let frame = written.frame(channel, &projection, told, (happening, shown), ids);
                 if channel.queue.push_change(frame).is_err() {
                     fanout.give_up_on(channel);
                     break;
@@ -357,20 +357,20 @@ impl<'a> Written<'a> {
     fn frame(
         &mut self,
         channel: &'a Channel,
-        eyes: &Eyes<'a>,
+        projection: &Projection<'a>,
         told: &Told,
         (happening, shown): (Happening, Shown),
         ids: Vec<u64>,
     ) -> Frame {
         // The groups keep their views alive, so the address is a stable key.
-        let view = std::ptr::from_ref(eyes.view) as usize;
+        let view = std::ptr::from_ref(projection.view) as usize;
         let (serializer, topic) = (channel.serializer, channel.topic.as_str());
-        let key = (view, eyes.select, serializer, topic, ids);
+        let key = (view, projection.select, serializer, topic, ids);
         if let Some(frame) = self.frames.get(&key) {
             return frame.clone();
         }
-        let data = self.data.entry((view, eyes.select, shown));
-        let data = data.or_insert_with(|| eyes.data(told, happening, shown));
+        let data = self.data.entry((view, projection.select, shown));
+        let data = data.or_insert_with(|| projection.data(told, happening, shown));
         let payload = format!("{{\"ids\":{:?},\"data\":{data}}}", key.4);
         let text = serializer.write(None, None, topic, "postgres_changes", &payload);
         let frame = Frame::new(text);

@@ -15,7 +15,7 @@ const MOST_BYTES: usize = 1024 * 1024;
 const SMALL_VALUE_BYTES: usize = 64;
 
 /// A recipient's view of a table, which determines the columns that it is sent.
-pub struct Eyes<'a> {
+pub struct Projection<'a> {
     pub table: &'a Table,
     pub shape: &'a Shape,
     pub view: &'a View,
@@ -23,7 +23,7 @@ pub struct Eyes<'a> {
     pub select: Option<&'a [String]>,
 }
 
-impl Eyes<'_> {
+impl Projection<'_> {
     /// The message's `data` field, as JSON.
     pub fn data(&self, told: &Told, happening: Happening, shown: Shown) -> String {
         let data = self.data_up_to(told, happening, shown, usize::MAX);
