@@ -87,7 +87,7 @@ begin
     update devart.tasks t
     set status = 'CANCELLED', finished_at = now(), lease_token = null, lease_expires_at = null,
         last_error = 'Cancelled by the customer.'
-    where t.id = p_task_id and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED');
+    where t.id = p_task_id and t.status <> all (devart_private.finished_statuses());
     if not found then
         perform devart_private.refuse_argument('task_id', 'The task has already ended.', '55000');
     end if;

@@ -30,7 +30,7 @@ begin
         end if;
         insert into devart_private.conversation_turns (task_id, key_id, turn, has_ended)
         values (p_task.id, v_key_id, coalesce(v_last.turn, 0) + 1,
-            p_task.status in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED'))
+            p_task.status = any (devart_private.finished_statuses()))
         on conflict (key_id, turn) where not is_copy do nothing;
         exit when found;
     end loop;
@@ -66,7 +66,7 @@ returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
-    v_has_ended constant boolean := new.status in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED');
+    v_has_ended constant boolean := new.status = any (devart_private.finished_statuses());
 begin
     if new.status <> old.status then
         update devart_private.conversation_turns c set has_ended = v_has_ended
@@ -96,7 +96,7 @@ begin
         select c.task_id from devart_private.conversation_turns c
         where c.key_id = p_key_id and not c.is_copy and not c.has_ended
           and (select t.status from devart.tasks t where t.id = c.task_id)
-              not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+              <> all (devart_private.finished_statuses())
         order by c.turn limit 1);
 end
 $$;

@@ -61,7 +61,7 @@ begin
     select t.id, t.attempt, devart_private.joined_chunks(t.id)
     from devart_private.conversation_turns c, devart.tasks t
     where c.task_id = p_task_id and t.id = p_task_id and not c.is_copy
-      and t.status in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+      and t.status = any (devart_private.finished_statuses())
       and not exists (
           select from devart_private.turn_transcripts s
           where s.task_id = p_task_id and s.attempt = t.attempt)

@@ -9,7 +9,7 @@ begin
     if exists (
         select from devart.tasks t
         join devart.task_steps s on s.task_id = t.id and s.attempt = t.attempt
-        where t.id = any (p_task_ids) and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+        where t.id = any (p_task_ids) and t.status <> all (devart_private.finished_statuses())
           and s.status = 'RUNNING' and s.effect = 'once'
     ) then
         perform devart_private.refuse_argument(p_field,
@@ -55,7 +55,7 @@ begin
     update devart.tasks t
     set status = 'CANCELLED', finished_at = now(), lease_token = null, lease_expires_at = null,
         last_error = 'Replaced by a later turn.'
-    where t.id = any (v_ids) and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED');
+    where t.id = any (v_ids) and t.status <> all (devart_private.finished_statuses());
     update devart_private.conversation_turns c set replaced_by = p_new.turn
     where c.task_id = any (v_ids);
     perform devart_private.offer_slots(p_new.key_id);

@@ -12,7 +12,7 @@ set search_path = pg_catalog, pg_temp as $$
     select not exists (
         select from devart.task_events e
         where e.task_id = p_task_id and e.at >= p_since
-          and e.to_status in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED'))
+          and e.to_status = any (devart_private.finished_statuses()))
 $$;
 
 -- Whether a decision is still valid for its task. An approval expires, and needs enough voters who

@@ -177,7 +177,7 @@ begin
             l.task_id, l.day, l.kind, l.spent_usd, l.wasted_usd, t.status,
             coalesce(t.finished_at, now()), false, false, t.project_id)::devart_private.task_totals
         from devart_private.live_totals() l join devart.tasks t on t.id = l.task_id
-        where t.status in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED'));
+        where t.status = any (devart_private.finished_statuses()));
     select sum(devart_private.judge_costs(v_project_id, k.kind, true, v_live)) into v_count
     from (
         select t.kind from devart_private.task_totals t

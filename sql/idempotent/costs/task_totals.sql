@@ -147,7 +147,7 @@ begin
         from devart_private.task_totals o left join devart.tasks t on t.id = o.task_id
         where o.task_id = any (p_task_ids) and o.status is null
           -- A task that was retried in the meantime stays open.
-          and coalesce(t.status in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED'), true)
+          and coalesce(t.status = any (devart_private.finished_statuses()), true)
     )
     update devart_private.task_totals o
     set status = e.status, ended_at = e.ended_at, spent_usd = coalesce(e.spent_usd, o.spent_usd),
@@ -178,7 +178,7 @@ begin
         select o.task_id
         from devart_private.task_totals o left join devart.tasks t on t.id = o.task_id
         where o.status is null
-          and coalesce(t.status in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED'), true)
+          and coalesce(t.status = any (devart_private.finished_statuses()), true)
         limit p_limit);
     perform devart_private.close_totals_of(v_ids);
     if p_limit in (cardinality(v_ids), v_reopened) then

@@ -32,7 +32,7 @@ begin
         update devart.tasks t
         set status = 'CANCELLED', finished_at = now(), lease_token = null, lease_expires_at = null,
             last_error = 'Cancelled by an erasure.'
-        where t.id = v_id and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED');
+        where t.id = v_id and t.status <> all (devart_private.finished_statuses());
         if found or devart_private.end_run(v_id, 'CANCELLED', 'Cancelled by an erasure.') then
             v_was_open := true;
         end if;

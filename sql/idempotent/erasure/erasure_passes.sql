@@ -82,7 +82,7 @@ begin
         from {source} r join devart_private.model_bodies b on b.call_id = r.id
         where {batch} and not exists (
             select from devart.tasks t
-            where t.id = r.task_id and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED'))
+            where t.id = r.task_id and t.status <> all (devart_private.finished_statuses()))
         $sql$),
     ('expire tool calls', v_kind = 'retention', 'devart.tool_calls', 'id',
      v_project || ' and r.id < (select devart_private.first_kept_call(($1).project_id))',

@@ -190,7 +190,7 @@ begin
         'open_tasks', (
             select count(*) from devart_private.erased_ids i join devart.tasks t on t.id = i.id
             where i.erasure_id = e.id and i.kind = 'tasks'
-              and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')),
+              and t.status <> all (devart_private.finished_statuses())),
         'other_projects', array(
             select o.name from devart.projects o
             where e.kind = 'user' and o.id <> p.id and (select devart.reads_all_costs()) and (

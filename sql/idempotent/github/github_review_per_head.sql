@@ -106,7 +106,7 @@ set search_path = pg_catalog, pg_temp as $$
     left join devart.tasks t on t.id = l.task_id
     left join devart.workflow_runs r on r.id = l.run_id
     where l.pull_request_id = p_pull_request.id and l.head_sha = p_pull_request.head_sha
-      and (t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+      and (t.status <> all (devart_private.finished_statuses())
            or r.status in ('RUNNING', 'PAUSED'))
     order by l.id desc limit 1
 $$;
@@ -189,12 +189,12 @@ declare
             select t.id, t.status
             from devart_private.github_links l join devart.tasks t on t.id = l.task_id
             where l.pull_request_id = any (p_pull_request_ids)
-              and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+              and t.status <> all (devart_private.finished_statuses())
             union
             select c.id, c.status from work w cross join lateral (
                 select c.id, c.status from devart.tasks c where c.parent_task_id = w.id offset 0) c
         )
-        select w.id from work w where w.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED'));
+        select w.id from work w where w.status <> all (devart_private.finished_statuses()));
     v_has_cancelled boolean;
     v_has_ended_runs boolean;
 begin
@@ -203,7 +203,7 @@ begin
     update devart.tasks t
     set status = 'CANCELLED', finished_at = now(), lease_token = null, lease_expires_at = null,
         last_error = p_reason
-    where t.id = any (v_open) and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED');
+    where t.id = any (v_open) and t.status <> all (devart_private.finished_statuses());
     v_has_cancelled := found;
     -- End the runs that are due to end first, so that they are not cancelled.
     perform devart_private.end_if_due(l.run_id) from devart_private.github_links l

@@ -24,7 +24,7 @@ set search_path = pg_catalog, pg_temp as $$
     select
         (select count(*) from devart.tasks t
          where exists (select from devart_private.restored_work)
-           and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+           and t.status <> all (devart_private.finished_statuses())
            and devart_private.restored_at(t.id) is not null),
         (select count(*) from devart_private.restored_work w join devart.workflow_runs r using (id)
          where r.status in ('RUNNING', 'PAUSED')),
@@ -115,7 +115,7 @@ begin
         where r.status in ('RUNNING', 'PAUSED')
         union all
         select 'task', t.id, t.project_id from devart.tasks t
-        where t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED') and not exists (
+        where t.status <> all (devart_private.finished_statuses()) and not exists (
             select from devart.workflow_runs r
             where r.id = t.workflow_run_id and r.status in ('RUNNING', 'PAUSED'))) p
     on conflict do nothing;

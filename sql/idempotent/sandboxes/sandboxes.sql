@@ -97,7 +97,7 @@ begin
         array(
             select s.id from devart.agent_sandboxes s
             where s.task_id = p_task_id and s.ended_at is null),
-        (select case when t.status in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+        (select case when t.status = any (devart_private.finished_statuses())
                     then 'its task has ended' else 'the lease of its task has ended' end
          from devart.tasks t where t.id = p_task_id),
         true);

@@ -271,7 +271,7 @@ set max_parallel_workers_per_gather = 0 as $$
         select from devart.task_steps s join devart.tasks c on c.parent_task_id = s.task_id
         where s.task_id = p_task_id and s.key = p_step_key and s.effect = 'wait'
           and s.result ->> 'reason' = 'children' and c.created_at <= s.finished_at
-          and c.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED'))
+          and c.status <> all (devart_private.finished_statuses()))
 $$;
 
 -- Marks a task as external if any of its children is, because it receives their results.
@@ -318,7 +318,7 @@ set enable_sort = off set jit = off set max_parallel_workers_per_gather = 0 as $
     select t.id from devart.tasks t
     where t.parent_task_id = p_task_id
       and t.id > coalesce(p_after, '00000000-0000-0000-0000-000000000000')
-      and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+      and t.status <> all (devart_private.finished_statuses())
     order by t.id limit 1
 $$;
 
@@ -360,7 +360,7 @@ begin
         v_open := coalesce(
             (select t.id from devart.tasks t
              where t.id = v_wait.open_child
-               and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')),
+               and t.status <> all (devart_private.finished_statuses())),
             devart_private.open_child(v_wait.task_id, v_wait.open_child),
             devart_private.open_child(v_wait.task_id, null));
         if v_open is null then

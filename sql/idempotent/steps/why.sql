@@ -300,7 +300,7 @@ set search_path = pg_catalog, pg_temp as $$
                     'id', c.id, 'name', c.title, 'status', c.status)), '[]')
                 from (select t.id, t.title, t.status from devart.tasks t
                       where t.parent_task_id = p_task.id
-                        and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+                        and t.status <> all (devart_private.finished_statuses())
                       order by t.id limit 10) c))
             else case when w.question_id is null then '[]' else '[{"kind": "people"}]' end::jsonb
             end || '[{"kind": "time"}]',
@@ -368,10 +368,10 @@ begin
     if v_task.conversation is not null then
         v_why := v_why || coalesce(devart_private.why_later_turn(v_task), '{}');
     elsif v_task.concurrency_key is not null
-       and v_task.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED') then
+       and v_task.status <> all (devart_private.finished_statuses()) then
         v_why := v_why || devart_private.why_concurrency(v_task);
     end if;
-    v_stops := case when v_task.status in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED') then '[]'
+    v_stops := case when v_task.status = any (devart_private.finished_statuses()) then '[]'
                     else devart_private.stops_of_task(v_task) end;
     if v_stops <> '[]' then
         v_why := v_why || jsonb_build_object(

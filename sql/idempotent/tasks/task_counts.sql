@@ -42,7 +42,7 @@ begin
     select s.status, c.tasks, c.tasks = m.most
     from unnest(enum_range(null::devart.task_status)) s (status) cross join lateral (
         select case
-            when v_is_filtered or s.status in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED') then 1000
+            when v_is_filtered or s.status = any (devart_private.finished_statuses()) then 1000
             else 100000 end as most) m
     cross join lateral (
         select case

@@ -1,5 +1,13 @@
 -- Triggers on devart.tasks. They run for every insert and update, including direct writes.
 
+-- The statuses of a task that has ended. The planner replaces the call with its value. A trigger's
+-- condition lists them instead, because it runs with the caller's privileges.
+create or replace function devart_private.finished_statuses()
+returns devart.task_status[] language sql immutable parallel safe
+set search_path = pg_catalog, pg_temp as $$
+    select '{DONE,SKIPPED,FAILED,CANCELLED}'::devart.task_status[]
+$$;
+
 -- Sorts and deduplicates capabilities, so that each set maps to one lane.
 create or replace function devart_private.canonical_capabilities(p_capabilities text[])
 returns text[] language sql immutable parallel safe

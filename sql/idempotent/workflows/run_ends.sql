@@ -108,7 +108,7 @@ declare
     v_locked uuid[] := array(
         select t.id from devart.tasks t
         where t.workflow_run_id = p_work.run_id and t.id > p_work.reached
-          and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+          and t.status <> all (devart_private.finished_statuses())
           and (t.template_id = p_work.template_id
                or p_work.template_id = '00000000-0000-0000-0000-000000000000')
         order by t.id limit 1000 for no key update skip locked);
@@ -126,7 +126,7 @@ begin
     end if;
     v_locked := array(
         select t.id from devart.tasks t
-        where t.id = any (v_below) and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+        where t.id = any (v_below) and t.status <> all (devart_private.finished_statuses())
         order by t.id for no key update skip locked);
     v_locked := devart_private.cancel_locked(v_locked, p_work.reason);
     -- Record them, so that retrying the run requeues them.
@@ -171,7 +171,7 @@ begin
             select c.id from below b join devart.tasks c on c.parent_task_id = b.id
         )
         select t.id from below b join devart.tasks t on t.id = b.id
-        where t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+        where t.status <> all (devart_private.finished_statuses())
         order by t.id desc limit p_limit);
 end
 $$;
@@ -279,7 +279,7 @@ declare
             select from devart.tasks t
             where t.workflow_run_id = p_work.run_id
               and (v_is_whole_run or t.template_id = p_work.template_id)
-              and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+              and t.status <> all (devart_private.finished_statuses())
         ) or devart_private.open_below(p_work, 1) <> '{}' then interval '1 second' end;
 begin
     if v_again is null then

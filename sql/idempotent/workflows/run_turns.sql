@@ -10,7 +10,7 @@ create or replace function devart_private.tasks_with_a_turn(p_node devart.run_no
 returns setof devart.tasks language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select t.* from devart_private.tasks_of_node(p_node) t
-    where t.open_dependencies = 0 and t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+    where t.open_dependencies = 0 and t.status <> all (devart_private.finished_statuses())
 $$;
 
 -- Returns the explanation for a fan-out task that is waiting for its turn (max_parallel), or null
@@ -225,7 +225,7 @@ set max_parallel_workers_per_gather = 0 as $$
                     then devart_private.waits_for_turn(t.id, t.open_dependencies)
                 else true end as has_none
         from devart_private.tasks_of_node(p_node) t
-        where t.status not in ('DONE', 'SKIPPED', 'FAILED', 'CANCELLED')
+        where t.status <> all (devart_private.finished_statuses())
     ) o
 $$;
 
