@@ -140,6 +140,37 @@ async fn a_row_that_leaves_somebodys_view_is_told_as_deleted_with_its_key() -> R
 }
 
 #[tokio::test]
+async fn users_with_the_same_channel_each_get_their_own_view_of_an_update() -> Result<()> {
+    let world = World::start().await?;
+    let [ada, bob] = [
+        world.db.person("viewer").await?,
+        world.db.person("viewer").await?,
+    ];
+    let [of_ada, of_bob] = [ada, bob].map(|it| it.id().expect("a user"));
+    let create = format!(
+        "create table devart.notes (id int primary key, owner uuid);
+         alter table devart.notes enable row level security, replica identity full;
+         create policy own on devart.notes using (owner = (select devart.my_user_id()));
+         grant select on devart.notes to authenticated;
+         insert into devart.notes values (1, '{of_ada}');
+         alter publication supabase_realtime add table devart.notes"
+    );
+    world.sql(&create).await?;
+    let mut pages = Vec::new();
+    for (user, event) in [(ada, "DELETE"), (bob, "UPDATE")] {
+        pages.push((world.follows(user, &["notes"]).await?, event));
+    }
+    let transfer = format!("update devart.notes set owner = '{of_bob}'");
+    world.sql(&transfer).await?;
+    for (page, event) in &mut pages {
+        let received = world.told(page).await?;
+        assert_eq!(received[0]["type"], *event, "{received:?}");
+        assert_eq!(received[0]["old_record"], json!({"id": 1}));
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_row_that_makes_a_policy_fail_takes_no_other_with_it() -> Result<()> {
     let world = World::start().await?;
     world

@@ -346,12 +346,15 @@ fn rows(change: &Change) -> impl Iterator<Item = &Row> {
 /// Caches the serialized forms of one change, which channels can share.
 #[derive(Default)]
 struct Written<'a> {
-    data: HashMap<(usize, Option<&'a [String]>, Shown), String>,
+    data: HashMap<DataKey<'a>, String>,
     frames: HashMap<FrameKey<'a>, Frame>,
 }
 
-/// The view, the selected columns, the serializer, the topic and the binding IDs.
-type FrameKey<'a> = (usize, Option<&'a [String]>, Serializer, &'a str, Vec<u64>);
+/// The view, the selected columns, and how much of the change the recipient may see.
+type DataKey<'a> = (usize, Option<&'a [String]>, Shown);
+
+/// The data, the serializer, the topic and the binding IDs.
+type FrameKey<'a> = (DataKey<'a>, Serializer, &'a str, Vec<u64>);
 
 impl<'a> Written<'a> {
     fn frame(
@@ -365,13 +368,13 @@ impl<'a> Written<'a> {
         // The groups keep their views alive, so the address is a stable key.
         let view = std::ptr::from_ref(projection.view) as usize;
         let (serializer, topic) = (channel.serializer, channel.topic.as_str());
-        let key = (view, projection.select, serializer, topic, ids);
+        let key = ((view, projection.select, shown), serializer, topic, ids);
         if let Some(frame) = self.frames.get(&key) {
             return frame.clone();
         }
-        let data = self.data.entry((view, projection.select, shown));
+        let data = self.data.entry(key.0);
         let data = data.or_insert_with(|| projection.data(told, happening, shown));
-        let payload = format!("{{\"ids\":{:?},\"data\":{data}}}", key.4);
+        let payload = format!("{{\"ids\":{:?},\"data\":{data}}}", key.3);
         let text = serializer.write(None, None, topic, "postgres_changes", &payload);
         let frame = Frame::new(text);
         self.frames.insert(key, frame.clone());
