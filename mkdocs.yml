@@ -73,6 +73,20 @@ nav:
       - reference/sql-tables.md
       - reference/errors.md
       - reference/metrics.md
+      - reference/task-queue.md
+      - reference/model-calls.md
+      - reference/tool-calls.md
+      - reference/replay-rules.md
+      - reference/application-api.md
+      - reference/workflow-files.md
+      - reference/knowledge-search.md
+      - reference/events.md
+      - reference/config-file.md
+      - reference/cli-behavior.md
+      - reference/console.md
+      - reference/erasure-scope.md
+      - reference/deployment-tests.md
+      - reference/older-upgrades.md
       - performance.md
   - Operations:
       - operations/deploy.md
