@@ -32,7 +32,7 @@ use anyhow::Context;
 use axum::response::IntoResponse;
 use devart_kit::auth::Verifier;
 use devart_kit::config::{PoolArgs, comma_separated};
-use devart_kit::connections::{self, Places, ServerConfig};
+use devart_kit::connections::{self, Handlers, Places};
 use devart_kit::db::Pool;
 use devart_kit::endpoint::{self, ReadyCheck};
 use devart_kit::health::database_problem;
@@ -169,7 +169,7 @@ async fn listen(
         false => (by_name, None),
     };
     let shutdown = shared.shutdown.clone();
-    let server_config = handshake::ServerConfig {
+    let handlers = handshake::Handlers {
         shared,
         origins: comma_separated(&config.cors_origins),
         places: by_name,
@@ -180,13 +180,13 @@ async fn listen(
     })?;
     let bind = socket.local_addr()?;
     tracing::info!(%bind, "serving on ws://{bind}/realtime/v1/websocket");
-    let server_config = ServerConfig {
-        router: endpoint::router(metrics, ready).merge(handshake::routes(server_config)),
+    let handlers = Handlers {
+        router: endpoint::router(metrics, ready).merge(handshake::routes(handlers)),
         turned_away: handshake::too_many,
         tls: None,
         unreadable: IntoResponse::into_response,
     };
-    connections::serve(socket, server_config, places, clients.times(), shutdown).await;
+    connections::serve(socket, handlers, places, clients.times(), shutdown).await;
     Ok(())
 }
 
