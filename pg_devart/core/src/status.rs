@@ -117,14 +117,14 @@ macro_rules! sql_enums {
 }
 
 sql_enums! {
-    /// What a person may do.
+    /// The role of a user or a service account.
     AppRole of "app_role" {
         Admin = "admin",
         Supervisor = "supervisor",
         Viewer = "viewer",
     }
 
-    /// What a service account may be allowed to change, and what it never is.
+    /// An area that a service account may be allowed to change. Some areas are reserved for users.
     Area of "area" {
         Tasks = "tasks",
         Agents = "agents",
@@ -140,14 +140,14 @@ sql_enums! {
         Config = "config",
     }
 
-    /// Whether what a task says was written by people and agents of one's own.
+    /// Whether a task's content is trusted or comes from untrusted input.
     TaskTrust of "task_trust" {
         Internal = "internal",
         /// The task contains untrusted input, or descends from a task that does.
         External = "external",
     }
 
-    /// What an agent does outside for good.
+    /// An irreversible external action of an agent.
     OutsideAct of "outside_act" {
         /// An irreversible step, which runs at most once.
         Once = "once",
@@ -164,7 +164,7 @@ sql_enums! {
         Low = "LOW",
     }
 
-    /// Where a task is in its life.
+    /// The status of a task.
     TaskStatus of "task_status" {
         Blocked = "BLOCKED",
         AwaitingApproval = "AWAITING_APPROVAL",
@@ -192,7 +192,7 @@ sql_enums! {
         Wait = "wait",
     }
 
-    /// Where a step is in its life.
+    /// The status of a step.
     StepStatus of "step_status" {
         Running = "RUNNING",
         Done = "DONE",
@@ -203,7 +203,7 @@ sql_enums! {
         Allowed = "ALLOWED",
     }
 
-    /// What a task waits for that its agent left.
+    /// The kind of wait for which an agent suspended a task.
     WaitKind of "wait_kind" {
         Event = "event",
         Time = "time",
@@ -211,7 +211,7 @@ sql_enums! {
         Approval = "approval",
     }
 
-    /// What a stop keeps from beginning.
+    /// The scope of a stop or pause.
     StopScope of "stop_scope" {
         All = "all",
         Agent = "agent",
@@ -237,7 +237,7 @@ sql_enums! {
         Month = "month",
     }
 
-    /// What a row of the ledger is.
+    /// The kind of a ledger entry.
     ChargeKind of "charge_kind" {
         /// Money reserved.
         Hold = "hold",
@@ -251,7 +251,7 @@ sql_enums! {
         Adjustment = "adjustment",
     }
 
-    /// What an agent is doing.
+    /// The status of an agent.
     AgentStatus of "agent_status" {
         Idle = "IDLE",
         Busy = "BUSY",
@@ -259,7 +259,7 @@ sql_enums! {
         Deactivated = "DEACTIVATED",
     }
 
-    /// What has become of a sandbox.
+    /// The status of a sandbox.
     SandboxStatus of "sandbox_status" {
         Requested = "REQUESTED",
         Provisioning = "PROVISIONING",
@@ -272,7 +272,7 @@ sql_enums! {
         Lost = "LOST",
     }
 
-    /// How a run stands.
+    /// The status of a workflow run.
     RunStatus of "run_status" {
         Running = "RUNNING",
         /// No task of the run starts.
@@ -282,7 +282,7 @@ sql_enums! {
         Cancelled = "CANCELLED",
     }
 
-    /// Where an approval stands.
+    /// The status of an approval request.
     ApprovalStatus of "approval_status" {
         Pending = "PENDING",
         Approved = "APPROVED",
@@ -290,7 +290,7 @@ sql_enums! {
         Expired = "EXPIRED",
     }
 
-    /// What people decide about.
+    /// The subject of an approval request.
     ApprovalSubject of "approval_subject" {
         Task = "task",
         Budget = "budget",
@@ -307,14 +307,14 @@ sql_enums! {
         Allowance = "allowance",
     }
 
-    /// Whether a document, or a passage of one, can be found by what it means.
+    /// Whether a document or passage is available to semantic search.
     KnowledgeStatus of "knowledge_status" {
         Pending = "PENDING",
         Ready = "READY",
         Failed = "FAILED",
     }
 
-    /// What the marketplace offers.
+    /// The type of a marketplace item.
     ItemType of "item_type" {
         Agent = "AGENT",
         Workflow = "WORKFLOW",
@@ -330,7 +330,7 @@ sql_enums! {
         Yanked = "yanked",
     }
 
-    /// What became of money that was set aside.
+    /// The status of a hold.
     HoldStatus of "hold_status" {
         Held = "HELD",
         Settled = "SETTLED",
@@ -349,7 +349,7 @@ sql_enums! {
         Refused = "refused",
     }
 
-    /// Whom a budget limits.
+    /// The kind of spending that a budget limits.
     BudgetScope of "budget_scope" {
         Service = "service",
         Agent = "agent",

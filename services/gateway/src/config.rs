@@ -33,8 +33,8 @@ pub struct Config {
     )]
     pub hold_seconds: u32,
 
-    /// How long a call waits for a rate limit, or when only the holds of other calls keep it from
-    /// its budget.
+    /// How long a call waits for a rate limit, or for budget that only other calls' holds are
+    /// using.
     #[arg(
         long,
         env = "GATEWAY_WAIT_SECONDS",
@@ -52,7 +52,7 @@ pub struct Config {
     )]
     pub timeout_seconds: u64,
 
-    /// Client connections at most; fewer if the process may not open so many files.
+    /// Maximum number of client connections, capped by the open file limit.
     #[arg(long, env = "GATEWAY_MAX_CONNECTIONS", default_value_t = 4096)]
     pub max_clients: usize,
 

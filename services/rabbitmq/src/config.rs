@@ -33,7 +33,8 @@ pub struct Config {
     #[arg(long, env = "BRIDGE_LANE_CHECK_INTERVAL_MS", default_value = "30000", value_parser = milliseconds)]
     pub lane_check_interval: Duration,
 
-    /// A queue that confirms no message for so long, while the broker takes messages, is recreated.
+    /// A queue is recreated if it confirms no message for this long while the broker accepts
+    /// messages.
     #[arg(long, env = "BRIDGE_CONFIRM_TIMEOUT_MS", default_value = "30000", value_parser = milliseconds)]
     pub confirm_timeout: Duration,
 

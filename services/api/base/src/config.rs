@@ -142,7 +142,7 @@ pub struct Config {
     pub telemetry: TelemetryArgs,
 }
 
-/// TLS, spoken when there is a certificate.
+/// TLS settings. TLS is enabled when a certificate is set.
 #[derive(Debug, Clone, clap::Args)]
 pub struct TlsArgs {
     /// PEM file with the certificate chain. Reloaded when it changes.
@@ -169,7 +169,7 @@ impl TlsArgs {
     }
 }
 
-/// What the console is told when it starts.
+/// Settings that the console receives at startup.
 #[derive(Debug, Clone, clap::Args)]
 pub struct ConsoleArgs {
     /// Supabase's publishable (anon) key. Required for sign-in when SUPABASE_URL is set.
@@ -193,7 +193,7 @@ pub struct ConsoleArgs {
     pub console_in_clone: bool,
 }
 
-/// How people sign in where there is no Supabase Auth.
+/// Sign-in settings for installations without Supabase Auth.
 #[derive(Debug, Clone, clap::Args)]
 pub struct IssuerArgs {
     /// Public URL of this API, used for links in emails. Default: API_BIND with http:// (https://
@@ -285,7 +285,7 @@ pub struct IssuerArgs {
     pub oidc_google_domains: String,
 }
 
-/// Rates above which callers are asked to slow down.
+/// Rate limits for callers.
 #[derive(Debug, Clone, clap::Args)]
 pub struct LimitArgs {
     /// Requests per second per user or agent.
@@ -327,7 +327,7 @@ pub struct LimitArgs {
     pub trust_forwarded_for: bool,
 }
 
-/// What searches may take of the database.
+/// Limits on the database resources that searches use.
 #[derive(Debug, Clone, clap::Args)]
 pub struct SearchArgs {
     /// Additional database connections reserved for searches.
@@ -339,7 +339,7 @@ pub struct SearchArgs {
     pub search_timeout: Duration,
 }
 
-/// How many clients there may be, and how long each may keep the API waiting.
+/// Limits and timeouts for client connections.
 #[derive(Debug, Clone, clap::Args)]
 pub struct ConnectionArgs {
     /// Maximum number of client connections, capped by the open file limit.

@@ -17,7 +17,8 @@ use crate::{gateway, realtime, sandboxes};
 /// The variable with the secret that signs tokens.
 pub const JWT_SECRET: &str = "SUPABASE_JWT_SECRET";
 
-/// Where the services listen and find each other. What is not given keeps its value in the files.
+/// The addresses at which the services listen and reach each other. Omitted options keep their
+/// values in the files.
 #[derive(clap::Args)]
 pub struct Addresses {
     /// Where browsers reach the API [default: http://127.0.0.1:8080]

@@ -20,7 +20,7 @@ pub fn require_password(text: &str) -> Result<()> {
     Ok(())
 }
 
-/// What a person may do.
+/// A user's role.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Role {
     /// Full access.

@@ -49,7 +49,7 @@ pub struct SigningArgs {
     pub jwt_signing_key: SecretString,
 }
 
-/// What tokens can be signed with.
+/// The algorithm that signs tokens.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum SigningAlgorithm {
     /// A shared secret that signs and verifies tokens.

@@ -7,7 +7,7 @@ use sqlx::FromRow;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-/// A budget as an agent that it limits sees it.
+/// A budget that applies to the calling agent.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct RemainingBudget {
     pub scope: BudgetScope,
@@ -24,7 +24,7 @@ pub struct RemainingBudget {
 /// The budgets that apply to an agent.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct RemainingBudgets {
-    /// The one with the least remaining first.
+    /// Ordered by remaining budget, lowest first.
     pub items: Vec<RemainingBudget>,
 }
 

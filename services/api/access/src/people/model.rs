@@ -15,7 +15,7 @@ use uuid::Uuid;
 pub struct Person {
     #[serde(skip)]
     pub place: String,
-    /// Of the account or the invitation.
+    /// The id of the account or the invitation.
     pub id: Uuid,
     #[schema(example = "ada@example.org")]
     pub email: String,
@@ -48,7 +48,7 @@ pub struct UserProject {
     pub spent_usd: Usd,
 }
 
-/// Which people to list, by address.
+/// Which users to list, ordered by email address.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

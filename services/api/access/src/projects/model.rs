@@ -90,7 +90,7 @@ pub struct AddedMember {
     pub role: AppRole,
     /// No confirmed account has the address yet. The role begins when one does.
     pub is_pending: bool,
-    /// When the invitation expires; null if this request invited nobody.
+    /// When the invitation expires; null if this request created no invitation.
     pub invited_until: Option<Timestamp>,
     /// Whether the invitation is sent by email.
     pub is_mailed: bool,

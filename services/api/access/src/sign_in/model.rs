@@ -12,7 +12,7 @@ use super::account::User;
 /// User-defined data of an account. It is included in each access token.
 pub type UserMetadata = GivenJson<4096>;
 
-/// How a session is asked for.
+/// The grant type of a session request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum GrantType {
@@ -22,7 +22,7 @@ pub enum GrantType {
     DeviceCode,
 }
 
-/// Which grant is presented.
+/// Selects the grant type.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct TokenQuery {
@@ -30,7 +30,7 @@ pub struct TokenQuery {
     pub grant_type: GrantType,
 }
 
-/// What is presented: `email` and `password`, or `refresh_token`, or `auth_code` and `code_verifier`,
+/// The credentials: `email` and `password`, or `refresh_token`, or `auth_code` and `code_verifier`,
 /// or `device_code`.
 #[derive(Debug, Deserialize, ToSchema)]
 pub struct SignIn {
@@ -81,7 +81,7 @@ pub struct SessionAnswer {
     pub user: User,
 }
 
-/// Where the person wants to go after a mailed link or GitHub.
+/// Where to redirect the user after an email link or a GitHub sign-in.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct RedirectQuery {
@@ -156,12 +156,12 @@ pub struct LinkRequest {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum SignOutScope {
-    /// All of the person.
+    /// All of the user's sessions.
     #[default]
     Global,
-    /// This one.
+    /// The current session.
     Local,
-    /// All but this one.
+    /// All sessions except the current one.
     Others,
 }
 
@@ -186,7 +186,7 @@ pub struct SignInSettings {
     pub mailer_autoconfirm: bool,
 }
 
-/// Ways to sign in.
+/// The sign-in providers.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Providers {
     pub email: bool,

@@ -30,7 +30,7 @@ pub struct AuditEntry {
     pub action: String,
     #[schema(example = "service_registry")]
     pub table_name: String,
-    /// Of the row: its id, or what else names it.
+    /// The row's id, or another key that identifies it.
     pub row_id: String,
     pub before: Option<Value>,
     pub after: Option<Value>,

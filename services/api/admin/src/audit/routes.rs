@@ -38,7 +38,7 @@ async fn list(
 
 /// Export the audit log
 ///
-/// Admins only. As CSV: all entries from the cursor on, whatever the limit.
+/// Admins only. Returns all entries from the cursor on as CSV, ignoring the limit.
 #[utoipa::path(
     get, path = "/api/audit/csv", tag = "people", params(AuditFilter, CsvOptions),
     responses((status = 200, body = String, content_type = "text/csv"), Problems),

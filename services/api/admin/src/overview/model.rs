@@ -21,11 +21,11 @@ pub struct Overview {
     pub held_usd: Usd,
     /// The ten services that are nearest to their limits, suspended ones first.
     pub limits: Vec<NearLimit>,
-    /// Each status once.
+    /// One entry per task status.
     pub queue: Vec<TaskCount>,
-    /// Each status once.
+    /// One entry per agent status.
     pub agents: Vec<AgentCount>,
-    /// What `GET /api/inbox` has for you.
+    /// Counts of your items in `GET /api/inbox`.
     pub waiting: Vec<WaitingCount>,
     /// The last 24 hours, this one included, the oldest first.
     pub hours: Vec<WorkHour>,
@@ -67,7 +67,7 @@ pub struct WaitingCount {
 /// What happened in an hour.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct WorkHour {
-    /// Its beginning.
+    /// The start of the hour.
     pub hour: Timestamp,
     /// How many tasks were done.
     pub done: i64,
@@ -130,9 +130,9 @@ pub struct PeriodicWork {
 pub struct BridgeHealth {
     #[schema(example = "telegram")]
     pub name: String,
-    /// What it is to deliver.
+    /// The outbox topics that it delivers.
     pub topics: Vec<String>,
-    /// To the database.
+    /// The number of its database connections.
     pub connections: i64,
 }
 
@@ -146,7 +146,7 @@ pub struct OutboxTopic {
     pub buried: i64,
     /// Excluding dead letters.
     pub oldest_at: Option<Timestamp>,
-    /// Of the newest failure; only for admins.
+    /// The error of the latest failure. Only for admins.
     pub last_error: Option<String>,
 }
 
@@ -158,7 +158,7 @@ pub struct Alert {
     pub kind: String,
     /// Alerts with the same key have the same subject.
     pub key: Option<String>,
-    /// What it says, by its kind.
+    /// The alert's data, which depends on its kind.
     pub payload: Value,
     pub created_at: Timestamp,
 }
@@ -173,19 +173,19 @@ pub struct WebhookDelivery {
     pub delivery_id: String,
     #[schema(example = "pull_request")]
     pub event: String,
-    /// What it is about, if a task can be made of it.
+    /// The event's subject, if a task can be created from it.
     pub subject: Option<String>,
     /// `accepted` or `ignored`.
     pub status: String,
-    /// The task that was made of it.
+    /// The task that was created from it.
     pub task_id: Option<Uuid>,
     pub received_at: Timestamp,
-    /// Why it was ignored, or not taken as its repository's rule says.
+    /// Why it was ignored, or not handled according to its repository's rule.
     pub reason: Option<String>,
     #[schema(example = "octocat/hello-world")]
     pub repository: Option<String>,
     pub pull_number: Option<i32>,
-    /// What happened to what the event is about.
+    /// The action that the event reports.
     #[schema(example = "opened")]
     pub action: Option<String>,
     /// When its sender was asked to deliver it again.

@@ -45,7 +45,7 @@ async fn health(session: Session) -> ApiResult<Json<SystemHealth>> {
 
 /// List alerts
 ///
-/// Of the last 30 days, the latest first.
+/// Alerts of the last 30 days, newest first.
 #[utoipa::path(
     get, path = "/api/alerts", tag = "overview", params(PageQuery),
     responses((status = 200, body = Page<Alert>), Problems),

@@ -20,7 +20,7 @@ pub struct Setting {
     #[schema(example = "seconds")]
     pub unit: Option<String>,
     pub description: String,
-    /// What the value must look like, as JSON Schema.
+    /// The JSON Schema of the value.
     pub schema: Value,
     /// Who set it; null for an operator, and when it is the default.
     pub updated_by: Option<Uuid>,

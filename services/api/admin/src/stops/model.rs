@@ -16,7 +16,7 @@ const REASON_MAX_CHARS: usize = 1000;
 pub struct Stop {
     pub id: Uuid,
     pub scope: StopScope,
-    /// Of the agent, service, run or task; null for everything.
+    /// The id of the agent, service, run or task; null if everything is stopped.
     pub scope_id: Option<Uuid>,
     /// The project that it applies to; null for all projects.
     pub project_id: Option<Uuid>,
@@ -26,7 +26,7 @@ pub struct Stop {
     pub stopped_at: Timestamp,
 }
 
-/// What is stopped at this moment.
+/// The stops and pauses in force.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Stops {
     /// Whether everything in the current project is stopped.
@@ -56,7 +56,7 @@ pub struct NewPause {
 /// The end of a stop or pause.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Resumption {
-    /// False: there was none.
+    /// False if there was no stop or pause to end.
     pub resumed: bool,
 }
 

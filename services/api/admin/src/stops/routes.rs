@@ -37,7 +37,7 @@ pub fn router() -> OpenApiRouter<AppState> {
 
 /// List stops and pauses
 ///
-/// What is in force now.
+/// Returns those that are currently in force.
 #[utoipa::path(
     get, path = "/api/stop", tag = "stops", responses((status = 200, body = Stops), Problems),
 )]

@@ -15,7 +15,7 @@ use uuid::Uuid;
 
 use crate::service_accounts::model::AccountKey;
 
-/// A program that takes tasks.
+/// A program that claims and runs tasks.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct Agent {
     pub id: Uuid,
@@ -65,7 +65,7 @@ pub struct AgentActivity {
     pub attempts: Json<Vec<AgentAttempt>>,
 }
 
-/// The time in which an agent worked on a task.
+/// One attempt of an agent at a task.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct AgentAttempt {
     pub task_id: Uuid,
@@ -78,7 +78,7 @@ pub struct AgentAttempt {
     pub outcome: Option<TaskStatus>,
 }
 
-/// Whose activity to list, newest agent first, and of how long.
+/// Which agents' activity to list, newest agent first, and for what period.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -107,7 +107,7 @@ pub struct NewAgent {
     pub version: Option<String>,
 }
 
-/// A registered agent and its key, shown this once.
+/// A registered agent and its key, which is shown only once.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct RegisteredAgent {
     pub id: Uuid,
@@ -120,7 +120,7 @@ pub struct RegisteredAgent {
     pub detail: Option<Value>,
     pub created_by: Option<Uuid>,
     pub created_at: Timestamp,
-    /// Names the key when it is to be revoked.
+    /// The id with which to revoke the key.
     pub key_id: String,
     /// For the header X-Agent-Key. Only its hash is kept.
     pub api_key: String,
@@ -163,7 +163,7 @@ pub struct NewKey {
     pub expires_at: Option<Timestamp>,
 }
 
-/// A key, shown this once.
+/// A key, which is shown only once.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct IssuedKey {
     pub key_id: String,

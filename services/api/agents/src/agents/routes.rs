@@ -142,7 +142,7 @@ async fn activate(Id(id): Id, change: Change<Activation>) -> ApiResult<Response>
 
 /// Create another key
 ///
-/// For rotation: the agent's other key works until it is revoked. Shown this once.
+/// For rotation: the agent's other key works until it is revoked. The new key is shown only once.
 #[utoipa::path(
     post, path = "/api/agents/{id}/keys", tag = "agents", params(("id" = Uuid, Path)),
     request_body = NewKey, responses((status = 201, body = IssuedKey), Problems),

@@ -26,7 +26,7 @@ pub struct Sandbox {
     pub agent_id: Uuid,
     /// Its agent's name.
     pub agent: Option<String>,
-    /// The task that it is for: it ends with the task's lease.
+    /// The task that it belongs to. The sandbox ends with the task's lease.
     pub task_id: Option<Uuid>,
     pub status: SandboxStatus,
     pub image: String,
@@ -42,7 +42,7 @@ pub struct Sandbox {
     pub expires_at: Option<Timestamp>,
     /// The runner: `kubernetes`, or `local`, which isolates less.
     pub runner: Option<String>,
-    /// How it isolates, and what of it is not enforced, in words.
+    /// A description of its isolation, including any restrictions that are not enforced.
     pub enforced: Option<String>,
     pub namespace: Option<String>,
     pub pod_name: Option<String>,
@@ -51,7 +51,7 @@ pub struct Sandbox {
     pub phase_reason: Option<String>,
     /// Why devart or a user suspended or ended it.
     pub reason: Option<String>,
-    /// Of its main process, once that has ended.
+    /// The exit code of its main process, once that has ended.
     pub exit_code: Option<i32>,
     pub cost_usd: Usd,
     pub requested_at: Timestamp,
@@ -59,7 +59,7 @@ pub struct Sandbox {
     pub ended_at: Option<Timestamp>,
 }
 
-/// What a sandbox may use.
+/// A sandbox's resource limits.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SandboxResources {
@@ -123,7 +123,7 @@ pub struct CommandOutcome {
     pub is_truncated: bool,
 }
 
-/// What the program in a sandbox was given when it began.
+/// The token that the program in a sandbox received when it started.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SandboxTokenRequest {
@@ -132,7 +132,7 @@ pub struct SandboxTokenRequest {
     pub token: String,
 }
 
-/// For the program in a sandbox, which acts for its task alone.
+/// A token for the program in a sandbox, limited to the sandbox's task.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct SandboxToken {
     /// Valid while the sandbox runs and its task's lease lasts.
@@ -168,7 +168,7 @@ pub struct SandboxFilter {
     pub status: Option<SandboxStatus>,
     pub agent_id: Option<Uuid>,
     pub task_id: Option<Uuid>,
-    /// Whether they have not ended.
+    /// Filter by whether a sandbox has not ended yet.
     pub live: Option<bool>,
     #[param(minimum = 1, maximum = 200, default = 50)]
     pub limit: Option<u32>,
@@ -176,7 +176,7 @@ pub struct SandboxFilter {
     pub cursor: Option<Uuid>,
 }
 
-/// For how long a sandbox that is being made is waited for.
+/// How long to wait for a sandbox to start.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

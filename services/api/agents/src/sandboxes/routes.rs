@@ -154,7 +154,7 @@ async fn terminate(Id(id): Id, change: Change<SandboxEnd>) -> ApiResult<Response
 
 /// Extend a sandbox
 ///
-/// Gives it more time before it ends by itself.
+/// Postpones its expiry.
 #[utoipa::path(
     post, path = "/api/sandboxes/{id}/extend", tag = "sandboxes", params(("id" = Uuid, Path)),
     request_body = SandboxExtension, responses((status = 200, body = Sandbox), Problems),
@@ -217,7 +217,7 @@ fn begun_already() -> ApiError {
 
 /// Read the log of a sandbox
 ///
-/// Its last lines, and with `follow` what comes after them.
+/// Returns the last lines. With `follow`, also streams new lines.
 #[utoipa::path(
     get, path = "/api/sandboxes/{id}/logs", tag = "sandboxes",
     params(("id" = Uuid, Path), SandboxLogQuery),

@@ -17,15 +17,15 @@ use uuid::Uuid;
 #[serde(rename_all = "snake_case")]
 pub enum Scope {
     Tasks,
-    /// To register agents and make keys for them also takes `tasks` and `money`, which such a key
-    /// opens.
+    /// Registering agents and creating their keys also requires `tasks` and `money`, which an
+    /// agent's key grants.
     Agents,
     /// Services, prices, budgets and charges.
     Money,
     Settings,
     /// Stop and pause.
     Stops,
-    /// Documents that people and agents search in.
+    /// Documents in the knowledge base.
     Knowledge,
     /// Export and apply the configuration of all projects. Needs the role admin in `default`.
     Config,
@@ -52,7 +52,7 @@ pub struct ServiceAccount {
 /// A key's metadata.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct AccountKey {
-    /// Names the key when it is to be revoked.
+    /// The id with which to revoke the key.
     pub key_id: String,
     pub created_at: Timestamp,
     pub expires_at: Option<Timestamp>,
@@ -69,11 +69,11 @@ pub struct NewServiceAccount {
     /// A viewer has none.
     #[serde(default)]
     pub scopes: Vec<Scope>,
-    /// Of its first key.
+    /// When its first key expires.
     pub expires_at: Option<Timestamp>,
 }
 
-/// A new account and its key, shown this once.
+/// A new account and its key, which is shown only once.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct CreatedServiceAccount {
     pub id: Uuid,
@@ -82,11 +82,11 @@ pub struct CreatedServiceAccount {
     pub scopes: Vec<Scope>,
     pub created_by: Option<Uuid>,
     pub created_at: Timestamp,
-    /// Names the key when it is to be revoked.
+    /// The id with which to revoke the key.
     pub key_id: String,
     /// For the header X-Service-Key, or as a bearer token. Only its hash is kept.
     pub api_key: String,
-    /// Of the key.
+    /// When the key expires.
     pub expires_at: Option<Timestamp>,
 }
 

@@ -93,7 +93,7 @@ async fn adopt(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response> {
 
 /// Create another key
 ///
-/// For rotation: the account's other key works until it is revoked. Shown this once.
+/// For rotation: the account's other key works until it is revoked. The new key is shown only once.
 #[utoipa::path(
     post, path = "/api/service-accounts/{id}/keys", tag = "service accounts",
     params(("id" = Uuid, Path)), request_body = NewKey,

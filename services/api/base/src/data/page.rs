@@ -25,7 +25,7 @@ const MAX_BYTES: usize = 1024 * 1024;
 /// One page of a list.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Page<T> {
-    /// At most `limit`; fewer where they are large.
+    /// At most `limit` items; fewer if they are large.
     #[schema(value_type = Vec<T>)]
     pub items: Vec<Box<RawValue>>,
     /// Pass it as `cursor` for the next page; null on the last one.

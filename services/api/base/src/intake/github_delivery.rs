@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 use super::body;
 use crate::error::{ApiError, ApiResult};
 
-/// A delivery in GitHub's other content type.
+/// A form-encoded GitHub delivery.
 #[derive(Debug, Deserialize, ToSchema)]
 pub struct DeliveryForm {
     /// The event as JSON.

@@ -13,7 +13,7 @@ const NAME_MAX_CHARS: usize = 200;
 /// The status of an agent.
 pub type AgentStatus = Label<status::AgentStatus>;
 
-/// What an agent learns from its heartbeat.
+/// The response to a heartbeat.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct HeartbeatAnswer {
     pub status: AgentStatus,

@@ -6,7 +6,7 @@ use time::Date;
 use time::format_description::well_known::Iso8601;
 use utoipa::ToSchema;
 
-/// A day of UTC, as in `2026-01-31`.
+/// A date in UTC, such as `2026-01-31`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, sqlx::Type, ToSchema)]
 #[sqlx(transparent)]
 #[schema(value_type = String, format = Date, example = "2026-01-31")]

@@ -27,18 +27,19 @@ pub struct DispatchOutcome {
     pub most_usd: Option<Usd>,
     /// Why it was refused or sent to a fallback.
     pub reason: Option<String>,
-    /// The reason for programs: budget_exceeded, service_suspended, service_disabled,
-    /// service_deferred, price_unknown, no_estimate, too_much_held, stopped, paused; of an extension
-    /// also hold_over and reserve_anew.
+    /// A machine-readable reason: budget_exceeded, service_suspended, service_disabled,
+    /// service_deferred, price_unknown, no_estimate, too_much_held, stopped, paused; for an
+    /// extension also hold_over and reserve_anew.
     pub code: Option<String>,
     /// Null: no hard limit.
     pub remaining_usd: Option<Usd>,
-    /// How much usage that buys: the mix that was asked for or, without usage, each unit alone.
+    /// How much usage the remaining budget buys, in the requested mix of units or, if no usage was
+    /// given, for each unit alone.
     #[schema(value_type = Option<Object>)]
     pub max_affordable_units: Option<Map<String, Value>>,
     /// When the hold expires (RFC 3339).
     pub expires_at: Option<String>,
-    /// With a refusal: what limit refused (service, agent, task, run, user).
+    /// With a refusal: the scope of the limit that refused it (service, agent, task, run, user).
     #[serde(default)]
     pub scope: Option<String>,
     #[serde(default)]
@@ -68,7 +69,7 @@ pub struct Settlement {
     pub presumed: bool,
     /// The service's budget is used up.
     pub suspended: bool,
-    /// Of the service; null: no hard limit.
+    /// The service's remaining budget; null if it has no hard limit.
     pub remaining_usd: Option<Usd>,
 }
 

@@ -20,7 +20,7 @@ pub struct SandboxCommand {
     /// The program and its arguments. No shell reads them.
     #[schema(min_items = 1)]
     pub command: Vec<String>,
-    /// What it reads from its standard input; nothing by default.
+    /// The command's standard input; empty by default.
     pub stdin: Option<String>,
     /// The timeout.
     #[serde(default = "usual_seconds")]

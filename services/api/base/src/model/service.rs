@@ -20,7 +20,7 @@ pub enum ServiceState {
 #[serde(rename_all = "snake_case")]
 #[sqlx(type_name = "text", rename_all = "snake_case")]
 pub enum BudgetPeriod {
-    /// Never: one budget for good.
+    /// The budget never resets.
     #[default]
     None,
     Day,

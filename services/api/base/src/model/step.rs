@@ -7,12 +7,12 @@ use utoipa::ToSchema;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum StepEffect {
-    /// Nothing, but that it costs again.
+    /// Repeating the step has no effect except its cost.
     Pure,
-    /// The same as once.
+    /// Repeating the step has the same effect as running it once.
     #[default]
     Idempotent,
-    /// What nobody can take back: an unfinished one runs again only when people say so.
+    /// The step is irreversible. If it did not finish, it runs again only with a user's approval.
     Once,
 }
 

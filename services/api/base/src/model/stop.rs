@@ -12,9 +12,9 @@ pub enum StopScope {
     All,
     Agent,
     Service,
-    /// A workflow run, and what descends from its tasks.
+    /// A workflow run, including the descendants of its tasks.
     Run,
-    /// A task, and what descends from it.
+    /// A task and its descendants.
     Task,
 }
 

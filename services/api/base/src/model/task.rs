@@ -32,7 +32,7 @@ pub type TaskStatus = Label<status::TaskStatus>;
 pub enum Trust {
     #[default]
     Internal,
-    /// It came from outside, or descends from what did.
+    /// The task contains untrusted input, or descends from a task that does.
     External,
 }
 

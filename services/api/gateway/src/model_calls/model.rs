@@ -19,9 +19,9 @@ pub enum ModelCallOutcome {
     Succeeded,
     /// The provider failed before any output. Nothing was charged.
     ProviderError,
-    /// The provider's response was cut.
+    /// The provider's response was interrupted.
     Interrupted,
-    /// The client left, and the call was ended.
+    /// The client disconnected, and the call was ended.
     Disconnected,
     /// The gateway died. The hold is presumed spent.
     Lost,
@@ -56,7 +56,7 @@ pub struct ModelCall {
     pub route: String,
     pub model_asked: String,
     pub model_used: String,
-    /// Of the model used. Null if the model is unknown.
+    /// The service of the model that was used. Null if the model is unknown.
     pub service_id: Option<Uuid>,
     /// Null if no provider was called, and for calls before version 0.5.0.
     pub deployment_id: Option<Uuid>,

@@ -42,7 +42,7 @@ pub struct Model {
     /// Kept after the model recovers.
     pub last_error: Option<String>,
     pub last_error_at: Option<Timestamp>,
-    /// Says so if the catalog lists it as retired, deprecated, or retiring within 90 days.
+    /// A notice if the catalog lists the model as retired, deprecated, or retiring within 90 days.
     pub retirement: Option<String>,
 }
 

@@ -65,7 +65,7 @@ pub struct ToolConsentPage {
     pub expires_at: Timestamp,
 }
 
-/// What the browser has brought back, and who is at the browser.
+/// The consent that the browser returned with, and the customer who is using the browser.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ToolConsent {

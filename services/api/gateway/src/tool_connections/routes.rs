@@ -102,8 +102,8 @@ async fn authorize(
 
 /// Return from an authorization server
 ///
-/// The redirect URI of a tool server. It connects nothing, and sends the browser on to the console
-/// or the application, which know who is at it.
+/// The redirect URI of a tool server. It connects no account, and redirects the browser to the
+/// console or the application, which can identify the browser's user.
 #[utoipa::path(
     get, path = "/api/tool-callbacks/{name}", tag = "tools", security(()),
     params(("name" = String, Path, description = "The server's name"), AuthorizationResponse),
@@ -141,7 +141,8 @@ async fn callback(
 
 /// Finish connecting an account
 ///
-/// Connects it only if you, or the customer, also started. Tasks that wait for the account continue.
+/// Connects the account only if the same user or customer started the connection. Tasks that wait
+/// for the account continue.
 #[utoipa::path(
     post, path = "/api/tool-connections/confirm", tag = "tools", request_body = ToolConsent,
     responses((status = 200, body = ConnectedTool), Problems),

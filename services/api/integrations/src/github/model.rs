@@ -23,7 +23,7 @@ pub struct PullRequestFeedback {
     pub pull_number: Option<i32>,
     /// The posting task. An agent must be running it, and can post only to its pull request.
     pub task_id: Option<Uuid>,
-    /// With `task_id`, of an agent.
+    /// Required with `task_id` if the caller is an agent.
     pub lease_token: Option<Uuid>,
     pub comment: Option<FeedbackComment>,
     pub check: Option<FeedbackCheck>,
@@ -49,13 +49,13 @@ pub struct FeedbackComment {
     pub kind: Option<String>,
 }
 
-/// The state of a check, as it stands beside the commit.
+/// The state of a check, as shown beside the commit.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct FeedbackCheck {
     #[serde(default)]
     pub status: CheckStatus,
-    /// With `completed`, and only then.
+    /// Set if and only if the status is `completed`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub conclusion: Option<CheckConclusion>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -72,7 +72,7 @@ pub struct FeedbackCheck {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "devart/code-review")]
     pub kind: Option<String>,
-    /// The commit; left out: the one that the task is about.
+    /// The commit; default: the task's commit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub head_sha: Option<String>,
 }
@@ -115,7 +115,7 @@ pub struct FeedbackReview {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "devart/code-review")]
     pub kind: Option<String>,
-    /// The commit; left out: the one that the task is about.
+    /// The commit; default: the task's commit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub head_sha: Option<String>,
 }
@@ -154,10 +154,10 @@ pub struct FeedbackLine {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum DiffSide {
-    /// Those of the new file.
+    /// Line numbers of the new file.
     #[default]
     Right,
-    /// Those of the old one.
+    /// Line numbers of the old file.
     Left,
 }
 
@@ -218,12 +218,12 @@ pub struct SaidToGithub {
     pub what: String,
     #[schema(example = "devart/code-review")]
     pub kind: String,
-    /// Of a review its event, of a check its conclusion or status.
+    /// A review's event, or a check's conclusion or status.
     pub outcome: Option<String>,
     pub title: Option<String>,
     /// Markdown.
     pub body: Option<String>,
-    /// How many comments on lines it has.
+    /// The number of its line comments.
     #[serde(default)]
     pub comments: i32,
     pub at: Timestamp,
@@ -245,7 +245,7 @@ pub struct GithubRule {
     /// `owner/name`, `owner/*` or `*`: the most specific rule applies.
     #[schema(example = "octocat/*")]
     pub repository: String,
-    /// As GitHub calls it, with an action where the rule is for that alone: `issues.opened`.
+    /// GitHub's name for the event, with an action if the rule is limited to one: `issues.opened`.
     #[schema(example = "pull_request")]
     pub event: String,
     /// The workflow that is started.
@@ -268,12 +268,12 @@ pub struct NewGithubRule {
     /// `owner/name`, `owner/*` or `*`.
     #[schema(example = "octocat/*", min_length = 1, max_length = 200)]
     pub repository: String,
-    /// `pull_request`, or another event that devart does not read itself, as GitHub calls it: `push`;
-    /// with an action for that alone: `issues.opened`.
+    /// `pull_request`, or GitHub's name for another event that devart does not handle itself, such
+    /// as `push`. Add an action to match only that action: `issues.opened`.
     #[serde(default = "pull_request")]
     #[schema(default = "pull_request")]
     pub event: String,
-    /// By its name. Either this or `required_capabilities`.
+    /// The workflow's name. Set either this or `required_capabilities`.
     pub workflow: Option<String>,
     /// The task's required capabilities.
     pub required_capabilities: Option<Vec<String>>,

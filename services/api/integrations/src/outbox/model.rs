@@ -18,10 +18,10 @@ pub struct OutboxRow {
     pub key: Option<String>,
     /// `waiting`, `leased` or `buried`.
     pub state: String,
-    /// How often it was tried.
+    /// The number of delivery attempts.
     pub attempt: i32,
     pub created_at: Timestamp,
-    /// When it is tried next; null: after another one of its key.
+    /// The time of the next attempt; null while it waits for another message with the same key.
     pub due_at: Option<Timestamp>,
     pub last_error: Option<String>,
     pub payload: Option<Value>,

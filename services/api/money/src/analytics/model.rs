@@ -9,15 +9,15 @@ use sqlx::FromRow;
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
-/// Of which days, both included, and which part of the answer.
+/// A range of days, inclusive, and a page of the results.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct CostFilter {
-    /// The first day, of UTC; from 1970-01-01 to 2999-12-31.
+    /// The first day, in UTC; from 1970-01-01 to 2999-12-31.
     #[param(inline)]
     pub since: Option<Day>,
-    /// The last day, of UTC; from 1970-01-01 to 2999-12-31.
+    /// The last day, in UTC; from 1970-01-01 to 2999-12-31.
     #[param(inline)]
     pub until: Option<Day>,
     #[param(minimum = 1, maximum = 200, default = 50)]
@@ -26,16 +26,17 @@ pub struct CostFilter {
     pub cursor: Option<i64>,
 }
 
-/// What tasks of a kind cost.
+/// The cost of one kind of task.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct KindCosts {
     #[serde(skip)]
     pub place: i64,
-    /// Workflow and template, as `release/test`, or the required capabilities; `any` without.
+    /// Workflow and template, as `release/test`, or the required capabilities; `any` if there are
+    /// none.
     pub kind: String,
     /// How many were charged for the first time on these days.
     pub tasks: i64,
-    /// All that these have cost.
+    /// The total cost of these tasks.
     pub total_usd: Usd,
     pub average_usd: Usd,
     /// Median cost.
@@ -76,20 +77,20 @@ impl UsageGroup {
     }
 }
 
-/// By what to group, of which days, and which part of the answer.
+/// The grouping, the range of days, and a page of the results.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct UsageFilter {
-    /// One or several of `day`, `service`, `agent`, `workflow`, `kind` and `unit`, separated by
-    /// commas. Services when left out.
+    /// One or more of `day`, `service`, `agent`, `workflow`, `kind` and `unit`, separated by
+    /// commas. Defaults to `service`.
     #[serde(default = "by_service", deserialize_with = "groups")]
     #[param(value_type = Option<String>, example = "day,service")]
     pub by: Vec<UsageGroup>,
-    /// The first day, of UTC; from 1970-01-01 to 2999-12-31.
+    /// The first day, in UTC; from 1970-01-01 to 2999-12-31.
     #[param(inline)]
     pub since: Option<Day>,
-    /// The last day, of UTC; from 1970-01-01 to 2999-12-31.
+    /// The last day, in UTC; from 1970-01-01 to 2999-12-31.
     #[param(inline)]
     pub until: Option<Day>,
     #[param(minimum = 1, maximum = 200, default = 50)]
@@ -115,7 +116,7 @@ fn groups<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<UsageGroup>,
 pub struct Usage {
     #[serde(skip)]
     pub place: i64,
-    /// Of UTC.
+    /// The day, in UTC.
     #[schema(format = Date, example = "2026-01-31")]
     pub day: Option<String>,
     pub service_id: Option<Uuid>,
@@ -146,7 +147,7 @@ pub struct Waste {
     pub wasted_percent: Usd,
 }
 
-/// Which services, by the part of the answer.
+/// A page of service forecasts.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -215,7 +216,7 @@ pub struct AttemptCosts {
     pub wasted_usd: Usd,
 }
 
-/// Why a task is flagged: what it cost, and what others of its kind did then.
+/// Why a task is flagged: its cost, and the cost of others of its kind at that time.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct TaskFlag {
     pub cost_usd: Usd,
@@ -249,7 +250,7 @@ pub struct TaskCosts {
     pub total_usd: Usd,
     /// Spend wasted on failed and recovered attempts of the task and its descendants.
     pub wasted_usd: Usd,
-    /// Its own.
+    /// The task's own attempts.
     #[sqlx(json)]
     pub attempts: Vec<AttemptCosts>,
     /// Null if it was never flagged.

@@ -65,7 +65,8 @@ async fn service_usage(
 
 /// Export service costs
 ///
-/// As CSV, from the cursor on, whatever the limit. More than 100,000 rows are refused.
+/// Returns all rows from the cursor on as CSV, ignoring the limit. More than 100,000 rows are
+/// refused.
 #[utoipa::path(
     get, path = "/api/analytics/service-usage/csv", tag = "analytics",
     params(UsageFilter, CsvOptions),

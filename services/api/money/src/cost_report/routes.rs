@@ -48,7 +48,8 @@ async fn report(
 
 /// Export a cost report
 ///
-/// As CSV with the columns of its groups, whatever the limit. More than 100,000 rows are refused.
+/// Returns CSV with the columns of its groups, ignoring the limit. More than 100,000 rows are
+/// refused.
 #[utoipa::path(
     get, path = "/api/analytics/report/csv", tag = "analytics",
     params(ReportFilter, CsvOptions),

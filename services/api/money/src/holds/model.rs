@@ -74,13 +74,13 @@ pub struct Dispatched {
 pub struct ExtendRequest {
     #[schema(minimum = 0)]
     pub more_usd: Option<Usd>,
-    /// Units and quantities, beside those that are held already.
+    /// Units and quantities, in addition to those already held.
     #[schema(
         value_type = Option<Object>,
         example = json!({"output_token": 500})
     )]
     pub usage: Option<SmallJson>,
-    /// For how long from now it lasts at least: 1 second to 30 days, 10 minutes when left out.
+    /// The hold's minimum remaining lifetime: 1 second to 30 days, 10 minutes by default.
     #[schema(minimum = 1, maximum = 2592000)]
     pub ttl_seconds: Option<u32>,
     /// Idempotency key.
@@ -118,12 +118,12 @@ pub struct Correction {
     pub charge_id: Uuid,
     pub before_usd: Usd,
     pub amount_usd: Usd,
-    /// The row of the ledger that makes up the difference; null: there was none.
+    /// The ledger entry that records the difference; null if there was no difference.
     pub adjustment_id: Option<Uuid>,
     pub service_id: Uuid,
     /// The service's budget is used up.
     pub suspended: bool,
-    /// Of the service; null: no hard limit.
+    /// The service's remaining budget; null if it has no hard limit.
     pub remaining_usd: Option<Usd>,
 }
 

@@ -47,10 +47,10 @@ pub struct LedgerFilter {
     #[serde(skip)]
     pub service_id: Option<Uuid>,
     pub task_id: Option<Uuid>,
-    /// The first day, of UTC; from 1970-01-01 to 2999-12-31.
+    /// The first day, in UTC; from 1970-01-01 to 2999-12-31.
     #[param(inline)]
     pub since: Option<Day>,
-    /// The last day, of UTC; from 1970-01-01 to 2999-12-31.
+    /// The last day, in UTC; from 1970-01-01 to 2999-12-31.
     #[param(inline)]
     pub until: Option<Day>,
     #[param(minimum = 1, maximum = 200, default = 50)]

@@ -39,7 +39,7 @@ async fn list(
 
 /// Export charges
 ///
-/// As CSV: all rows of the current project from the cursor on, whatever the limit.
+/// Returns all rows of the current project from the cursor on as CSV, ignoring the limit.
 #[utoipa::path(
     get, path = "/api/charges/csv", tag = "analytics",
     params(LedgerFilter, CsvOptions),

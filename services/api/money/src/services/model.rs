@@ -96,7 +96,7 @@ impl Validate for Sharing {}
 #[serde(deny_unknown_fields)]
 pub struct Deferral {
     pub until: Option<Timestamp>,
-    /// From now on; 0 ends it.
+    /// The duration from now; 0 ends the deferral.
     #[schema(minimum = 0, maximum = 31536000)]
     pub seconds: Option<f64>,
     /// Shown to users; truncated at 1000 characters.
@@ -110,7 +110,7 @@ pub struct NewService {
     #[schema(min_length = 1, max_length = 200)]
     pub name: String,
     pub description: Option<String>,
-    /// Left out: no limit.
+    /// If omitted, there is no limit.
     #[schema(minimum = 0)]
     pub budget_usd: Option<Usd>,
     #[serde(default)]
@@ -181,13 +181,13 @@ pub struct ServiceChanges {
     pub estimate_floor_usd: Option<Option<Usd>>,
 }
 
-/// More budget: by an amount, or to an amount; one of the two.
+/// A budget increase, either by an amount or to an amount.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BudgetIncrease {
-    /// By how much.
+    /// The amount to add.
     pub amount_usd: Option<Usd>,
-    /// To how much; not less than it is.
+    /// The new budget; at least the current one.
     pub budget_usd: Option<Usd>,
 }
 
@@ -202,7 +202,7 @@ pub struct ServiceFilter {
     pub cursor: Option<Uuid>,
 }
 
-/// A cost that has arisen, or is known before.
+/// A cost that was incurred, or is known in advance.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewCharge {

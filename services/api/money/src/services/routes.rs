@@ -55,7 +55,7 @@ async fn list(
 
 /// List services with their budgets
 ///
-/// What is spent and what is left, newest service first.
+/// Each service's spending and remaining budget, newest service first.
 #[utoipa::path(
     get, path = "/api/services/status", tag = "services", params(ServiceFilter),
     responses((status = 200, body = Page<ServiceStatus>), Problems),
@@ -71,7 +71,7 @@ async fn status(
 
 /// Show a service
 ///
-/// With what is spent and what is left.
+/// Includes its spending and remaining budget.
 #[utoipa::path(
     get, path = "/api/services/{id}", tag = "services",
     params(("id" = String, Path, description = "The service's id or name")),
@@ -130,7 +130,7 @@ async fn share(service: ServiceRef, change: Change<Sharing>) -> ApiResult<Respon
 
 /// Increase a service's budget
 ///
-/// By `amount_usd`, or to `budget_usd`. Ends a suspension, and tasks that wait for the money go on.
+/// By `amount_usd`, or to `budget_usd`. Ends a suspension, and tasks that wait for budget continue.
 #[utoipa::path(
     post, path = "/api/services/{id}/increase-budget", tag = "services",
     params(("id" = String, Path, description = "The service's id or name")),

@@ -31,29 +31,29 @@ pub struct CountFilter {
 /// How many tasks there are in each status.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct TaskCounts {
-    /// Each status once.
+    /// One entry per status.
     pub items: Vec<TaskCount>,
 }
 
 /// A task as a waterfall.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Timeline {
-    /// Each status that it was in, in their order; the latest 500.
+    /// The statuses that the task has had, in order; the latest 500.
     pub phases: Vec<Phase>,
-    /// There are more before them: `GET /api/tasks/{id}/events` has all.
+    /// Whether there are earlier phases. `GET /api/tasks/{id}/events` lists all of them.
     pub has_earlier: bool,
-    /// What its agents saved, in their order; the latest 500.
+    /// The steps that its agents saved, in order; the latest 500.
     pub steps: Vec<StepSpan>,
     /// The first 200.
     pub children: Vec<ChildSpan>,
-    /// `GET /api/tasks/{id}/children` has all.
+    /// Whether there are more children. `GET /api/tasks/{id}/children` lists all of them.
     pub has_more_children: bool,
 }
 
-/// The time in which a task had a status: an attempt while it was IN_PROGRESS, else a wait.
+/// A period in which a task had one status: an attempt if it was IN_PROGRESS, otherwise a wait.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct Phase {
-    /// Of the event that began it.
+    /// The id of the event that began the phase.
     pub id: i64,
     pub status: TaskStatus,
     pub since: Timestamp,
@@ -71,7 +71,7 @@ pub struct Phase {
     pub detail: Option<Value>,
 }
 
-/// The time that a step took, or a wait.
+/// The time span of a step or a wait.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct StepSpan {
     pub key: String,
@@ -109,8 +109,8 @@ pub struct ChildSpan {
 pub struct TaskMessage {
     /// The channel: `github`, `rabbitmq`, `telegram`, ... Null if it appears only in the console.
     pub bridge: Option<String>,
-    /// Of an alert as in `GET /api/alerts`; at GitHub `comment`, `review` or `check`; to agents
-    /// `invite`, `delay` or `dead`.
+    /// For an alert, its kind as in `GET /api/alerts`; for GitHub, `comment`, `review` or `check`;
+    /// for agents, `invite`, `delay` or `dead`.
     pub kind: String,
     pub payload: Value,
     pub at: Timestamp,
@@ -129,12 +129,12 @@ pub struct TaskMessages {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Replay {
-    /// The old one when left out; at most 256 KiB.
+    /// Defaults to the original payload; at most 256 KiB.
     #[schema(value_type = Option<Value>)]
     pub payload: Option<TaskJson>,
 }
 
-/// What can be done to many tasks at once.
+/// An action that can be applied to many tasks at once.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum BulkAction {
@@ -145,7 +145,7 @@ pub enum BulkAction {
     Resume,
 }
 
-/// One thing to do to many tasks.
+/// An action to apply to many tasks.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BulkChange {
@@ -161,7 +161,7 @@ pub struct BulkChange {
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct BulkOutcome {
     pub task_id: Uuid,
-    /// Null: there is no such task any more.
+    /// Null if the task does not exist.
     pub status: Option<TaskStatus>,
     /// Why it was not changed; null on success.
     pub problem: Option<String>,

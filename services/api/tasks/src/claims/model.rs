@@ -53,7 +53,7 @@ pub struct ClaimedTask {
     pub trust: Trust,
 }
 
-/// The tasks an agent got.
+/// The tasks that an agent claimed.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct ClaimedTasks {
     pub items: Vec<ClaimedTask>,
@@ -78,8 +78,8 @@ pub struct StatusChange {
     /// With DONE: the result; at most 256 KiB, and readable as a task's payload must be.
     #[schema(value_type = Option<Value>)]
     pub result: Option<TaskJson>,
-    /// With FAILED: why. What cannot be stored is made visible: U+0000 becomes ␀, half of a
-    /// surrogate pair �. Cut at 10,000 characters.
+    /// With FAILED: the reason. Characters that cannot be stored are replaced: U+0000 with ␀, an
+    /// unpaired surrogate with �. Truncated at 10,000 characters.
     #[schema(value_type = Option<String>)]
     pub error: Option<StorableText>,
 }
@@ -89,8 +89,8 @@ pub struct StatusChange {
 #[serde(deny_unknown_fields)]
 pub struct FailureReport {
     pub lease_token: Uuid,
-    /// Why it failed. What cannot be stored is made visible: U+0000 becomes ␀, half of a surrogate
-    /// pair �. Cut at 10,000 characters.
+    /// Why it failed. Characters that cannot be stored are replaced: U+0000 with ␀, an unpaired
+    /// surrogate with �. Truncated at 10,000 characters.
     #[schema(value_type = String)]
     pub error: StorableText,
     /// Whether another attempt may succeed.
@@ -135,7 +135,7 @@ pub struct TaskRefusal {
     pub for_now: bool,
 }
 
-/// Where a task stands after its agent reported.
+/// A task's status after its agent's report.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct TaskStanding {
     /// The task that was reported on, which shows that the response came from devart and not from a
@@ -146,7 +146,7 @@ pub struct TaskStanding {
     pub run_at: Option<Timestamp>,
 }
 
-/// How long an agent has a task for.
+/// An agent's lease on a task.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct Lease {
     pub task_id: Uuid,

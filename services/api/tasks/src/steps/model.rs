@@ -41,7 +41,7 @@ pub struct StepPermit {
     pub result: Option<Json<Box<RawValue>>>,
     /// How many times it started.
     pub tries: i32,
-    /// With DONE: what it cost, which is not to be paid again.
+    /// With DONE: the step's cost, which is not charged again.
     pub cost_usd: Option<Usd>,
     /// Present if the replayed original wrote to the task's stream. See `POST /api/streams`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -85,7 +85,7 @@ pub struct SavedStep {
 #[serde(deny_unknown_fields)]
 pub struct StepFailure {
     pub lease_token: Uuid,
-    /// Why. Cut at 10,000 characters.
+    /// The error message. Truncated at 10,000 characters.
     #[schema(value_type = String)]
     pub error: StorableText,
 }
@@ -159,11 +159,11 @@ pub struct NewWait {
     pub children: bool,
     /// When the wait for an event or for children ends at the latest; 7 days when left out.
     pub expires_at: Option<Timestamp>,
-    /// Instead of `expires_at`: in how many seconds, whatever the agent's clock says.
+    /// Instead of `expires_at`: the timeout in seconds, which does not depend on the agent's clock.
     #[schema(minimum = 0, maximum = 4_294_967_295_u32)]
     pub expires_in_seconds: Option<u32>,
-    /// The wait's name among the task's steps, under which its outcome is kept. A task that waits for
-    /// the same several times gives each wait its own.
+    /// The wait's name among the task's steps, under which its outcome is stored. A task that waits
+    /// for the same thing several times gives each wait its own name.
     #[schema(min_length = 1, max_length = 200)]
     pub step: Option<String>,
 }
@@ -179,7 +179,7 @@ pub struct Wait {
     pub outcome: Option<Value>,
 }
 
-/// Something that happened.
+/// An event to emit.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewEvent {
@@ -196,10 +196,10 @@ pub struct NewEvent {
     pub task_id: Option<Uuid>,
 }
 
-/// What an event did.
+/// The result of emitting an event.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct EmittedEvent {
-    /// False: there was one under this name and key, and this one changes nothing.
+    /// False if an event with this name and key already existed; this one then has no effect.
     pub first: bool,
     /// How many tasks were woken.
     pub woken: i64,
@@ -210,7 +210,7 @@ pub struct EmittedEvent {
 pub struct Why {
     pub task_id: Uuid,
     pub status: TaskStatus,
-    /// In a sentence.
+    /// A one-sentence explanation.
     pub why: String,
     /// Whether the task may contain untrusted input.
     pub trust: Trust,
@@ -289,12 +289,12 @@ pub struct ReplayChange {
 pub struct Mover {
     /// `agent`, `task`, `event`, `time`, `money` or `people`.
     pub kind: String,
-    /// Of an agent or task.
+    /// The id of the agent or task.
     pub id: Option<Uuid>,
     pub name: Option<String>,
-    /// Of an event.
+    /// The event's key.
     pub key: Option<String>,
-    /// Of a task.
+    /// The task's status.
     pub status: Option<String>,
 }
 

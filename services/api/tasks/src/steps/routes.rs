@@ -138,8 +138,8 @@ async fn wait(Id(id): Id, change: Change<NewWait>) -> ApiResult<Response> {
 
 /// Emit an event
 ///
-/// Wakes the tasks that wait for it, and is kept for 30 days for those that will. The first event
-/// under a name and key counts; later ones change nothing.
+/// Wakes the tasks that wait for it, and is kept for 30 days for tasks that wait later. Only the
+/// first event with a given name and key takes effect.
 #[utoipa::path(
     post, path = "/api/events", tag = "tasks", request_body = NewEvent,
     responses((status = 202, body = EmittedEvent), Problems),

@@ -49,7 +49,7 @@ pub struct TaskHistory {
     pub charges: Vec<Charge>,
 }
 
-/// Which part of a history to answer.
+/// A page of a task's history.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

@@ -41,22 +41,22 @@ pub struct Task {
     pub last_error: Option<String>,
     /// Not before this time.
     pub run_at: Option<Timestamp>,
-    /// Why it came back from its last wait, if it waited.
+    /// The outcome of its last wait, if it waited.
     pub wake: Option<Value>,
     pub lease_expires_at: Option<Timestamp>,
-    /// How long an attempt may run, whatever its heartbeats say.
+    /// How long an attempt may run, regardless of heartbeats.
     pub timeout_seconds: Option<i32>,
     pub estimated_cost_usd: Option<Usd>,
     /// It cost far more than its peers.
     pub is_flagged: bool,
-    /// The trace that the task belongs to, as W3C Trace Context writes it.
+    /// The trace that the task belongs to (W3C Trace Context).
     pub traceparent: Option<String>,
     pub created_by: Option<Uuid>,
     pub created_at: Timestamp,
     pub claimed_at: Option<Timestamp>,
     pub finished_at: Option<Timestamp>,
     pub trust: Trust,
-    /// Of an external task: the one repository that it comes from.
+    /// For an external task: the single repository that it comes from.
     pub repository: Option<String>,
     /// The task that this one repeats.
     pub replay_of: Option<Uuid>,
@@ -68,8 +68,8 @@ pub struct Task {
     pub customer: Option<String>,
     /// The conversation of which the task is a turn.
     pub conversation: Option<String>,
-    /// Of one that is AWAITING_APPROVAL or WAITING: `people`, `money`, `event`, `time`, `children`
-    /// or `question`.
+    /// What an AWAITING_APPROVAL or WAITING task waits for: `people`, `money`, `event`, `time`,
+    /// `children` or `question`.
     pub waits_for: Option<String>,
 }
 
@@ -83,9 +83,9 @@ pub struct NewTask {
     pub description: Option<String>,
     /// The parent's when left out, else MEDIUM.
     pub priority: Option<TaskPriority>,
-    /// What the agent needs to know; at most 256 KiB.
-    /// It must be readable everywhere: nested at most 64 levels, no number of more than 400
-    /// characters without its exponent, no character U+0000.
+    /// Input for the agent; at most 256 KiB. So that every client can read it, it may have at most
+    /// 64 levels of nesting, no number of more than 400 characters without its exponent, and no
+    /// character U+0000.
     #[serde(default = "TaskJson::empty_object")]
     #[schema(value_type = Value, default = json!({}))]
     pub payload: TaskJson,
@@ -109,8 +109,7 @@ pub struct NewTask {
     /// The trace that the task belongs to (W3C Trace Context); the header `traceparent` when left
     /// out.
     pub traceparent: Option<String>,
-    /// An attempt that runs for longer is ended and counts as a failure, whatever its heartbeats
-    /// say.
+    /// An attempt that runs for longer is ended and counts as a failure, regardless of heartbeats.
     #[schema(minimum = 1, maximum = 2592000)]
     pub timeout_seconds: Option<i32>,
     /// Tasks of a project with the same key share a limit on how many run at once.
@@ -253,7 +252,7 @@ pub struct TrustReason {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum OutsideAct {
-    /// A step that cannot be taken back, and is made at most once.
+    /// An irreversible step, which runs at most once.
     Once,
     Publish,
     /// A sandbox that reaches the network.

@@ -57,7 +57,7 @@ pub struct NewGrant {
     pub agent_id: Option<Uuid>,
     #[schema(minimum = 1, maximum = 1_000_000)]
     pub max_uses: i32,
-    /// Covers only actions that say what they cost.
+    /// If set, the grant covers only actions that declare their cost.
     pub max_usd: Option<Usd>,
     /// Within a year from now.
     pub expires_at: Timestamp,

@@ -39,7 +39,7 @@ pub struct Approval {
     pub key: Option<String>,
     /// A description of the action for approvers.
     pub summary: Option<String>,
-    /// What it costs, as the agent says.
+    /// The action's cost, as declared by the agent.
     pub cost_usd: Option<Usd>,
     /// Expressions that must hold when the action is carried out.
     pub preconditions: Vec<String>,
@@ -53,7 +53,7 @@ pub struct Approval {
     pub eligible_people: Option<Vec<Uuid>>,
     /// Whether the task or its agent's action may contain untrusted input.
     pub trust: Trust,
-    /// What exactly is asked: for a budget the service, the amount needed and the reason.
+    /// Details of the request: for a budget, the service, the amount needed and the reason.
     pub detail: Option<Value>,
     pub expires_at: Option<Timestamp>,
     pub created_at: Timestamp,
@@ -76,22 +76,22 @@ pub struct Approval {
 /// An inbox item, as the caller sees it.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct InboxItem {
-    /// Of the approval, task, run, schedule or stop.
+    /// The id of the approval, task, run, schedule or stop.
     pub id: Uuid,
     /// `approval`; `task` or `run` (failed permanently); `schedule` (paused automatically); `stop`;
     /// `starved` (no live agent can claim the task); `stuck` (the task is overdue and nothing will
     /// advance it); or `question`.
     pub kind: String,
-    /// Of the task that it is about; the workflow's or schedule's name.
+    /// The task's title, or the workflow's or schedule's name.
     pub title: Option<String>,
     /// The reason, as far as one is known.
     pub why: Option<String>,
     pub since: Option<Timestamp>,
     /// Whether its subject may contain untrusted input; null if not applicable.
     pub trust: Option<Trust>,
-    /// With `approval`, and only then.
+    /// Present only for the kind `approval`.
     pub approval: Option<Approval>,
-    /// With `question`, and only then.
+    /// Present only for the kind `question`.
     pub question: Option<Question>,
     /// The number of approvals so far.
     pub votes: i32,
@@ -102,7 +102,7 @@ pub struct InboxItem {
     pub objection: Option<String>,
     /// Whether it is your own request and too few other users can approve it.
     pub lacks_approvers: bool,
-    /// What is asked for, or what a task or a run has cost.
+    /// The requested amount, or the cost of the task or run.
     pub cost_usd: Option<Usd>,
     /// When your snooze ends.
     pub snoozed_until: Option<Timestamp>,
@@ -190,11 +190,11 @@ pub enum ActionKind {
     Command,
 }
 
-/// What happens if nobody decides in time. An expired request is never approved.
+/// What happens if the request is not decided in time. An expired request is never approved.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum OnExpiry {
-    /// The agent is told.
+    /// The agent receives the outcome.
     Reject,
     /// The task is cancelled.
     Cancel,
@@ -236,7 +236,7 @@ pub struct NewApproval {
     pub on_expiry: OnExpiry,
 }
 
-/// What is about to be carried out.
+/// The action that is about to be carried out.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Use {
@@ -273,16 +273,18 @@ pub struct ApprovalFilter {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Vote {
-    /// The task goes on. For a budget: its limits are raised by what is missing.
+    /// The task continues. For a budget request, the limits are raised by the shortfall.
     Approve,
-    /// Only for a budget: the task goes on, and the service `service_id` pays for it.
+    /// Only for a budget request: the task continues, charged to the service `service_id`.
     Substitute,
-    /// The task is cancelled; an agent that asked for an action goes on with that answer.
+    /// The task is cancelled. If an agent requested an action, it continues and receives the
+    /// rejection.
     Reject,
-    /// It goes back with the comment: an agent may ask for something else; a task fails, and asks
-    /// again when it is edited and retried; instead of a grant another can be asked for.
+    /// The request is returned with the comment. An agent may request a different action. A task
+    /// fails, and requests approval again when it is edited and retried. For a grant, a different
+    /// one can be requested.
     Revise,
-    /// Somebody else, `delegate_to`, votes in your place.
+    /// Another user, `delegate_to`, votes in your place.
     Delegate,
 }
 

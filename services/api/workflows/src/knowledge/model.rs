@@ -84,7 +84,7 @@ pub struct KnowledgeSearch {
     /// A natural-language query of 1 to 2000 characters.
     #[schema(example = "How do I stop all agents?")]
     pub query: String,
-    /// How many passages to give at most.
+    /// The maximum number of passages to return.
     #[serde(default = "ten")]
     #[schema(minimum = 1, maximum = 200, default = 10)]
     pub max_results: i32,
@@ -107,7 +107,7 @@ pub struct FoundKnowledge {
 pub struct FoundPassage {
     pub id: Uuid,
     pub document_id: Uuid,
-    /// Of its document.
+    /// The title of its document.
     pub title: String,
     /// The headings above it in the document.
     pub headings: String,

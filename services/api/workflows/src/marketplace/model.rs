@@ -12,7 +12,7 @@ use sqlx::types::Json;
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
-/// What an item is.
+/// The type of an item.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, sqlx::Type, ToSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 #[sqlx(type_name = "text", rename_all = "SCREAMING_SNAKE_CASE")]
@@ -28,7 +28,7 @@ pub type ItemStatus = Label<status::ItemStatus>;
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct Item {
     pub id: Uuid,
-    /// Of all its versions: owner/name.
+    /// The name that all its versions share: owner/name.
     #[schema(example = "acme/review")]
     pub name: String,
     #[schema(example = "1.2.0")]
@@ -61,14 +61,14 @@ pub struct Figures {
     pub p95_cost_usd: Option<Usd>,
 }
 
-/// The same with its manifest.
+/// An item with its manifest.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct WholeItem {
     #[serde(flatten)]
     #[sqlx(flatten)]
     pub item: Item,
-    /// The workflow itself; or what the agent can do, needs and is configured with, and where its
-    /// program is.
+    /// The workflow's definition, or the agent's capabilities, requirements, configuration and
+    /// program location.
     pub manifest: Value,
 }
 
@@ -105,7 +105,7 @@ pub struct NewItemStatus {
     pub reason: Option<String>,
 }
 
-/// Why it is yanked.
+/// The reason for yanking a version.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Yank {
@@ -113,13 +113,13 @@ pub struct Yank {
     pub reason: Option<String>,
 }
 
-/// How an agent is installed; nothing for a workflow.
+/// Options for installing an agent. A workflow takes none.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Installation {
     /// The agent's name; default: its name in the marketplace.
     pub agent_name: Option<String>,
-    /// What its `configuration_schema` asks for. It is not stored.
+    /// Values that match the agent's `configuration_schema`. They are not stored.
     #[schema(value_type = Option<Value>)]
     pub configuration: Option<SmallJson>,
 }
@@ -133,15 +133,15 @@ pub struct Installed {
     pub r#type: ItemType,
     pub status: ItemStatus,
     pub status_reason: Option<String>,
-    /// Of a workflow, which is called as the item is.
+    /// For a workflow: its id. The workflow has the item's name.
     pub workflow_id: Option<Uuid>,
     pub workflow_version: Option<i32>,
-    /// Of an agent.
+    /// For an agent: its id.
     pub agent_id: Option<Uuid>,
     pub agent_name: Option<String>,
-    /// Names the key when it is to be revoked.
+    /// The id with which to revoke the key.
     pub key_id: Option<String>,
-    /// For the header X-Agent-Key, shown this once.
+    /// For the header X-Agent-Key. It is shown only once.
     pub api_key: Option<String>,
     /// With the defaults filled in, for the agent's program.
     pub configuration: Option<Value>,
@@ -152,7 +152,7 @@ pub struct Installed {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct ItemFilter {
-    /// Words that are all in name, description or tags.
+    /// Words that must all occur in the name, description or tags.
     pub q: Option<String>,
     pub tag: Option<String>,
     pub r#type: Option<ItemType>,
@@ -170,7 +170,7 @@ pub struct ItemFilter {
 #[serde(rename_all = "snake_case")]
 pub enum ItemOrder {
     Name,
-    /// What was used most in the last 30 days.
+    /// Most used in the last 30 days first.
     Use,
 }
 
@@ -185,7 +185,7 @@ pub struct VersionFilter {
     pub cursor: Option<Uuid>,
 }
 
-/// Where the agent answers the protocol A2A.
+/// The agent's A2A endpoint.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

@@ -88,7 +88,7 @@ pub struct RunFilter {
     pub cursor: Option<Uuid>,
 }
 
-/// What a run begins with.
+/// The input of a new run.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewRun {
@@ -105,13 +105,13 @@ pub struct NewRun {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Fork {
-    /// The key of the template that runs again, with all after it.
+    /// The key of the template that runs again, along with all templates after it.
     pub from_key: String,
-    /// Variables that are different; the others stay.
+    /// Variables to override. The others keep their values.
     #[serde(default = "TaskJson::empty_object")]
     #[schema(value_type = Value, default = json!({}))]
     pub variables: TaskJson,
-    /// Variables of that run that the new one does not have.
+    /// Variables of the original run to omit from the new one.
     #[serde(default)]
     pub without: Vec<String>,
 }

@@ -14,7 +14,7 @@ use uuid::Uuid;
 #[serde(rename_all = "snake_case")]
 #[sqlx(type_name = "text", rename_all = "snake_case")]
 pub enum Overlap {
-    /// It is left out.
+    /// Skip this start.
     Skip,
     Allow,
     CancelPrevious,
@@ -25,7 +25,7 @@ pub enum Overlap {
 pub struct Schedule {
     pub id: Uuid,
     pub name: String,
-    /// The workflow's name: at each start its newest active version.
+    /// The workflow's name. Each start uses its newest active version.
     pub workflow: String,
     #[schema(example = "0 8 * * mon-fri")]
     pub cron: String,
@@ -124,12 +124,12 @@ pub struct Preview {
     pub n: Option<i32>,
 }
 
-/// When something would start.
+/// An unsaved schedule to preview.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct Plan {
-    /// As of a schedule.
+    /// A cron expression, as in a schedule.
     #[param(example = "0 8 * * mon-fri")]
     pub cron: String,
     /// UTC when left out.
@@ -139,7 +139,7 @@ pub struct Plan {
     pub n: Option<i32>,
 }
 
-/// When a schedule will start something, if it is active.
+/// A schedule's next starts, if it is active.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct NextStarts {
     pub items: Vec<Timestamp>,

@@ -65,7 +65,7 @@ async fn preview(session: Session, UrlQuery(plan): UrlQuery<Plan>) -> ApiResult<
 
 /// Create a schedule
 ///
-/// It begins with the next start to come.
+/// It takes effect from its next scheduled start.
 #[utoipa::path(
     post, path = "/api/schedules", tag = "workflows", request_body = NewSchedule,
     responses((status = 201, body = Schedule), Problems),

@@ -22,7 +22,7 @@ pub struct Workflow {
     pub description: Option<String>,
     /// Whether it can be started.
     pub is_active: bool,
-    /// What variables a run takes, as JSON Schema.
+    /// The JSON Schema of a run's variables.
     pub variables_schema: Value,
     /// Timeout of a run, excluding time spent waiting for approval.
     pub timeout_seconds: Option<i32>,
@@ -62,7 +62,7 @@ pub struct Template {
     pub condition: Option<String>,
     /// What to do when the condition is not met: skip, skip_cascade or fail.
     pub when_unmet: String,
-    /// An expression that gives a list: one task for each element.
+    /// An expression that returns a list. One task is created for each element.
     pub for_each: Option<String>,
     pub max_items: Option<i32>,
     pub max_parallel: Option<i32>,

@@ -17,7 +17,7 @@ use crate::remote::Remote;
 use crate::table::Format;
 use crate::{lists, names, people};
 
-/// Whose vote it is.
+/// The user who votes.
 #[derive(Debug, Args)]
 pub struct Voter {
     /// Vote as this user, subject to all approval rules, instead of as an operator
@@ -35,7 +35,7 @@ pub struct Inbox {
     format: Format,
 }
 
-/// What is approved.
+/// The request to approve.
 #[derive(Debug, Args)]
 pub struct Approve {
     /// Approval ID or its last 8 characters
@@ -54,7 +54,7 @@ pub struct Approve {
     voter: Voter,
 }
 
-/// What is refused or sent back.
+/// The request to reject or send back for changes.
 #[derive(Debug, Args)]
 pub struct Refuse {
     // With --task, clap puts the reason here. Its `allow_missing_positional` would avoid that, but
@@ -72,7 +72,7 @@ pub struct Refuse {
     voter: Voter,
 }
 
-/// Whose vote goes to whom.
+/// The current and the new approver.
 #[derive(Debug, Args)]
 pub struct Delegate {
     id: GivenId,

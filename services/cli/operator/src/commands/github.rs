@@ -15,7 +15,7 @@ use crate::lists;
 use crate::names;
 use crate::table::Format;
 
-/// What can be done about GitHub.
+/// The subcommands of `devart github`.
 #[derive(Debug, Subcommand)]
 pub enum Github {
     /// Manage the rules that turn repository events into tasks or runs; lists them by default
@@ -53,7 +53,7 @@ pub enum Rules {
         /// Repository pattern, as shown by `rules`
         #[arg(value_parser = names::name)]
         repository: String,
-        /// Repository pattern, as shown by `rules`
+        /// The rule's event, as shown by `rules`
         #[arg(long, default_value = PULL_REQUEST, value_parser = names::name)]
         event: String,
     },

@@ -53,7 +53,7 @@ pub struct Import {
     external: bool,
 }
 
-/// A question.
+/// A search query.
 #[derive(Debug, Args)]
 pub struct Search {
     #[arg(required = true)]

@@ -134,7 +134,7 @@ pub struct Install {
     configuration: Vec<String>,
 }
 
-/// A version, and what people should know.
+/// A version, and the reason for changing its status.
 #[derive(Debug, Args)]
 pub struct Judge {
     #[arg(value_name = "OWNER/NAME@VERSION")]
@@ -143,7 +143,7 @@ pub struct Judge {
     reason: Option<String>,
 }
 
-/// An agent, and where it is.
+/// An agent and its A2A endpoint.
 #[derive(Debug, Args)]
 pub struct Card {
     #[arg(value_name = "OWNER/NAME[@VERSION]")]

@@ -83,7 +83,7 @@ pub struct Run {
     command: Vec<String>,
 }
 
-/// Which lines.
+/// Which log lines to show.
 #[derive(Debug, Args)]
 pub struct Logs {
     id: GivenId,
@@ -95,7 +95,7 @@ pub struct Logs {
     lines: u32,
 }
 
-/// More time.
+/// The sandbox to extend, and for how long.
 #[derive(Debug, Args)]
 pub struct Extend {
     id: GivenId,
@@ -103,7 +103,7 @@ pub struct Extend {
     seconds: i32,
 }
 
-/// What ends.
+/// The sandbox to stop.
 #[derive(Debug, Args)]
 pub struct Stop {
     id: GivenId,

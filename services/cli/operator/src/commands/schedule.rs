@@ -37,7 +37,7 @@ pub enum Schedule {
     Remove(Named),
 }
 
-/// What becomes of a start when the run before it is still open.
+/// What to do if the previous run has not finished.
 #[derive(Debug, Clone, Copy, ValueEnum)]
 pub enum Overlap {
     Skip,

@@ -12,7 +12,7 @@ use crate::ids::GivenId;
 use crate::names;
 use crate::remote::Remote;
 
-/// What can be paused by itself.
+/// The kinds of things that can be paused individually.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Kind {
     /// Agent: it cannot claim tasks or spend money
@@ -25,7 +25,7 @@ pub enum Kind {
     Task,
 }
 
-/// Why everything stops.
+/// The reason for stopping everything.
 #[derive(Debug, Args)]
 pub struct Stop {
     /// Reason shown to users and agents
@@ -45,7 +45,7 @@ pub struct Pause {
     reason: Option<String>,
 }
 
-/// What goes on: everything, or one thing that was paused.
+/// What to resume: everything, or one paused item.
 #[derive(Debug, Args)]
 pub struct Resume {
     #[arg(requires = "id")]

@@ -7,7 +7,7 @@ use sqlx::{Connection, PgConnection};
 
 use crate::{names, people};
 
-/// What can be done about a person's link.
+/// The subcommands of `devart telegram`.
 #[derive(Debug, Subcommand)]
 pub enum Telegram {
     /// Print the command that a user sends to the bot to link their account

@@ -77,7 +77,7 @@ pub enum User {
     },
 }
 
-/// What somebody with an account may do.
+/// A user's role, or no access.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Permission {
     /// Full access.

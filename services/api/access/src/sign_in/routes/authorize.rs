@@ -21,14 +21,14 @@ use utoipa_axum::router::OpenApiRouter;
 use crate::sign_in::data::github::{self, Trip};
 use crate::sign_in::providers::IdentityProviders;
 
-/// What a browser leaves with.
+/// The parameters that start a sign-in with an external provider.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 struct AuthorizeQuery {
     /// `github` or `oidc`.
     provider: String,
     redirect_to: Option<String>,
-    /// PKCE. Needed.
+    /// The PKCE code challenge. Required.
     code_challenge: Option<String>,
     /// `s256`.
     code_challenge_method: Option<String>,

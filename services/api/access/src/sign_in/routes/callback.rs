@@ -24,7 +24,7 @@ use crate::sign_in::data::github::{self, Trip};
 use crate::sign_in::data::oidc;
 use crate::sign_in::providers::IdentityProviders;
 
-/// What the provider says; without a code the person did not want to.
+/// The provider's response. It has no code if the user declined.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 struct CallbackQuery {

@@ -20,7 +20,7 @@ use crate::sign_in::body::SignInBody;
 use crate::sign_in::data::links;
 use crate::sign_in::model::{LinkRequest, SessionAnswer};
 
-/// A link as it stands in the mail.
+/// The parameters of an email link.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 struct LinkQuery {

@@ -11,7 +11,7 @@ use crate::commands::user::setting;
 /// The events and the minimal permissions that the bridge needs.
 const MANIFEST: &str = include_str!("../../../../../github/app-manifest.json");
 
-/// Where the App is to be.
+/// The options of the GitHub App to create.
 #[derive(Debug, Args)]
 pub struct AppManifest {
     /// Public URL of the API, such as https://devart.example.org; default: API_PUBLIC_URL

@@ -38,10 +38,10 @@ pub struct Connect {
 pub struct Disconnect {
     /// The server's name
     name: String,
-    /// That of this user
+    /// This user's connection
     #[arg(long, value_name = "EMAIL", conflicts_with = "customer")]
     user: Option<String>,
-    /// That of this customer
+    /// This customer's connection
     #[arg(long)]
     customer: Option<String>,
     /// Every connection to the server that you can see
