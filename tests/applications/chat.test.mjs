@@ -11,6 +11,7 @@ import { after, before, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { eventually, start } from "../../agents/sdk-ts/test/process.mjs";
 import { launch } from "../console/chromium.mjs";
+import { watch } from "../console/failures.mjs";
 
 const { ADMIN_TOKEN, DEVART, DEVART_API_URL, GATEWAY_URL, PROVIDER_URL, PYTHON } = process.env;
 const cwd = fileURLToPath(new URL("../../agents/examples/chat", import.meta.url));
@@ -70,7 +71,7 @@ async function slowLink(t) {
 /** A new customer's page, which must throw no error. */
 async function visit(t, site) {
   const context = await browser.newContext({ viewport: { width: 900, height: 900 } });
-  const page = await context.newPage();
+  const page = watch(await context.newPage());
   page.setDefaultTimeout(60_000);
   const errors = [];
   page.on("pageerror", (error) => errors.push(error));
@@ -289,7 +290,7 @@ test("the guide's code runs", async (t) => {
   const shared = { absWorkingDir: folder, outdir: ".", bundle: true, format: "esm", alias: { ai: "ai" } };
   await build({ ...shared, entryPoints: ["agent.ts", "server.ts"], platform: "node", packages: "external" });
   await build({ ...shared, entryPoints: ["page.tsx"] });
-  const [, keys] = guide.match(/```sh\n(\. \.devart\/env.*?)```/s);
+  const [, keys] = guide.match(/```sh\n(\. dev\/activate.*?)```/s);
   const printed = execFileSync("bash", ["-ec", `${keys}echo "$DEVART_API_KEY $DEVART_SERVICE_KEY"`], { cwd: root });
   const [DEVART_API_KEY, DEVART_SERVICE_KEY] = String(printed).trim().split(" ");
   const options = { cwd: folder, env: { ...process.env, DEVART_API_KEY, DEVART_SERVICE_KEY } };

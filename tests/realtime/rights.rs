@@ -37,6 +37,26 @@ async fn people_see_what_their_role_shows_them() -> Result<()> {
 }
 
 #[tokio::test]
+async fn only_callers_who_may_read_settings_receive_their_changes() -> Result<()> {
+    let world = World::start().await?;
+    let mut pages = Vec::new();
+    for (caller, changes) in [
+        (world.db.person("viewer").await?, 1),
+        (world.db.newcomer().await?, 0),
+        (world.db.agent(&[]).await?.caller(), 0),
+    ] {
+        let tables = ["tasks", "system_settings"];
+        pages.push((world.follows(caller, &tables).await?, changes));
+    }
+    world.db.set("max_rescues", json!(7)).await?;
+    for (page, changes) in &mut pages {
+        let received = world.told(page).await?;
+        assert_eq!(received.len(), *changes, "{received:?}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn an_agent_sees_its_own_tasks_and_each_other_agent_its_own() -> Result<()> {
     let world = World::start().await?;
     let [busy, idle] = [world.db.agent(&[]).await?, world.db.agent(&[]).await?];
@@ -116,6 +136,37 @@ async fn a_row_that_leaves_somebodys_view_is_told_as_deleted_with_its_key() -> R
     let told = world.told(&mut of_viewer).await?;
     assert_eq!(told.len(), 4);
     assert_eq!(told[2]["old_record"]["status"], "DISABLED");
+    Ok(())
+}
+
+#[tokio::test]
+async fn users_with_the_same_channel_each_get_their_own_view_of_an_update() -> Result<()> {
+    let world = World::start().await?;
+    let [ada, bob] = [
+        world.db.person("viewer").await?,
+        world.db.person("viewer").await?,
+    ];
+    let [of_ada, of_bob] = [ada, bob].map(|it| it.id().expect("a user"));
+    let create = format!(
+        "create table devart.notes (id int primary key, owner uuid);
+         alter table devart.notes enable row level security, replica identity full;
+         create policy own on devart.notes using (owner = (select devart.my_user_id()));
+         grant select on devart.notes to authenticated;
+         insert into devart.notes values (1, '{of_ada}');
+         alter publication supabase_realtime add table devart.notes"
+    );
+    world.sql(&create).await?;
+    let mut pages = Vec::new();
+    for (user, event) in [(ada, "DELETE"), (bob, "UPDATE")] {
+        pages.push((world.follows(user, &["notes"]).await?, event));
+    }
+    let transfer = format!("update devart.notes set owner = '{of_bob}'");
+    world.sql(&transfer).await?;
+    for (page, event) in &mut pages {
+        let received = world.told(page).await?;
+        assert_eq!(received[0]["type"], *event, "{received:?}");
+        assert_eq!(received[0]["old_record"], json!({"id": 1}));
+    }
     Ok(())
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use futures::{StreamExt, stream};
 
-use super::record::Eyes;
+use super::record::Projection;
 use super::row_security::{Judge, MOST_TRIES, Unjudged, projected};
 use super::{Fanout, filter_queries};
 use crate::filter::{Answers, Asked};
@@ -249,13 +249,13 @@ impl<'a> Audience<'a> {
                 continue;
             }
             for (select, ids) in self.ids(channel, told, happening) {
-                let eyes = Eyes {
+                let projection = Projection {
                     table: self.table,
                     shape,
                     view: &self.groups[listener.group].view,
                     select,
                 };
-                let frame = written.frame(channel, &eyes, told, (happening, shown), ids);
+                let frame = written.frame(channel, &projection, told, (happening, shown), ids);
                 if channel.queue.push_change(frame).is_err() {
                     fanout.give_up_on(channel);
                     break;
@@ -346,32 +346,35 @@ fn rows(change: &Change) -> impl Iterator<Item = &Row> {
 /// Caches the serialized forms of one change, which channels can share.
 #[derive(Default)]
 struct Written<'a> {
-    data: HashMap<(usize, Option<&'a [String]>, Shown), String>,
+    data: HashMap<DataKey<'a>, String>,
     frames: HashMap<FrameKey<'a>, Frame>,
 }
 
-/// The view, the selected columns, the serializer, the topic and the binding IDs.
-type FrameKey<'a> = (usize, Option<&'a [String]>, Serializer, &'a str, Vec<u64>);
+/// The view, the selected columns, and how much of the change the recipient may see.
+type DataKey<'a> = (usize, Option<&'a [String]>, Shown);
+
+/// The data, the serializer, the topic and the binding IDs.
+type FrameKey<'a> = (DataKey<'a>, Serializer, &'a str, Vec<u64>);
 
 impl<'a> Written<'a> {
     fn frame(
         &mut self,
         channel: &'a Channel,
-        eyes: &Eyes<'a>,
+        projection: &Projection<'a>,
         told: &Told,
         (happening, shown): (Happening, Shown),
         ids: Vec<u64>,
     ) -> Frame {
         // The groups keep their views alive, so the address is a stable key.
-        let view = std::ptr::from_ref(eyes.view) as usize;
+        let view = std::ptr::from_ref(projection.view) as usize;
         let (serializer, topic) = (channel.serializer, channel.topic.as_str());
-        let key = (view, eyes.select, serializer, topic, ids);
+        let key = ((view, projection.select, shown), serializer, topic, ids);
         if let Some(frame) = self.frames.get(&key) {
             return frame.clone();
         }
-        let data = self.data.entry((view, eyes.select, shown));
-        let data = data.or_insert_with(|| eyes.data(told, happening, shown));
-        let payload = format!("{{\"ids\":{:?},\"data\":{data}}}", key.4);
+        let data = self.data.entry(key.0);
+        let data = data.or_insert_with(|| projection.data(told, happening, shown));
+        let payload = format!("{{\"ids\":{:?},\"data\":{data}}}", key.3);
         let text = serializer.write(None, None, topic, "postgres_changes", &payload);
         let frame = Frame::new(text);
         self.frames.insert(key, frame.clone());
