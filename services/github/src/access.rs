@@ -16,7 +16,7 @@ use crate::health::Health;
 use crate::limit::Limit;
 use crate::refusal::{Kind, Refusal};
 
-/// Installation tokens are valid for an hour.
+/// How long before its expiry an installation token is renewed. Tokens are valid for an hour.
 const RENEWED_BEFORE_END: TimeDelta = TimeDelta::minutes(5);
 
 /// GitHub's maximum page size.

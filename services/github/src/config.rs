@@ -21,7 +21,7 @@ use crate::transport;
 /// The API of github.com.
 const OFFICIAL: &str = "https://api.github.com";
 
-/// A page has up to 100 changed files with their patches.
+/// The response size limit. One page has up to 100 changed files with their patches.
 const LARGEST_ANSWER: usize = 16 << 20;
 
 /// Fetches pull request diffs from GitHub and posts agents' reviews.
@@ -43,8 +43,8 @@ pub struct Config {
     )]
     pub github_app_private_key: Option<SecretString>,
 
-    /// Instead of an App: a fine-grained token for the repositories of one owner. Without either,
-    /// messages are acknowledged and logged.
+    /// A fine-grained token for one owner's repositories, as an alternative to an App. If neither
+    /// is set, messages are only logged and acknowledged.
     #[arg(long, env = "GITHUB_BRIDGE_TOKEN", hide_env_values = true)]
     pub github_bridge_token: Option<SecretString>,
 

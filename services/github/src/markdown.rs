@@ -2,7 +2,8 @@
 
 use crate::code_fence::{Fence, fences};
 
-/// In characters for a comment or a review, in bytes for the summary of a check.
+/// GitHub's length limit: in characters for a comment or review, and in bytes for a check's
+/// summary.
 pub const LONGEST: usize = 65_535;
 
 const NOTE: &str = "*(Truncated: the text exceeds the GitHub length limit.)*";

@@ -8,7 +8,7 @@ use crate::access::Access;
 use crate::refusal::Refusal;
 use crate::repository::Repository;
 
-/// Which pull request a message is about.
+/// The pull request that a message refers to.
 #[derive(Debug, Clone, Deserialize)]
 pub struct Place {
     /// `None` if a rule covers a repository that has no known installation.

@@ -5,7 +5,7 @@ use std::time::Duration;
 use clap::{Args, ValueEnum};
 use secrecy::SecretString;
 
-/// How log lines look.
+/// The format of log lines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum LogFormat {
     /// One JSON object per line, for machines.
@@ -14,14 +14,14 @@ pub enum LogFormat {
     Text,
 }
 
-/// What to log and how.
+/// The logging settings.
 #[derive(Debug, Clone, Args)]
 pub struct TelemetryArgs {
-    /// Form of the log lines.
+    /// Log line format.
     #[arg(long, env = "LOG_FORMAT", value_enum, default_value = "text")]
     pub log_format: LogFormat,
 
-    /// Which events are logged, in the syntax of tracing's EnvFilter.
+    /// Log filter, in the syntax of tracing's EnvFilter.
     #[arg(long = "log-filter", env = "RUST_LOG", default_value = "info")]
     pub log_filter: String,
 }
@@ -33,7 +33,7 @@ pub struct PoolArgs {
     #[arg(long, env = "DATABASE_MAX_CONNECTIONS", default_value_t = 10)]
     pub max_connections: u32,
 
-    /// How long a request waits for a connection, a restart of Postgres included.
+    /// How long a request waits for a connection, including while Postgres restarts.
     #[arg(long, env = "DATABASE_ACQUIRE_TIMEOUT_MS", default_value = "5000", value_parser = milliseconds)]
     pub acquire_timeout: Duration,
 

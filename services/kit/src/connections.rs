@@ -310,7 +310,7 @@ impl Connection {
             .header_read_timeout(times.idle)
             .keep_alive(!at_side_door)
             .max_buf_size(BUFFER_BYTES)
-            // The buffer alone would let twice as much through.
+            // The buffer limit alone would allow headers of twice this size.
             .max_header_size(BUFFER_BYTES)
             .serve_connection(TokioIo::new(stream), answer)
             .with_upgrades();

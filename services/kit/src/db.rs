@@ -102,7 +102,8 @@ pub struct Database {
 }
 
 impl Database {
-    /// Opens both on first use, so that a service starts while Postgres is still down.
+    /// Creates the pool and the listener. Both connect on first use, so that a service can start
+    /// while Postgres is still down.
     pub fn open(
         options: PgConnectOptions,
         listening: PgConnectOptions,
@@ -124,7 +125,7 @@ impl Database {
 /// The pool waits for a server that is still down, and fails with [`sqlx::Error::PoolTimedOut`].
 ///
 /// # Errors
-/// Those of `attempt`.
+/// When `attempt` fails and is not retried.
 pub async fn retrying<T, F>(pool: &Pool, mut attempt: impl FnMut() -> F) -> Result<T, sqlx::Error>
 where
     F: Future<Output = Result<T, sqlx::Error>>,

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::db::{OneTrip, Pool};
 
-/// A probe that hangs is as useless as one that fails.
+/// The timeout for the database probe, so that it fails instead of hanging.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The files of `sql/incremental` at build time. The database must have applied all of them.

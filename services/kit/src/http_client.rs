@@ -59,7 +59,7 @@ pub struct HttpAnswer {
     pub body: Vec<u8>,
 }
 
-/// A client of one server.
+/// An HTTP client for one server.
 pub struct HttpClient {
     client: Client,
     base: Url,

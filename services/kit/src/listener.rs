@@ -160,7 +160,8 @@ fn wake(subscriptions: &[Subscription], channel: &str) {
         .for_each(Subscription::bump);
 }
 
-/// Repeats a LISTEN, which changes nothing on a primary, and which a demoted one refuses.
+/// Pings the server by repeating a LISTEN. This is a no-op on a primary, and fails on a demoted
+/// one.
 async fn ask(listener: &mut PgListener, subscriptions: &[Subscription]) -> Result<(), sqlx::Error> {
     let Some(subscription) = subscriptions.first() else {
         return Ok(());

@@ -1,4 +1,4 @@
-//! Keeping an idle process small.
+//! Allocator settings that limit the memory use of an idle process.
 
 /// Blocks of at least this size get their own mapping, which is released when they are freed.
 #[cfg(target_env = "gnu")]
@@ -15,7 +15,8 @@ pub fn give_big_blocks_back() {
     }
 }
 
-/// Keeps some freed memory for reuse. With glibc's 128 KiB, each large request faults its pages in.
+/// Keeps some freed memory for reuse. With glibc's default trim threshold of 128 KiB, each large
+/// request would cause page faults.
 pub fn keep_spare_memory() {
     #[cfg(target_env = "gnu")]
     // SAFETY: mallopt takes two integers and no pointers.

@@ -27,11 +27,11 @@ const LONG_SILENCE: Duration = Duration::from_secs(5);
 /// The settings that every bridge has.
 #[derive(Debug, Clone, Args)]
 pub struct SidecarArgs {
-    /// Postgres, as the bridge's own role `devart_bridge_<bridge>`.
+    /// Postgres URL, with the bridge's own role `devart_bridge_<bridge>`.
     #[arg(long, env = "BRIDGE_DATABASE_URL", hide_env_values = true)]
     pub database_url: SecretString,
 
-    /// Address and port of health and metrics.
+    /// Address and port for the health and metrics endpoints.
     #[arg(long, env = "BRIDGE_BIND", default_value = "127.0.0.1:8090")]
     pub bind: SocketAddr,
 

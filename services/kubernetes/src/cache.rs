@@ -85,7 +85,7 @@ impl Cache {
         ]
     }
 
-    /// Returns when something has changed since it last returned.
+    /// Waits until the cache has changed since the previous call.
     pub async fn changed(&self) {
         self.news.notified().await;
     }

@@ -25,7 +25,7 @@ pub struct Config {
     #[arg(long, env = "KUBERNETES_CONFIG", default_value = "")]
     pub kubernetes_config: String,
 
-    /// Which context of the kubeconfig; default: its current one.
+    /// The kubeconfig context to use. Default: the current context.
     #[arg(long, env = "KUBERNETES_CONTEXT", default_value = "")]
     pub kubernetes_context: String,
 

@@ -64,7 +64,8 @@ pub async fn run(pods: &Api<Pod>, id: Uuid, command: &Command) -> Result<Running
     Ok(running)
 }
 
-/// An archive goes either in or out, and the script waits for the end of its input in both cases.
+/// Closes the command's input when its output is first read. A transfer is either an upload or a
+/// download, and in both cases the script waits for the end of its input before it exits.
 fn close_input_when_read(running: &mut Running) {
     let stdin = std::mem::replace(&mut running.stdin, Box::new(tokio::io::sink()));
     let stdout = std::mem::replace(&mut running.stdout, Box::new(tokio::io::empty()));

@@ -26,7 +26,7 @@ const LOGS_MIB: u32 = 64;
 pub struct Manifest<'a> {
     pub desired: &'a Desired,
     pub reach: &'a Reach,
-    /// Its files are on a volume that outlives the pod.
+    /// Whether the sandbox's files are on a volume that outlives the pod.
     pub has_volume: bool,
     /// Whether the pod gets its own user namespace.
     pub has_own_users: bool,

@@ -32,18 +32,18 @@ pub struct SeenPod {
     pub uid: Option<String>,
     /// Set if the pod is being deleted.
     pub ending: Option<Ending>,
-    /// Its files are on a volume that outlives it.
+    /// Whether the pod's files are on a volume that outlives it.
     pub has_volume: bool,
     /// Whether it is an image inspection pod rather than a sandbox.
     pub looks_at_image: bool,
     /// Whether the node has its image.
     pub has_image: bool,
-    /// Its node tried to pull its image and failed.
+    /// Whether the node failed to pull the pod's image.
     pub has_pull_error: bool,
     generation: Option<i32>,
     phase: Phase,
     reason: Option<Words>,
-    /// When it started waiting for an image that does not exist. `None` for a resumed sandbox,
+    /// When the pod started waiting for an image that does not exist. `None` for a resumed sandbox,
     /// which keeps waiting because failing would lose its files.
     has_no_image_since: Option<OffsetDateTime>,
     started_at: Option<OffsetDateTime>,
@@ -73,7 +73,7 @@ impl SeenPod {
         self.phase == Phase::Suspended
     }
 
-    /// Whether it has not started, and its status does not say why.
+    /// Whether the pod has not started and its status does not say why.
     pub fn waits_without_reason(&self) -> bool {
         self.phase == Phase::Provisioning && self.reason.is_none() && self.ending.is_none()
     }
@@ -84,7 +84,7 @@ impl SeenPod {
         self
     }
 
-    /// Whether its image has been missing for too long.
+    /// Whether the pod's image has been missing for too long.
     pub fn waits_in_vain(&self, now: OffsetDateTime) -> bool {
         self.has_no_image_since
             .is_some_and(|it| now - it > NO_IMAGE)
@@ -291,7 +291,7 @@ fn has_no_image(state: Option<&ContainerState>) -> bool {
     }
 }
 
-/// A reason, followed by the message of the cluster if there is one.
+/// Formats a reason, followed by the cluster's message if there is one.
 pub fn with(words: &str, message: &str) -> String {
     match message.trim() {
         "" => words.to_owned(),

@@ -10,7 +10,7 @@ const OLDEST_KERNEL: (u32, u32) = (6, 3);
 /// The setting `KUBERNETES_USER_NAMESPACES`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum UserNamespaces {
-    /// If every node supports them.
+    /// Use user namespaces if every node supports them.
     Auto,
     On,
     Off,
@@ -30,7 +30,7 @@ impl FromStr for UserNamespaces {
 }
 
 impl UserNamespaces {
-    /// Whether to use them on a cluster with these nodes.
+    /// Whether to use user namespaces on a cluster with these nodes.
     pub fn are_used_on(self, nodes: &[Node]) -> bool {
         let is_able = |node: &Node| runtime_supports(node) && !has_old_kernel(node);
         match self {

@@ -22,7 +22,7 @@ const ANSWER: Duration = Duration::from_secs(30);
 const FORBIDDEN: &str = "its node has not created it yet. The bridge may not list the events that \
      say why; run kubectl apply -k services/deploy/kubernetes";
 
-/// The reasons of waiting pods, by the pod's uid.
+/// The latest warning for each waiting pod, by uid.
 #[derive(Debug, Default)]
 pub struct Warnings(Mutex<HashMap<String, String>>);
 
@@ -49,7 +49,7 @@ impl Warnings {
                 self.known().clear();
                 continue;
             }
-            // The watches report a cluster that does not respond.
+            // Ignore a timeout, because the watches already report an unresponsive cluster.
             let Ok(listed) = timeout(ANSWER, events.list(&wanted)).await else {
                 continue;
             };
@@ -75,8 +75,8 @@ fn waiting(pods: &Watched<SeenPod>) -> Vec<String> {
     waiting.filter_map(|it| it.uid.clone()).collect()
 }
 
-/// The latest warning about each pod. The scheduler's are omitted, because the pod's status has
-/// them while they apply.
+/// Returns the latest warning for each pod. Scheduler warnings are omitted, because the pod's
+/// status shows them for as long as they apply.
 fn latest(mut events: Vec<Event>) -> HashMap<String, String> {
     events.sort_by_key(|it| it.last_timestamp.as_ref().map(|it| it.0));
     let reasons = events.into_iter().filter_map(|event| {

@@ -22,7 +22,7 @@ const SERVICE: &str = "embeddings";
 
 /// The known prices, in US dollars per million tokens.
 const PRICES: [(&str, &str); 5] = [
-    // These run in this process, even if there is a provider.
+    // These models run in this process, even if a provider is configured.
     (local::NAME, "0"),
     (HASHING, "0"),
     ("text-embedding-ada-002", "0.10"),
@@ -47,9 +47,9 @@ pub struct Config {
     #[arg(long, env = "OPENAI_PROXY_URL", hide_env_values = true)]
     pub openai_proxy_url: Option<SecretString>,
 
-    /// The embedding model: one of the provider's, all-MiniLM-L6-v2 or feature-hashing. Default:
-    /// text-embedding-ada-002 with a provider, otherwise the best local one. Naming another model
-    /// than the current one re-embeds the knowledge base.
+    /// The embedding model: a provider's model, all-MiniLM-L6-v2 or feature-hashing. Default:
+    /// text-embedding-ada-002 with a provider, otherwise the best local model. Setting a model
+    /// other than the current one re-embeds the knowledge base.
     #[arg(long, env = "OPENAI_EMBEDDING_MODEL", default_value = "")]
     pub openai_embedding_model: String,
 

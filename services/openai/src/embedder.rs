@@ -72,7 +72,8 @@ impl Embedder {
             }
             None => (HASHING.to_owned(), Some(vec![HASHING.to_owned()])),
         };
-        // A default only upgrades: placeholders to anything, the local model to a provider's.
+        // A model chosen by default replaces only weaker ones: any model replaces placeholder
+        // vectors, and a provider's model also replaces the local model's vectors.
         let replaces = (named != Some(model.as_str())).then(|| {
             let local = outside.is_some().then_some(local::NAME);
             let models = [HASHING, MOCK].into_iter().chain(local);

@@ -59,7 +59,8 @@ async fn run(config: &Config, mut sidecar: Sidecar) -> anyhow::Result<()> {
         Box::pin(async move { handler.trouble().await })
     });
     let _endpoint = sidecar.open(trouble).await?;
-    // Before any work: this process may be unable to embed with the previous model.
+    // Select the model before any work starts, because this process may be unable to embed with the
+    // previous one.
     let selected = sidecar
         .shutdown
         .run_until_cancelled(select_model(&store, &offer));

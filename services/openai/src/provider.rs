@@ -17,7 +17,7 @@ use crate::batch::{Batch, Input, Outcome, PutOff, Tokens};
 use crate::config::Outside;
 use crate::embedder::padded;
 
-/// 256 vectors of 1536 numbers are 8 MB of text.
+/// The response size limit. 256 vectors of 1536 numbers take 8 MB as text.
 const LARGEST_ANSWER: usize = 64 << 20;
 
 /// The retry delay when the provider specifies none.
@@ -303,7 +303,7 @@ fn retry_after(headers: &HeaderMap) -> Option<Duration> {
     Some(pause.min(LONGEST_PAUSE))
 }
 
-/// `None` for a date that is past.
+/// The time until a date, or `None` if the date is invalid or in the past.
 fn until(date: &str) -> Option<Duration> {
     let date = OffsetDateTime::parse(date, &Rfc2822).ok()?;
     Duration::try_from(date - OffsetDateTime::now_utc()).ok()

@@ -23,7 +23,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 const FIRST_BACKOFF: Duration = Duration::from_millis(100);
 const LONGEST_BACKOFF: Duration = Duration::from_secs(5);
-/// Not every way in which a connection ends is reported as an event.
+/// How often the connection's status is polled, because not every disconnect raises an event.
 const STATUS_INTERVAL: Duration = Duration::from_secs(1);
 /// The broker reports a memory or disk alarm only to publishers, so an unroutable message is
 /// published at this interval.
@@ -175,8 +175,8 @@ pub struct Keeper {
     task: JoinHandle<()>,
 }
 
-/// Connects, and connects again whenever the connection is lost. A message that is not confirmed
-/// within `confirm_timeout` by a broker that takes messages counts as unconfirmed.
+/// Connects, and reconnects whenever the connection is lost. A message counts as unconfirmed if the
+/// broker is not blocking publishers and does not confirm it within `confirm_timeout`.
 pub fn keep(address: AMQPUri, confirm_timeout: Duration) -> Keeper {
     let (sender, brokers) = watch::channel(None);
     let stop = CancellationToken::new();

@@ -30,7 +30,7 @@ const PATIENCE: Duration = Duration::from_secs(10);
 /// Follows queue deletions across reconnects.
 #[derive(Default)]
 pub struct Deletions {
-    /// The connection that was last subscribed on.
+    /// The connection on which the last subscription was made.
     broker: Weak<Broker>,
     /// Whether the broker refused the subscription.
     is_refused: bool,

@@ -27,7 +27,7 @@ use crate::topology::Found;
 /// A task that has waited this long while its queue is empty has lost its notification.
 const WAITING_SECONDS: f64 = 60.0;
 
-/// Republishing for a million waiting tasks is slow.
+/// The timeout for a check. It is long, because republishing for a million waiting tasks is slow.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Lanes are republished in batches of this size, so that the first does not wait for the last.

@@ -14,7 +14,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
-/// While one channel waits for its confirms, the next one publishes.
+/// The number of channels. While one waits for its confirms, the next one publishes.
 const CHANNELS: usize = 4;
 /// The maximum number of unconfirmed messages per channel.
 const BATCH: usize = 256;
@@ -22,9 +22,9 @@ const BATCH: usize = 256;
 /// The outcome of publishing a message.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Outcome {
-    /// The broker has it on disk.
+    /// The broker has written the message to disk.
     Confirmed,
-    /// No queue is bound to its exchange and routing key.
+    /// No queue is bound to the message's exchange and routing key.
     Returned,
     /// The broker sent a nack.
     Refused,

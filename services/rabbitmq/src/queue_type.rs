@@ -12,7 +12,7 @@ const INVITATION_LIFETIME_MS: u32 = 24 * 60 * 60 * 1000;
 /// The type of the declared queues.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum QueueType {
-    /// Before RabbitMQ 4, whose replicated queues have no priorities.
+    /// Used before RabbitMQ 4, because replicated queues have no priorities in those versions.
     Classic,
     /// From RabbitMQ 4 on. Priorities are built in, and `x-max-priority` is refused. Before 4.3 a
     /// queue only distinguishes critical tasks from all others.

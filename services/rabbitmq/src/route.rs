@@ -48,7 +48,8 @@ impl Route {
         }
     }
 
-    /// The lane whose queue may have this name.
+    /// Returns the lane for a queue name, by removing the prefix. `None` if the name lacks the
+    /// prefix.
     pub fn lane_of(queue: &str) -> Option<&str> {
         queue.strip_prefix(OF_LANES)
     }

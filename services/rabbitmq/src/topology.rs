@@ -35,9 +35,9 @@ pub enum Found {
 /// The cached state of a queue that has existed.
 #[derive(Debug, Clone, Copy, Default)]
 struct Known {
-    /// Whether it is assumed to still exist.
+    /// Whether the queue is assumed to still exist.
     certain: bool,
-    /// When it was declared, if that was on this connection.
+    /// When the queue was declared, if that was on this connection.
     made_at: Option<Instant>,
 }
 

@@ -29,7 +29,7 @@ pub fn is_end_of_session(error: &sqlx::Error) -> bool {
     refusal.is_some_and(|refusal| refusal.code().as_deref() == Some("28000"))
 }
 
-/// The message for a caller who names a project that is unknown or not theirs.
+/// Returns the error's message if the caller named an unknown project or is not a member of it.
 pub fn project_refusal(error: &sqlx::Error) -> Option<&str> {
     let refusal: &PgDatabaseError = error.as_database_error()?.try_downcast_ref()?;
     let detail: serde_json::Value = serde_json::from_str(refusal.detail()?).ok()?;

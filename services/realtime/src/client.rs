@@ -34,10 +34,10 @@ const MOST_CHANNELS: usize = 100;
 /// table wait for the results.
 const MOST_CONDITIONS: usize = 100;
 
-/// The topic is repeated in every message.
+/// The maximum topic length, which is limited because the topic is repeated in every message.
 const MOST_TOPIC_BYTES: usize = 256;
 
-/// Clients send a heartbeat every 25 seconds.
+/// The idle timeout. Clients send a heartbeat every 25 seconds.
 const LONGEST_SILENCE: Duration = Duration::from_secs(75);
 
 /// How often token expiry and the idle timeout are checked.
@@ -63,12 +63,12 @@ pub struct Client {
     serializer: Serializer,
     /// The connection's key, used for channels that have no token.
     key: Arc<str>,
-    /// The name of the project of all its channels.
+    /// The name of the project that all of the client's channels belong to.
     project: Option<Arc<str>>,
     queue: Arc<Queue>,
     /// The client's channels, by topic.
     channels: HashMap<String, Membership>,
-    /// The viewer cached from its last join.
+    /// The viewer cached from the client's last join.
     known: Arc<Known>,
     /// Pending joins and token renewals, which query the database or an issuer.
     pending: JoinSet<Outcome>,

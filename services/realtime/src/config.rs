@@ -19,7 +19,7 @@ pub struct Config {
     #[arg(long, env = "REALTIME_BIND", default_value = "127.0.0.1:8095")]
     pub bind: SocketAddr,
 
-    /// Postgres, as the role `devart_realtime`. Must bypass any pooler.
+    /// Postgres URL, with the role `devart_realtime`. Must bypass any pooler.
     #[arg(long, env = "REALTIME_DATABASE_URL", hide_env_values = true)]
     pub database_url: SecretString,
 
@@ -51,7 +51,7 @@ pub struct ClientArgs {
     #[arg(long, env = "REALTIME_MAX_CONNECTIONS", default_value_t = 4096)]
     pub max_client_connections: usize,
 
-    /// Connections from one address.
+    /// Maximum number of connections from one address.
     #[arg(
         long,
         env = "REALTIME_MAX_CONNECTIONS_PER_ADDRESS",
@@ -59,7 +59,7 @@ pub struct ClientArgs {
     )]
     pub max_client_connections_per_address: usize,
 
-    /// Take the client's address from X-Forwarded-For. Only behind a proxy that sets it, as
+    /// Take the client's address from X-Forwarded-For. Enable only behind a proxy that sets it, as
     /// devart-api does.
     #[arg(long, env = "REALTIME_TRUST_FORWARDED_FOR")]
     pub trust_forwarded_for: bool,
@@ -68,7 +68,7 @@ pub struct ClientArgs {
     #[arg(long, env = "REALTIME_QUEUE_BYTES", default_value_t = 64 * 1024 * 1024)]
     pub queue_bytes: usize,
 
-    /// How long a change may wait for a client.
+    /// How long a change may stay queued for a client, in milliseconds.
     #[arg(
         long,
         env = "REALTIME_QUEUE_AGE_MS",

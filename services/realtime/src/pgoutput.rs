@@ -48,7 +48,7 @@ pub struct Relation {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Column {
     pub name: String,
-    /// The id of its type.
+    /// The OID of the column's type.
     pub type_id: u32,
 }
 

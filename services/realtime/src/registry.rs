@@ -64,7 +64,7 @@ impl Channel {
             .push(serializer.write(None, None, topic, "phx_close", "{}"));
     }
 
-    /// Whether it was neither left nor interrupted.
+    /// Whether the channel is open: the client has not left it and the server has not closed it.
     pub fn is_open(&self) -> bool {
         self.is_open.load(SeqCst)
     }

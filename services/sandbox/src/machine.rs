@@ -1,4 +1,4 @@
-//! This machine as a runner of sandboxes.
+//! The runner that runs sandboxes on this machine.
 
 use std::collections::HashMap;
 use std::io;

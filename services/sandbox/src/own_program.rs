@@ -6,7 +6,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// The directory at which it is mounted in a sandbox.
+/// The directory at which this program is mounted in a sandbox.
 const FOLDER: &str = "/devart";
 
 /// The paths of this program and its libraries.
@@ -30,7 +30,7 @@ impl OwnProgram {
         })
     }
 
-    /// The bubblewrap arguments that mount it.
+    /// The bubblewrap arguments that mount this program and its libraries.
     pub fn arguments(&self) -> Vec<OsString> {
         let mut arguments = Vec::new();
         for path in self.libraries.iter().chain([&self.program]) {
@@ -39,7 +39,7 @@ impl OwnProgram {
         arguments
     }
 
-    /// The command line that runs it in a sandbox.
+    /// The command line that runs this program in a sandbox.
     pub fn call(&self) -> Vec<OsString> {
         let loader = self.libraries.iter().find(|it| is_loader(it));
         let loading = loader.map(|loader| {

@@ -62,7 +62,7 @@ pub fn say(socket: impl AsFd, word: u8, descriptors: &[BorrowedFd<'_>]) -> io::R
 /// Receives the next message. Returns `None` when the peer has disconnected.
 ///
 /// # Errors
-/// Those of the socket.
+/// When reading from the socket fails.
 pub fn hear(socket: impl AsFd) -> io::Result<Option<(u8, Vec<OwnedFd>)>> {
     let mut space = [MaybeUninit::uninit(); cmsg_space!(ScmRights(MOST))];
     let mut beside = RecvAncillaryBuffer::new(&mut space);

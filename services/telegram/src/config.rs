@@ -21,7 +21,7 @@ const OFFICIAL: &str = "https://api.telegram.org";
 #[derive(Debug, Clone, Parser)]
 #[command(name = "devart-telegram", version)]
 pub struct Config {
-    /// The bot's token, as BotFather gives it. Without one, alerts are acknowledged and logged.
+    /// The bot token from BotFather. Without a token, alerts are only logged and acknowledged.
     #[arg(long, env = "TELEGRAM_BOT_TOKEN", hide_env_values = true)]
     pub telegram_bot_token: Option<SecretString>,
 
@@ -48,7 +48,7 @@ pub struct Config {
     #[arg(long, env = "TELEGRAM_UPDATES", value_enum, default_value = "poll")]
     pub telegram_updates: Source,
 
-    /// With TELEGRAM_UPDATES=webhook: an address for HTTPS that reaches the path /telegram on
+    /// With TELEGRAM_UPDATES=webhook: the HTTPS URL that forwards to the path /telegram on
     /// BRIDGE_BIND.
     #[arg(long, env = "TELEGRAM_WEBHOOK_URL", default_value = "")]
     pub telegram_webhook_url: String,

@@ -9,7 +9,7 @@ use crate::message::Button;
 /// the user replies to the message.
 pub const REASONS: [(&str, &str); 2] = [("unneeded", "not needed"), ("risky", "too risky")];
 
-/// What Telegram adds to the shared description of a request.
+/// The Telegram-specific rendering of an approval request.
 pub trait InTelegram {
     fn text(&self) -> Text;
     fn buttons(&self) -> Vec<Vec<Button>>;

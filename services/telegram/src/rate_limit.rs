@@ -26,7 +26,7 @@ impl RateLimit {
         }
     }
 
-    /// Waits until the next message may go.
+    /// Waits until the next message may be sent.
     pub async fn wait(&self) {
         sleep_until(self.free_at).await;
     }
@@ -37,7 +37,7 @@ impl RateLimit {
     }
 }
 
-/// A second, or as long as Telegram asks for (`retry_after`).
+/// The pause after a response: one second, or the delay that Telegram requested (`retry_after`).
 fn silence(answer: &Answer) -> Duration {
     match answer {
         Answer::Limited {

@@ -256,8 +256,8 @@ impl Check {
         }
     }
 
-    /// Keeps only an HTTP(S) URL. GitHub rejects a check with any other, so it would never
-    /// complete.
+    /// Returns the details URL if it is HTTP(S). GitHub rejects a check with any other URL, so the
+    /// check would never complete.
     fn details_url(&self) -> Option<&str> {
         let url = self.details_url.as_deref()?;
         let address: Uri = url.parse().ok()?;

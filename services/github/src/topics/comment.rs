@@ -43,7 +43,7 @@ impl Comment {
         let comments = format!("{}/comments", place.conversation());
         let written = find(github, &access, &comments, &marker).await?;
         let (method, path) = match written {
-            // Already posted, perhaps by an earlier attempt whose response was lost.
+            // The comment is already posted, perhaps by an earlier attempt whose response was lost.
             Some(written) if written.body.as_ref() == Some(&text) => return Ok(()),
             Some(Written { id, .. }) => {
                 let path = format!("/repos/{}/issues/comments/{id}", place.repository);

@@ -34,7 +34,7 @@ impl Identity {
         }
     }
 
-    /// The ID that its requests are counted under for rate limits. A task token is counted
+    /// The ID that the caller's requests are counted under for rate limits. A task token is counted
     /// separately from its agent and from the agent's other tasks.
     pub fn counted_as(&self) -> Uuid {
         match self {

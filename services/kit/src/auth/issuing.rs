@@ -43,7 +43,7 @@ pub struct SandboxProgram {
     pub lease: TaskLease,
 }
 
-/// Verifies tokens and signs this installation's own.
+/// Verifies tokens, and signs the tokens that this installation issues.
 pub struct Tokens {
     verifier: Verifier,
     header: Header,
@@ -137,9 +137,9 @@ impl Tokens {
             .map(|(token, _)| token)
     }
 
-    /// Issues a token of [`AGENT_TOKEN_LIFETIME`] for the program in a sandbox. It is backdated by
-    /// `age`, so reissuing does not extend it. It is valid only while the sandbox, its lease and
-    /// the key are.
+    /// Issues a token of [`AGENT_TOKEN_LIFETIME`] for the program in a sandbox. The token is
+    /// backdated by `age`, so reissuing does not extend it. It is valid only while the sandbox runs
+    /// and its lease and key remain valid.
     ///
     /// # Errors
     /// When signing fails.

@@ -40,7 +40,7 @@ pub fn check(claims: &Map<String, Value>, issuers: &[String], now: f64) -> AuthR
     Ok(())
 }
 
-/// RFC 7519 allows one audience or an array.
+/// Whether `aud` includes [`AUDIENCE`]. RFC 7519 allows a single audience or an array.
 fn is_for_us(audience: Option<&Value>) -> bool {
     match audience {
         Some(Value::String(one)) => one == AUDIENCE,
@@ -54,7 +54,7 @@ pub fn text<'a>(claims: &'a Map<String, Value>, name: &str) -> Option<&'a str> {
     claims.get(name)?.as_str()
 }
 
-/// NumericDate may have a fraction.
+/// Returns a time claim in Unix seconds, which may have a fraction (NumericDate).
 fn seconds(claims: &Map<String, Value>, name: &str) -> Option<f64> {
     claims.get(name)?.as_f64()
 }

@@ -19,8 +19,8 @@ pub struct CheckingArgs {
     #[arg(long, env = "API_JWT_ISSUERS", default_value = "devart")]
     pub jwt_issuers: String,
 
-    /// URL of the public keys that verify ES256 and RS256 tokens. Default: those of Supabase Auth,
-    /// if SUPABASE_URL is set.
+    /// URL of the public keys that verify ES256 and RS256 tokens. Default: Supabase Auth's keys, if
+    /// SUPABASE_URL is set.
     #[arg(long, env = "SUPABASE_JWKS_URL", default_value = "")]
     pub jwks_url: String,
 }
@@ -28,7 +28,8 @@ pub struct CheckingArgs {
 /// Token signing settings, for services that issue tokens.
 #[derive(Debug, Clone, Args)]
 pub struct SigningArgs {
-    /// What tokens are signed with: SUPABASE_JWT_SECRET (HS256) or API_JWT_SIGNING_KEY (ES256).
+    /// Token signing algorithm: HS256 (uses SUPABASE_JWT_SECRET) or ES256 (uses
+    /// API_JWT_SIGNING_KEY).
     #[arg(
         long,
         env = "API_JWT_ALGORITHM",

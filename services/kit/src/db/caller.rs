@@ -60,7 +60,7 @@ impl Caller {
         self
     }
 
-    /// The name of its role in Postgres.
+    /// The name of the caller's Postgres role.
     pub fn role(&self) -> &'static str {
         self.role.as_str()
     }

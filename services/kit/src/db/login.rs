@@ -31,7 +31,8 @@ pub(super) fn require_strong(options: &PgConnectOptions, is_in_url: bool) -> any
     require_login(what, &login)
 }
 
-/// sqlx exposes the password only within a URL, which it cannot build for some users and hosts.
+/// Extracts the password. sqlx exposes it only within a URL, and cannot build one for some users
+/// and hosts, so those are replaced with placeholders.
 fn password(options: &PgConnectOptions) -> String {
     let url = options.clone().username("u").host("h").to_url_lossy();
     let encoded = url.password().unwrap_or_default();

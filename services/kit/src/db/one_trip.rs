@@ -51,8 +51,8 @@ impl OneTrip<'_> {
     }
 }
 
-/// Preparing and executing are two messages, which a pooler sends to one connection only within a
-/// transaction.
+/// Runs the statement in an explicit transaction. Preparing and executing are two messages, and a
+/// pooler sends them to the same connection only within a transaction.
 async fn send_in_transaction(
     pool: &Pool,
     statement: Statement,
@@ -73,7 +73,7 @@ async fn in_time<T>(
     done.unwrap_or_else(|_| Err(silence()))
 }
 
-/// False when the statement never ran and may be sent again.
+/// Runs the statement on a pooled connection. Returns false if it never ran and may be retried.
 async fn sent_alone(
     pool: &Pool,
     statement: &Statement,
@@ -99,8 +99,8 @@ async fn sent_alone(
     Err(error)
 }
 
-/// A FATAL error ends the session. A read-only server may be a demoted primary, and a new
-/// connection reaches the new one.
+/// Whether the connection can be reused after this error. A FATAL error ends the session. A
+/// read-only error may come from a demoted primary, and reconnecting reaches the new primary.
 fn leaves_connection_usable(error: &sqlx::Error) -> bool {
     let error = error.as_database_error();
     let error = error.and_then(|it| it.try_downcast_ref::<PgDatabaseError>());

@@ -1,8 +1,8 @@
-//! A pool of connections in which every wait for the server has a timeout.
+//! A connection pool in which every wait for the server has a timeout.
 //!
-//! sqlx's own pool pings each returned connection without one, so a connection to a silent server
-//! would occupy its place forever. Here a return costs no round trip: the borrower knows whether
-//! the connection is in order, and any other connection is closed.
+//! sqlx's own pool pings each returned connection without a timeout, so a connection to an
+//! unresponsive server would occupy its slot forever. Here, returning a connection costs no round
+//! trip: the borrower returns it only if it is known to be usable. Otherwise it is closed.
 
 use std::fmt;
 use std::io::ErrorKind;
@@ -17,13 +17,14 @@ use tokio::time::{sleep, timeout};
 use super::timeouts::Timeouts;
 use crate::config::PoolArgs;
 
-/// A connection that was idle for longer is pinged before it is lent. Busy ones are not: that would
-/// be one more round trip for every request, and `retrying` and `OneTrip` cope with a dead one.
+/// A connection that was idle for longer than this is pinged before use. Recently used connections
+/// are not: that would add a round trip to every request, and `retrying` and `OneTrip` handle dead
+/// connections.
 const TEST_AFTER_IDLE: Duration = Duration::from_secs(1);
 /// How long a ping, or closing a connection, may take.
 const TEST_TIMEOUT: Duration = Duration::from_secs(2);
 const LONGEST_IDLE: Duration = Duration::from_secs(600);
-/// Frees the caches that a Postgres backend accumulates.
+/// The maximum connection age. Reconnecting frees the caches that a Postgres backend accumulates.
 const LONGEST_LIFE: Duration = Duration::from_secs(1800);
 const FIRST_PAUSE: Duration = Duration::from_millis(10);
 const LONGEST_PAUSE: Duration = Duration::from_secs(1);
@@ -187,7 +188,7 @@ pub(super) struct Borrowed(Option<Object<Connector>>);
 const HELD: &str = "only give_back and drop take the connection, and both consume it";
 
 impl Borrowed {
-    /// Returns a connection that is in no transaction to its pool.
+    /// Returns the connection to its pool. It must not be in a transaction.
     pub(super) fn give_back(mut self) {
         let is_young = |slot: &mut Object<Connector>| Object::metrics(slot).age() < LONGEST_LIFE;
         if let Some(mut slot) = self.0.take_if(is_young) {

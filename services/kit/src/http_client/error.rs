@@ -38,8 +38,8 @@ pub fn root_cause(error: &(dyn Error + 'static)) -> String {
     with_advice(root.to_string(), error)
 }
 
-/// What to do if a request failed because of a certificate or the proxy. It names no host, so any
-/// user may read it.
+/// Returns advice for a request that failed because of a certificate or the proxy. The advice names
+/// no host, so it is safe to show to any user.
 pub fn advice(error: &(dyn Error + 'static)) -> Option<&'static str> {
     Chain::new(error).find_map(|cause| {
         let text = cause.to_string();
@@ -55,7 +55,8 @@ fn with_advice(text: String, error: &(dyn Error + 'static)) -> String {
     }
 }
 
-/// Matched by text, because hyper does not export the type of its tunnel's errors.
+/// Error texts and the advice for each. Errors are matched by text, because hyper does not export
+/// its tunnel error type.
 const ADVICE: [(&str, &str); 5] = [
     (
         "invalid peer certificate: UnknownIssuer",

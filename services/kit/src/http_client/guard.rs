@@ -12,21 +12,21 @@ use super::proxy::address;
 use crate::config::comma_separated;
 use crate::sandbox::Network;
 
-/// It does not name the address, which would reveal internal DNS records.
+/// The error for a blocked address. It omits the address, which would reveal internal DNS records.
 #[derive(Debug, thiserror::Error)]
 #[error("The address is private or local. An operator can allow it in {0}_ALLOWED_NETWORKS.")]
 pub struct Refused(pub &'static str);
 
 #[derive(Clone)]
 pub struct Guard {
-    /// The prefix of its environment variables.
+    /// The prefix of the environment variables that configure this guard.
     pub prefix: &'static str,
     internet: Vec<Network>,
     allowed: Vec<Network>,
 }
 
 impl Guard {
-    /// `allowed`: comma-separated networks or addresses.
+    /// Creates a guard. `allowed` is a comma-separated list of networks or addresses.
     pub fn new(prefix: &'static str, allowed: &str) -> anyhow::Result<Self> {
         Ok(Self {
             prefix,
@@ -35,7 +35,7 @@ impl Guard {
         })
     }
 
-    /// Checks a URL whose host is an address, for which the client asks no resolver.
+    /// Checks a URL whose host is an IP address, because the client skips the resolver for those.
     pub fn check_literal(&self, url: &Url) -> Result<(), Refused> {
         match url.host_str().and_then(address) {
             Some(address) if !self.permits(address) => Err(Refused(self.prefix)),

@@ -8,7 +8,7 @@ use reqwest::{Client, Proxy, Url};
 use super::DefaultProxy;
 use super::guard::{Guard, Refused};
 
-/// Neither client follows redirects, which would bypass the guard.
+/// A direct and a proxied HTTP client. Neither follows redirects, which would bypass the guard.
 pub struct GuardedClients {
     guard: Arc<Guard>,
     direct: Client,
@@ -63,8 +63,9 @@ impl GuardedClients {
         Ok(&self.direct)
     }
 
-    /// The proxy resolves the name again, and may get a private address by then. With HTTPS, the
-    /// server there has no certificate for the name, so it receives no request.
+    /// Checks a host name before a proxied request. The proxy resolves the name again and may then
+    /// get a private address. With HTTPS, the server at that address has no certificate for the
+    /// name, so it receives no request.
     async fn check_name(&self, url: &Url) -> Result<()> {
         let Some(name) = url.domain() else {
             return Ok(());

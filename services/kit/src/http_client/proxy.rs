@@ -16,7 +16,7 @@ pub struct DefaultProxy {
 enum Exception {
     All,
     Network(IpNet),
-    /// Includes its subdomains.
+    /// A domain, including its subdomains.
     Domain(String),
 }
 
@@ -55,8 +55,9 @@ impl DefaultProxy {
         Ok(Self { url, exceptions })
     }
 
-    /// The proxy's URL, unless `target` is reached directly. Loopback and names without a dot, such
-    /// as those of containers, always are: they would mean another host to the proxy.
+    /// Returns the proxy's URL, or `None` if `target` bypasses the proxy. Loopback addresses and
+    /// names without a dot, such as container names, always bypass it, because the proxy would
+    /// resolve them to a different host.
     pub fn url_for(&self, target: &Url) -> Option<&Url> {
         let host = target.host_str()?.trim_end_matches('.');
         let is_local = match address(host) {

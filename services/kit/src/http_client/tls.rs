@@ -10,7 +10,7 @@ use rustls::{ClientConfig, RootCertStore};
 
 /// Installs ring as the process's default crypto provider for rustls.
 pub fn install_ring() {
-    // An error only says that one is installed already.
+    // This fails only if a provider is already installed.
     let _ = ring::default_provider().install_default();
 }
 

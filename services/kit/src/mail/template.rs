@@ -7,11 +7,11 @@ use serde_json::{Value, json};
 /// The kinds of email.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Letter {
-    /// Choose a new password.
+    /// Lets a user choose a new password.
     Recovery,
-    /// A user was invited.
+    /// Invites a new user.
     Invite,
-    /// Confirm the address of a new account.
+    /// Asks a new user to confirm their address.
     SignUp,
     /// A sign-up used the address of an existing account.
     AccountExists,

@@ -35,7 +35,7 @@ pub trait OutboxHandler: Send + Sync + 'static {
 /// A message being delivered.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Delivery<M> {
-    /// The same at each attempt.
+    /// The message ID, which is the same on every attempt.
     pub id: i64,
     /// Messages with the same key are delivered serially, in order.
     pub key: Option<String>,
@@ -54,7 +54,7 @@ pub enum HandlerError {
     /// backoff.
     #[error("{error}")]
     Retry {
-        /// What went wrong.
+        /// The error message.
         error: String,
         /// The delay that the external system requested.
         after: Option<Duration>,

@@ -16,8 +16,8 @@ use super::store::Row;
 /// late.
 const MARGIN: Duration = Duration::from_secs(10);
 
-/// Full scans take at most one part in this many of the time, unless the poll interval requires
-/// more.
+/// After a full scan, the next one waits this multiple of its duration, but at most one poll
+/// interval.
 const ONE_IN: u32 = 5;
 
 /// Where a worker last found rows, and when its next full scan is due.

@@ -14,16 +14,16 @@ pub(super) const DATABASE_BACKOFF: Backoff = Backoff {
 /// The sizes and timeouts of an outbox worker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Args)]
 pub struct OutboxOptions {
-    /// Rows leased with one call, 1 to 1000.
+    /// Maximum number of rows claimed at once, 1 to 1000.
     #[arg(long = "outbox-batch-size", env = "OUTBOX_BATCH_SIZE", default_value_t = Self::default().batch_size)]
     pub batch_size: u32,
 
-    /// Messages handled at the same time.
+    /// Maximum number of messages handled concurrently.
     #[arg(long = "outbox-concurrency", env = "OUTBOX_CONCURRENCY", default_value_t = Self::default().concurrency)]
     pub concurrency: usize,
 
-    /// How long a crashed worker's rows wait for another one, in seconds. Leases of living workers
-    /// are extended.
+    /// Lease duration in seconds. A crashed worker's rows are redelivered after this time. Running
+    /// workers renew their leases.
     #[arg(long = "outbox-lease-seconds", env = "OUTBOX_LEASE_SECONDS", default_value_t = Self::default().lease_seconds)]
     pub lease_seconds: u32,
 

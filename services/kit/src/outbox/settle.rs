@@ -39,7 +39,7 @@ async fn settle_all<H: OutboxHandler>(
         for settled in batch.drain(..) {
             worker.hands.drop_lease(settled.lease);
             if settled.keyed {
-                // The next row of its key may be due.
+                // The next row with the same key may be due.
                 worker.look.notify_one();
             }
         }

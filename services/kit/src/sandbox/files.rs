@@ -16,13 +16,13 @@ use super::output::{Written, first_piece};
 use super::problem::Problem;
 use super::{Command, Runner, Running};
 
-/// Takes a directory and the name of an entry in it.
+/// A shell script that writes a tar archive. Its arguments are a directory and an entry in it.
 const PACK: &str = r#"
 cd -- "$1" 2>/dev/null && { [ -e "$2" ] || [ -L "$2" ]; } || exit 66
 exec tar -cf - -- "$2"
 "#;
 
-/// Takes the target directory.
+/// A shell script that extracts a tar archive. Its argument is the target directory.
 const UNPACK: &str = r#"mkdir -p -- "$1" && exec tar -xof - -C "$1""#;
 
 /// The exit code of [`PACK`] when there is nothing to pack.

@@ -77,7 +77,7 @@ impl Network {
         self.contains(address) && !is_own(address) && !(self.is_internet() && is_private(address))
     }
 
-    /// Whether an address is in it.
+    /// Whether the network contains the address.
     pub fn contains(self, address: IpAddr) -> bool {
         self.0.contains(&address)
     }

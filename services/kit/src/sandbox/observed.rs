@@ -4,7 +4,7 @@ use serde::Serialize;
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-/// In characters.
+/// The maximum length of a reason, in characters.
 const LONGEST_REASON: usize = 1000;
 
 /// A message for users. It may be untrusted input, so it is truncated and stripped of control
@@ -34,7 +34,7 @@ pub struct Observed {
     /// The reason for the phase.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<Words>,
-    /// The generation of the desired state that it was created from.
+    /// The generation of the desired state that the sandbox was created from.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub generation: Option<i32>,
     #[serde(
@@ -62,11 +62,11 @@ pub enum Phase {
     Provisioning,
     Running,
     Suspended,
-    /// Its removal has started but is not complete.
+    /// Removal has started but is not complete.
     Terminating,
     Terminated,
     Failed,
-    /// It ran, but has disappeared.
+    /// The sandbox ran, but has disappeared.
     Missing,
 }
 

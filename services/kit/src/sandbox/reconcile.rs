@@ -121,8 +121,8 @@ impl<R: Runner> Reconciler<R> {
     }
 
     async fn put_right(&mut self) -> Result<(), RoundError> {
-        // Read the desired state first. An observed sandbox that is not in it is either an orphan
-        // or newer, and the database knows which.
+        // Read the desired state first. An observed sandbox that is missing from it is either an
+        // orphan or was created after the read. The database decides which.
         let wishes = self.store.wishes().await?;
         let observed = self.runner.observe().await?;
         // Observing may have been slow, so check the lease again.

@@ -15,7 +15,7 @@ use super::{Command, Desired, Observed};
 /// Creates and manages sandboxes. Any call may be repeated, including after a crash of this
 /// process.
 pub trait Runner: Send + Sync + 'static {
-    /// Its name in the database.
+    /// The runner's name in the database.
     const NAME: &'static str;
 
     /// A user-facing reason why no sandbox can be created at the moment, or `None`.

@@ -5,14 +5,14 @@ use super::{Desired, Observed, Phase, Status, Words};
 /// The action for one sandbox.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Step {
-    /// It is in the desired state, or will reach it without help.
+    /// The sandbox is in the desired state, or will reach it by itself.
     Leave,
-    /// Create or update it.
+    /// Create or update the sandbox.
     Apply,
-    /// Remove it.
+    /// Remove the sandbox.
     Remove,
-    /// It was not observed. If a direct lookup confirms that, report this phase. A sandbox that ran
-    /// is never silently recreated without its data.
+    /// The sandbox was not observed. If a direct lookup confirms that, report this phase. A sandbox
+    /// that ran is never silently recreated without its data.
     Miss(Phase),
 }
 
@@ -24,7 +24,7 @@ pub(super) fn step(desired: &Desired, observed: Option<&Observed>) -> Step {
         (Status::Terminating, Some(_)) => Step::Remove,
         (Status::Running, None) => Step::Miss(Phase::Missing),
         (Status::Suspended, None) if desired.started_at.is_some() => Step::Miss(Phase::Missing),
-        // It never ran, so there is nothing to keep.
+        // The sandbox never ran, so there is nothing to keep.
         (Status::Suspended, None) if is_as_wished(desired.observed_generation) => Step::Leave,
         (Status::Suspended, None) => Step::Miss(Phase::Suspended),
         (_, None) => Step::Apply,

@@ -42,7 +42,8 @@ impl Matrix<'_> {
     }
 }
 
-/// Adds `factor * one * other` to `to`: `[rows of one, columns of one, columns of other]`.
+/// Adds `factor * one * other` to `to`. `one` is `rows` by `inner`, and `other` is `inner` by
+/// `columns`.
 pub fn multiply(
     [rows, inner, columns]: [usize; 3],
     factor: f32,

@@ -1,4 +1,4 @@
-//! The file format safetensors: the length of a JSON header, the header, and the numbers.
+//! Parses the safetensors format: the length of a JSON header, the header, and the tensor data.
 
 use std::collections::HashMap;
 

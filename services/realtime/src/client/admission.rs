@@ -14,7 +14,7 @@ use crate::registry::Follows;
 use crate::viewer::{NotLetIn, Viewer};
 use crate::wal::Stream;
 
-/// Shorter than the clients' join timeout of ten seconds.
+/// The timeout for admitting a join. It is shorter than the clients' join timeout of ten seconds.
 const PATIENCE: Duration = Duration::from_secs(8);
 
 /// An admitted join.

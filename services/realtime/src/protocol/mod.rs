@@ -24,7 +24,7 @@ pub enum Serializer {
 /// A message from a client.
 #[derive(Debug, Deserialize)]
 pub struct Message {
-    /// The reference of the join that it belongs to.
+    /// The reference of the join that this message belongs to.
     #[serde(default)]
     pub join_ref: Option<String>,
     #[serde(rename = "ref", default)]

@@ -1,5 +1,6 @@
-//! The WAL has only the ID of a deleted task, and its policies need the project. Outside the
-//! default project, a trigger writes it as a logical message just before the deletion.
+//! Adds the project to a deleted task's row. The WAL has only the task's ID, but row security
+//! policies need its project. Outside the default project, a trigger writes the project as a
+//! logical message just before the deletion.
 
 use axum::body::Bytes;
 use axum::extract::ws::Utf8Bytes;

@@ -34,9 +34,9 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(5);
 
 /// An idle server is pinged after this time, because a network partition raises no error.
 const ASK_AFTER_SILENCE: Duration = Duration::from_secs(15);
-/// Creating a slot waits for all earlier transactions to end.
+/// The timeout for creating a slot, which waits for all earlier transactions to end.
 const SLOT_TIMEOUT: Duration = Duration::from_secs(300);
-/// The server does not respond while it decodes a large transaction.
+/// The response timeout. The server does not respond while it decodes a large transaction.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A transaction's changes are passed on in batches of this size.

@@ -1,5 +1,6 @@
 //! Kills a command and its descendants, by the same rule as in a pod: every process that has the
-//! command's mark in its environment, and every process in the session of one.
+//! command's marker in its environment, and every process that shares a session with such a
+//! process.
 
 use std::collections::HashSet;
 use std::fs;
@@ -9,10 +10,12 @@ use rustix::process::{Pid, Signal, getpid, kill_process, kill_process_group};
 /// The variable whose value is unique to a command.
 pub const MARK: &str = "DEVART_COMMAND";
 
-/// A process may fork while the others are killed, and a session may be found after its members.
+/// The number of scans. One is not enough: a process may fork while others are being killed, and a
+/// marked process may be found after the other members of its session.
 const PASSES: usize = 3;
 
-/// `leader` is the command's own process, which leads its session.
+/// Kills a command and its descendants. `leader` is the command's own process, which leads its
+/// session.
 pub fn kill(leader: Pid, mark: &str) {
     let _ = kill_process_group(leader, Signal::KILL);
     let entry = format!("{MARK}={mark}");
@@ -34,7 +37,8 @@ fn processes() -> impl Iterator<Item = Pid> {
     entries.filter_map(|it| Pid::from_raw(it.file_name().to_str()?.parse().ok()?))
 }
 
-/// None if the process has ended, or its session began outside the sandbox.
+/// Returns a process's session ID, or `None` if the process has exited or its session began outside
+/// the sandbox.
 fn session(process: Pid) -> Option<Pid> {
     let stat = fs::read(format!("/proc/{}/stat", process.as_raw_nonzero())).ok()?;
     let stat = String::from_utf8_lossy(&stat);

@@ -38,8 +38,9 @@ struct Poller {
     /// Identifies this process among the bot's replicas.
     holder: Uuid,
     wait: Duration,
-    /// Confirms the last batch; 0 when there is nothing to confirm. It must not be kept any longer:
-    /// after a quiet week Telegram restarts its ids at random, possibly below it.
+    /// The offset for the next poll, which confirms the last batch; 0 if there is nothing to
+    /// confirm. It is reset after use, because after a week without updates Telegram restarts its
+    /// IDs at a random value, possibly below the offset.
     offset: i64,
 }
 
