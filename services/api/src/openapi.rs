@@ -7,9 +7,9 @@ use utoipa::{Modify, OpenApi};
 
 use crate::webhook_events::WebhookEvents;
 
-/// Where the document is served.
+/// The path of the OpenAPI document.
 pub const DOCUMENT_PATH: &str = "/api/openapi.json";
-/// Where Swagger UI is served.
+/// The path of Swagger UI.
 pub const DOCS_PATH: &str = "/api/docs";
 
 /// The top-level metadata of the OpenAPI document.

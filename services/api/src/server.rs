@@ -37,7 +37,8 @@ const SANDBOXES_CHANNEL: &str = "devart_sandbox_states";
 /// How long in-flight requests may continue after the shutdown signal.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// A whole fleet reconnects after a restart. The kernel caps this at `net.core.somaxconn`.
+/// The listen backlog. It is large because all agents reconnect at once after a restart. The kernel
+/// caps it at `net.core.somaxconn`.
 const BACKLOG: u32 = 16_384;
 
 /// Serves until `shutdown`, then drains in-flight requests. Does not need the database to be up.

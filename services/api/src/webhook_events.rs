@@ -20,7 +20,7 @@ const TEXTS: fn() -> RefOr<Schema> = <Vec<String> as PartialSchema>::schema;
 
 const COMMON: &[Member] = &[("message", TEXT), ("project", TEXT), ("url", TEXT)];
 
-/// Event types, what they mean, and their own members.
+/// The event types, with their descriptions and the members specific to them.
 const EVENTS: &[(&[&str], &str, &[Member])] = &[
     (
         &["task.done", "task.failed", "task.cancelled", "task.skipped"],

@@ -11,10 +11,11 @@ use tokio::task::JoinSet;
 
 use crate::error::{ApiError, ApiResult};
 
-/// An item may take a subtransaction, and Postgres tracks 64 of them cheaply.
+/// The maximum batch size. Each item may use a subtransaction, and Postgres tracks only 64 of them
+/// cheaply.
 const LARGEST_BATCH: usize = 60;
 
-/// Leaves most connections to other requests.
+/// The limit on concurrent batches, which leaves most connections to other requests.
 const BATCHES_AT_ONCE: usize = 3;
 
 /// The pause after a batch that was not full.

@@ -51,7 +51,7 @@ pub struct Config {
     #[arg(long, env = "API_POSTGREST_URL", default_value = "")]
     pub postgrest_url: String,
 
-    /// Where agents reach devart-gateway, without `/v1`.
+    /// URL at which agents reach devart-gateway, without `/v1`.
     #[arg(long, env = "GATEWAY_URL", default_value = "")]
     pub gateway_url: String,
 
@@ -201,8 +201,8 @@ pub struct IssuerArgs {
     #[arg(long, env = "API_PUBLIC_URL", default_value = "")]
     pub public_url: String,
 
-    /// Where users are redirected after an email link or a GitHub sign-in. Default: the console's
-    /// `/login/link`, or this API's password page if there is no console.
+    /// URL to which users are redirected after an email link or a GitHub sign-in. Default: the
+    /// console's `/login/link`, or this API's password page if there is no console.
     #[arg(long, env = "API_SITE_URL", default_value = "")]
     pub site_url: String,
 

@@ -4,7 +4,8 @@ use std::collections::HashMap;
 use std::hash::Hash;
 use std::sync::{Mutex, PoisonError};
 
-/// Callers that never return leave their hints behind, so all are dropped at this number.
+/// All hints are dropped when there are this many, because those of callers that never return would
+/// otherwise accumulate.
 const MAX_HINTS: usize = 200_000;
 
 /// Each hint can be taken once, and may be lost.

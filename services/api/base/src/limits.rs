@@ -87,7 +87,7 @@ impl Limits {
     /// Waiting for a permit has the same timeout as waiting for a database connection.
     pub fn new(args: &LimitArgs, pool: &PoolArgs, client_connections: usize) -> Self {
         let patience = pool.acquire_timeout;
-        // One agent leaves half of the connections to the others.
+        // One agent may use at most half of the pool's connections.
         let requests_at_once_per_agent = pool.max_connections.div_ceil(2).max(1) as usize;
         let requests_at_once_per_task_token =
             pool.max_connections.div_ceil(TASK_TOKEN_SHARE).max(1) as usize;

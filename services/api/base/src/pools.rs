@@ -58,7 +58,7 @@ impl Pools {
         (open, all.iter().map(|pool| pool.num_idle()).sum())
     }
 
-    /// Closes all of them.
+    /// Closes all pools.
     pub async fn close(&self) {
         for pool in self.all() {
             pool.close().await;

@@ -44,7 +44,7 @@ const RESPONSE_HEADERS: &[&str] = &[
 /// The PostgREST server behind this API.
 pub struct Postgrest {
     client: Client,
-    /// Its path ends with a slash.
+    /// The server's base URL, whose path ends with a slash.
     base: Url,
 }
 
@@ -92,7 +92,7 @@ impl Postgrest {
         Ok(forwarded)
     }
 
-    /// None if `..` would lead out of the configured path.
+    /// Returns the PostgREST URL for a request, or `None` if `..` would escape the configured path.
     fn target(&self, uri: &Uri) -> Option<Url> {
         let path = uri.path().strip_prefix(PREFIX)?.trim_start_matches('/');
         let mut url = self.base.clone();

@@ -32,7 +32,7 @@ const PASSED_ON: [HeaderName; 8] = [
     header::SEC_WEBSOCKET_EXTENSIONS,
 ];
 
-/// The server behind this API.
+/// A proxy to the `devart-realtime` server.
 pub struct RealtimeProxy {
     client: Client,
     url: Url,

@@ -36,7 +36,7 @@ impl Handler<Erased, AppState> for Erased {
     }
 }
 
-/// One router with the endpoints of all of these.
+/// Merges the given routers into one.
 pub fn merge(routers: &[fn() -> OpenApiRouter<AppState>]) -> OpenApiRouter<AppState> {
     let routers = routers.iter().map(|router| router());
     routers.fold(OpenApiRouter::new(), OpenApiRouter::merge)

@@ -30,7 +30,7 @@ const LOG: &str = "text/plain; charset=utf-8";
 /// The media type of file transfers.
 pub const ARCHIVE: &str = "application/x-tar";
 
-/// The runner behind this API.
+/// A proxy to the sandbox runner.
 pub struct SandboxProxy {
     client: Client,
     url: Url,

@@ -39,7 +39,7 @@ use crate::task_watch::TaskWatch;
 #[derive(Clone)]
 pub struct AppState(Arc<Shared>);
 
-/// Lives as long as the process.
+/// The shared state, which lives as long as the process.
 pub struct Shared {
     pub pools: Pools,
     pub schema: SchemaGate,
@@ -61,7 +61,7 @@ pub struct Shared {
     pub realtime: Option<RealtimeProxy>,
     /// None without `API_POSTGREST_URL`.
     pub postgrest: Option<Postgrest>,
-    /// Where agents reach the model gateway, without `/v1`.
+    /// The URL at which agents reach the model gateway, without `/v1`.
     pub gateway_url: Option<String>,
     /// `None` if no sandbox runner is configured.
     sandboxes: Option<SandboxProxy>,

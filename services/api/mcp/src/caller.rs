@@ -41,7 +41,8 @@ pub struct McpCaller {
 }
 
 impl McpCaller {
-    /// Holds none of the caller's request slots afterwards: the tool's own requests need them.
+    /// Authenticates the caller, and releases its concurrency permits, because the tool's own
+    /// requests need them.
     ///
     /// # Errors
     /// 401 without a valid credential, 403 for a user without a role.
@@ -67,7 +68,7 @@ impl McpCaller {
     }
 }
 
-/// MCP clients send every credential as a bearer token.
+/// Accepts an agent's key as a bearer token, because MCP clients send every credential that way.
 fn accept_agent_key_as_bearer(parts: &mut Parts) -> ApiResult<()> {
     if let Credential::Token(token) = Credential::of(&parts.headers)?
         && token.split('_').next() == Some(Holder::Agent.prefix())

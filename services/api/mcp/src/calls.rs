@@ -162,7 +162,8 @@ async fn run_workflow(api: &Loopback, mut given: Arguments) -> Outcome {
         .await
 }
 
-/// Uses the approval as soon as it is granted: the model acts next, and an approval counts once.
+/// Requests an approval, and consumes it as soon as it is granted, because the model acts next and
+/// an approval is valid only once.
 async fn request_approval(api: &Loopback, given: Arguments) -> Outcome {
     let approval = api.post("/api/approvals", given).await?;
     let id = id_of(&approval)?;

@@ -28,7 +28,7 @@ enum LeasePart {
 #[serde(deny_unknown_fields)]
 pub struct Entry {
     audiences: Vec<Audience>,
-    /// Its routes refuse task tokens.
+    /// Whether the tool needs an agent's key, because its routes refuse task tokens.
     #[serde(default)]
     needs_agent_key: bool,
     /// Arguments that a task token supplies, and that its holder is not shown.
@@ -66,8 +66,8 @@ impl Entry {
         tool
     }
 
-    /// Checks the names of the arguments, and adds defaults and those of the lease. The API checks
-    /// their values.
+    /// Checks the names of the arguments, and adds the defaults and the arguments that the lease
+    /// supplies. The API checks the values.
     pub fn complete(&self, caller: &McpCaller, given: Arguments) -> Outcome<Arguments> {
         let schema = self.shown_to(caller).schema_as_json_value();
         let properties = schema["properties"]

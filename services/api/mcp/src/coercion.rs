@@ -29,7 +29,7 @@ pub fn coerce(schema: &Value, given: Arguments) -> Arguments {
     arguments
 }
 
-/// None if the value stays as it is.
+/// Converts a value to its property's type. Returns `None` if the value is left unchanged.
 fn convert(name: &str, property: &Value, value: &Value) -> Option<Value> {
     match (property["type"].as_str()?, value) {
         ("string", Value::String(text)) => {

@@ -1,4 +1,4 @@
-//! The protocol's requests, for one caller.
+//! Handles the MCP requests of one caller.
 
 use std::borrow::Cow;
 

@@ -12,7 +12,8 @@ const MARGIN: usize = 400;
 /// A value is never cut to less than this, so ids and statuses stay whole.
 const MIN_BYTES: usize = 200;
 
-/// A `limit` at which a page that is too large should fit. Reading it again keeps its cursor right.
+/// Returns a `limit` at which an oversized page should fit. The page is fetched again instead of
+/// truncated, so that its cursor stays correct.
 pub fn smaller_limit(page: &Value) -> Option<usize> {
     let (count, size) = (page["items"].as_array()?.len(), size_of_json(page));
     (count > 1 && size > MAX_BYTES).then(|| (count * (MAX_BYTES * 3 / 4) / size).max(1))
@@ -33,7 +34,7 @@ pub fn fit(tool: &str, mut result: Value) -> Value {
     result
 }
 
-/// An error message can quote an argument of any length.
+/// Shortens an error message, which may quote an argument of any length.
 pub fn fit_message(message: String) -> String {
     match message.len() > MAX_BYTES {
         true => without_middle(&message, MAX_BYTES),
@@ -63,7 +64,8 @@ pub fn part_of(task: Value, arguments: &Arguments) -> Outcome {
     }))
 }
 
-/// Shares the budget among a value's members. One with too many members becomes a cut text.
+/// Shortens a value to `budget` bytes by dividing the budget among its members. A value with too
+/// many members is replaced with its truncated text.
 fn shorten(value: &mut Value, budget: usize) {
     let size = size_of_json(value);
     if size <= budget {

@@ -66,7 +66,7 @@ fn known_method(method: &Method) -> &'static str {
     }
 }
 
-/// The caller's own id, so that logs on both sides can be joined, else a new one.
+/// Returns the caller's request id, so that the logs of both sides can be joined, or else a new id.
 fn request_id(headers: &HeaderMap) -> String {
     headers
         .get(REQUEST_ID)

@@ -16,7 +16,7 @@ pub fn router() -> OpenApiRouter<AppState> {
     routes![me, budgets]
 }
 
-/// Who am I
+/// Get the current caller
 #[utoipa::path(
     get, path = "/api/me", tag = "sessions",
     responses((status = 200, body = Me), Problems),

@@ -23,7 +23,7 @@ pub struct Person {
     pub role: Option<AppRole>,
     /// Only for admins.
     pub last_sign_in_at: Option<Timestamp>,
-    /// Null: they have an account.
+    /// When the invitation expires; null if the user has an account.
     pub invited_until: Option<Timestamp>,
     /// Linked identities that can act for the account. Only for admins.
     pub known_at: Vec<String>,
@@ -107,7 +107,7 @@ pub struct GivenKey {
     pub key_id: String,
 }
 
-/// Follow-up after a user was demoted or removed.
+/// The keys that a demoted, suspended or removed user issued.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct GivenKeys {
     /// Keys to rotate.

@@ -16,8 +16,8 @@ const CREATE_BUDGET: &str = "
     values ('project', $1, $2, $3::text::devart.budget_period)";
 const MEMBERS: &str =
     "select user_id, email, role::text, from_group from devart.list_project_members($1)";
-/// A new invitation replaces the previous one, and must keep its role in `default`. An account that
-/// awaits confirmation needs none.
+/// Invites an address that has no account, even an unconfirmed one. A new invitation replaces the
+/// previous one, and must keep its role in `default`.
 const INVITE: &str = "
     with known as (select * from devart.users() u where lower(u.email) = lower($1))
     select case
@@ -75,7 +75,8 @@ pub async fn members(db: &mut PgConnection, name: &str) -> sqlx::Result<Vec<Proj
     sqlx::query_as(MEMBERS).bind(name).fetch_all(db).await
 }
 
-/// No role removes the member. Returns whether the membership is pending.
+/// Sets a member's role, or removes the member if the role is `None`. Returns whether the
+/// membership is pending.
 pub async fn set_member(
     db: &mut PgConnection,
     name: &str,

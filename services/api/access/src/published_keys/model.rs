@@ -7,11 +7,11 @@ use utoipa::ToSchema;
 /// The keys that verify this API's tokens.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct PublishedKeys {
-    /// The first one signs. Empty when tokens are signed with a secret.
+    /// The first key signs new tokens. Empty when tokens are signed with a secret.
     pub keys: Vec<PublishedKey>,
 }
 
-/// A key of the curve P-256.
+/// A public key on the P-256 curve.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct PublishedKey {
     /// The key ID used in tokens.

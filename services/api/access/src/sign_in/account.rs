@@ -52,8 +52,8 @@ pub struct Visitor {
 pub struct OidcUser {
     pub issuer: String,
     pub subject: String,
-    /// Only a verified or trusted address.
+    /// The email address, if it is verified or trusted.
     pub email: Option<String>,
-    /// None if the provider left them out.
+    /// The user's groups, or `None` if the provider omitted them.
     pub groups: Option<Vec<String>>,
 }

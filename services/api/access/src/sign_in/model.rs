@@ -81,7 +81,7 @@ pub struct SessionAnswer {
     pub user: User,
 }
 
-/// Where to redirect the user after an email link or a GitHub sign-in.
+/// The redirect target after an email link or a GitHub sign-in.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct RedirectQuery {
@@ -100,7 +100,7 @@ pub struct SignUpRequest {
     /// User-defined metadata, at most 4 KiB.
     #[schema(value_type = Option<Object>)]
     pub data: Option<UserMetadata>,
-    /// PKCE: the email link brings a code that only this browser can use.
+    /// The PKCE challenge. The email link then returns a code that only this browser can use.
     pub code_challenge: Option<String>,
 }
 
@@ -109,7 +109,7 @@ pub struct SignUpRequest {
 pub struct RecoveryRequest {
     #[schema(example = "ada@example.org")]
     pub email: String,
-    /// PKCE: the email link brings a code that only this browser can use.
+    /// The PKCE challenge. The email link then returns a code that only this browser can use.
     pub code_challenge: Option<String>,
 }
 
@@ -119,8 +119,8 @@ pub struct UserChanges {
     /// 8 to 1,000 characters.
     #[schema(value_type = Option<String>, format = Password)]
     pub password: Option<SecretString>,
-    /// Needed for another password, unless the session began within the last 15 minutes. With it, a
-    /// new address need not be confirmed at the old one.
+    /// Required to change the password, unless the session began within the last 15 minutes. If it
+    /// is given, a new email address need not be confirmed from the old address.
     #[schema(value_type = Option<String>, format = Password)]
     pub current_password: Option<SecretString>,
     pub email: Option<String>,
@@ -152,7 +152,7 @@ pub struct LinkRequest {
     pub email: Option<String>,
 }
 
-/// Which sessions end.
+/// The sessions to end.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum SignOutScope {
@@ -165,7 +165,7 @@ pub enum SignOutScope {
     Others,
 }
 
-/// Which sessions end.
+/// Selects the sessions to end.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct SignOutQuery {
@@ -195,7 +195,7 @@ pub struct Providers {
 }
 
 impl SignOutScope {
-    /// Its name in the database.
+    /// The value's name in the database.
     pub fn name(self) -> &'static str {
         match self {
             Self::Global => "global",
@@ -206,7 +206,7 @@ impl SignOutScope {
 }
 
 impl LinkType {
-    /// Its name in the database.
+    /// The value's name in the database.
     pub fn name(self) -> &'static str {
         match self {
             Self::Recovery => "recovery",

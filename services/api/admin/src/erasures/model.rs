@@ -7,7 +7,7 @@ use sqlx::FromRow;
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
-/// What to erase in the current project: exactly one of the first five members.
+/// The data to erase in the current project. Set exactly one of the first five members.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewErasure {
@@ -26,7 +26,7 @@ pub struct NewErasure {
     pub keep_tags: bool,
 }
 
-/// How much an erasure has found. If all are 0 at its end, nothing matched.
+/// The number of items that an erasure has found. If all are 0 when it finishes, nothing matched.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct ErasureCounts {
     pub tasks: i64,
@@ -40,7 +40,7 @@ pub struct ErasureCounts {
     pub records: Option<i64>,
 }
 
-/// What an erasure would remove.
+/// The data that an erasure would remove.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct ErasurePreview {
     pub project: String,

@@ -27,7 +27,7 @@ pub struct Overview {
     pub agents: Vec<AgentCount>,
     /// Counts of your items in `GET /api/inbox`.
     pub waiting: Vec<WaitingCount>,
-    /// The last 24 hours, this one included, the oldest first.
+    /// The last 24 hours, including the current hour, oldest first.
     pub hours: Vec<WorkHour>,
 }
 
@@ -40,7 +40,7 @@ pub struct NearLimit {
     pub budget_usd: Usd,
     pub spent_usd: Usd,
     pub held_usd: Usd,
-    /// Null: never.
+    /// When the budget resets; null if it never resets.
     pub window_end: Option<Timestamp>,
     /// When its deferral ends; null if it is not deferred.
     pub deferred_until: Option<Timestamp>,
@@ -64,7 +64,7 @@ pub struct WaitingCount {
     pub items: i64,
 }
 
-/// What happened in an hour.
+/// Task outcomes and spending in one hour.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct WorkHour {
     /// The start of the hour.
@@ -144,7 +144,7 @@ pub struct OutboxTopic {
     pub leased: i64,
     /// Dead letters, which wait for an admin.
     pub buried: i64,
-    /// Excluding dead letters.
+    /// When the oldest message was created, excluding dead letters.
     pub oldest_at: Option<Timestamp>,
     /// The error of the latest failure. Only for admins.
     pub last_error: Option<String>,
@@ -169,7 +169,7 @@ pub struct WebhookDelivery {
     pub id: Uuid,
     #[schema(example = "github")]
     pub source: String,
-    /// The sender's ID for it.
+    /// The sender's ID for the delivery.
     pub delivery_id: String,
     #[schema(example = "pull_request")]
     pub event: String,

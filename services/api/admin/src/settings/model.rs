@@ -22,7 +22,7 @@ pub struct Setting {
     pub description: String,
     /// The JSON Schema of the value.
     pub schema: Value,
-    /// Who set it; null for an operator, and when it is the default.
+    /// The user who set the value; null if an operator set it, or if it is the default.
     pub updated_by: Option<Uuid>,
     pub updated_at: Option<Timestamp>,
 }

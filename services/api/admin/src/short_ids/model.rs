@@ -11,7 +11,7 @@ pub struct ShortIdMatches {
     pub items: Vec<ShortIdMatch>,
 }
 
-/// Something that has a short id.
+/// A resource that matches a short id.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct ShortIdMatch {
     /// task, run, approval, agent, service, sandbox or document.

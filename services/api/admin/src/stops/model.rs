@@ -35,7 +35,7 @@ pub struct Stops {
     pub stops: Vec<Stop>,
 }
 
-/// A stop of everything.
+/// A request to stop all work.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewStop {
@@ -53,7 +53,7 @@ pub struct NewPause {
     pub reason: Option<String>,
 }
 
-/// The end of a stop or pause.
+/// The result of ending a stop or pause.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Resumption {
     /// False if there was no stop or pause to end.

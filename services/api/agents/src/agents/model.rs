@@ -56,7 +56,7 @@ pub struct AgentActivity {
     pub is_paused: bool,
     /// Since 0:00 UTC.
     pub spent_today_usd: Usd,
-    /// How many of the last 100 tasks that it had are done.
+    /// How many of the agent's last 100 tasks are done.
     pub done: i32,
     /// How many of them failed permanently.
     pub failed: i32,
@@ -177,7 +177,7 @@ pub struct IssuedKey {
 pub struct TokenRequest {
     /// Limits the token to this task: its lease, holds, children and completion.
     pub task_id: Option<Uuid>,
-    /// With `task_id`: its current lease. The token ends with it.
+    /// With `task_id`: the task's current lease. The token expires when the lease ends.
     pub lease_token: Option<Uuid>,
 }
 

@@ -26,7 +26,8 @@ use super::model::{
     Heartbeat, IssuedKey, NewAgent, NewKey, RegisteredAgent, TokenRequest,
 };
 
-/// About 50 leases. A larger heartbeat would delay the others of its batch.
+/// The size limit for the detail of a batched heartbeat, enough for about 50 leases. A larger
+/// heartbeat would delay the others in its batch.
 const MAX_BATCHED_DETAIL_BYTES: usize = 2048;
 
 pub fn router() -> OpenApiRouter<AppState> {

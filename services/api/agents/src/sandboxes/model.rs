@@ -80,7 +80,7 @@ pub struct NewSandbox {
     pub image: Option<String>,
     /// The task that it belongs to, which the agent must be running.
     pub task_id: Option<Uuid>,
-    /// With `task_id`: its current lease. The sandbox ends with it.
+    /// With `task_id`: the task's current lease. The sandbox ends when the lease does.
     pub lease_token: Option<Uuid>,
     /// Omitted limits default to the settings.
     pub resources: Option<SandboxResources>,
@@ -94,7 +94,7 @@ pub struct NewSandbox {
     pub runtime_class: Option<String>,
 }
 
-/// More time for a sandbox.
+/// A request to extend a sandbox's lifetime.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SandboxExtension {
@@ -103,7 +103,7 @@ pub struct SandboxExtension {
     pub seconds: i32,
 }
 
-/// The end of a sandbox.
+/// A request to end a sandbox.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SandboxEnd {
@@ -191,7 +191,7 @@ pub struct SandboxWait {
 #[schema(value_type = String, format = Binary)]
 pub struct Archive(());
 
-/// Where files were written.
+/// The location of the written files.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct WrittenFiles {
     pub path: String,

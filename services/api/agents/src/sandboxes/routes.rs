@@ -39,7 +39,8 @@ const BETWEEN_LOOKS: Duration = Duration::from_secs(1);
 /// How often access is checked again while a client follows a log.
 const BETWEEN_QUESTIONS: Duration = Duration::from_secs(15);
 
-/// These mean that the key or session has ended, the role has changed, or the sandbox is deleted.
+/// The statuses which mean that the caller has lost access: the key or session has ended, the role
+/// has changed, or the sandbox is deleted.
 const NOT_FOR_THE_CALLER: [StatusCode; 3] = [
     StatusCode::UNAUTHORIZED,
     StatusCode::FORBIDDEN,

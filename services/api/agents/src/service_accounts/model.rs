@@ -11,8 +11,8 @@ use sqlx::types::Json;
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
-/// What a service account may change, within its role. No scope covers votes, trust or user
-/// accounts.
+/// An area in which a service account may make changes, within its role. No scope covers votes,
+/// trust or user accounts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Scope {
@@ -64,9 +64,9 @@ pub struct AccountKey {
 pub struct NewServiceAccount {
     #[schema(min_length = 1, max_length = 200)]
     pub name: String,
-    /// Not above your own.
+    /// The account's role, which cannot be higher than your own.
     pub role: AppRole,
-    /// A viewer has none.
+    /// The account's scopes. A viewer cannot have any.
     #[serde(default)]
     pub scopes: Vec<Scope>,
     /// When its first key expires.

@@ -167,7 +167,8 @@ impl FromRequestParts<AppState> for Session {
     }
 }
 
-/// Boxed, so that it is compiled here and not in every crate that has handlers.
+/// Authenticates a request. The future is boxed, so that it is compiled here and not in every crate
+/// that has handlers.
 fn authenticate<'a>(parts: &'a Parts, state: &'a AppState) -> BoxFuture<'a, ApiResult<Session>> {
     Box::pin(async move {
         let is_checked_later = parts.extensions.get::<KeyCheckedLater>().is_some()
@@ -187,8 +188,9 @@ fn authenticate<'a>(parts: &'a Parts, state: &'a AppState) -> BoxFuture<'a, ApiR
     })
 }
 
-/// Extracted before the [`Session`] by a route whose statement refuses a revoked key itself. The
-/// session then takes the key's owner from the last accepted request, instead of a query.
+/// A marker for routes whose own SQL statement rejects a revoked key. If it is extracted before the
+/// [`Session`], the session takes the key's owner from the last accepted request instead of
+/// querying the database.
 #[derive(Clone)]
 pub struct KeyCheckedLater;
 

@@ -38,7 +38,7 @@ pub fn presented_token(headers: &HeaderMap) -> Option<&str> {
 }
 
 impl TaskAccess {
-    /// Opens a transaction: as the caller, or for a token without a role.
+    /// Opens a transaction as the caller or, for an access token, as the login role.
     pub async fn begin(&self) -> ApiResult<Transaction> {
         match self {
             Self::Session(session) => session.begin().await,

@@ -148,8 +148,8 @@ fn translate(code: &str, message: &str, subject: &Subject) -> ApiError {
     }
 }
 
-/// Restarts, lost connections, deadlocks, serialization failures, exhausted resources, cancelled
-/// statements, a missing login: nothing the caller did, and likely gone on the next try.
+/// Whether the error is transient and not the caller's fault: a restart, lost connection, deadlock,
+/// serialization failure, exhausted resource, cancelled statement or missing login.
 fn is_temporary(code: &str) -> bool {
     matches!(code, "40001" | "40P01" | "57014" | "25006" | "25P03")
         || ["57P", "08", "53", "28"]
@@ -240,7 +240,8 @@ fn refused_money(detail: &str) -> Option<DispatchOutcome> {
     Some(detail.refusal)
 }
 
-/// devart's own errors carry a JSON object as DETAIL; Postgres' carry sentences.
+/// Returns the argument that an error's DETAIL names. In devart's own errors DETAIL is a JSON
+/// object, and in Postgres' errors it is plain text.
 fn named_argument(detail: &str) -> Option<String> {
     #[derive(Deserialize)]
     struct Detail {
@@ -261,8 +262,8 @@ fn named_column(error: &PgDatabaseError) -> Option<String> {
     Some(column.to_owned())
 }
 
-/// A domain constraint is reported without a table, so the first word of its name is skipped
-/// instead.
+/// Returns the column in a constraint's name, by removing the table prefix and the suffix. A domain
+/// constraint is reported without a table, so its first word is removed as the prefix.
 fn column_of<'a>(constraint: &'a str, table: Option<&str>) -> Option<&'a str> {
     let rest = match table {
         Some(table) => constraint.strip_prefix(table)?.strip_prefix('_')?,

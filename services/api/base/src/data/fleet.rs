@@ -29,7 +29,8 @@ pub struct AgentItem<T> {
 pub struct Claimant {
     pub project_id: Uuid,
     pub capabilities: Vec<String>,
-    /// A claim would be refused, or would return what was already claimed under its key.
+    /// The claim must run instead of waiting, because it would be refused or would return the tasks
+    /// already claimed under its key.
     pub must_claim: bool,
     /// The agent is paused, or has reached its limit of tasks.
     pub is_blocked: bool,
@@ -49,7 +50,8 @@ pub struct ReadyLane {
     pub fingerprint: i64,
 }
 
-/// Each argument is a heartbeat's detail. A heartbeat without an answer must be sent alone.
+/// Records a batch of heartbeats. Each item's argument is the heartbeat's detail. A heartbeat whose
+/// result is `None` must be sent again on its own.
 pub async fn heartbeats(
     pool: Pool,
     items: Vec<AgentItem<String>>,
@@ -73,7 +75,7 @@ pub async fn heartbeats(
     }
 }
 
-/// Each argument is a claim's key.
+/// Returns the state of each waiting agent. Each item's argument is the claim's idempotency key.
 pub async fn claimants(pool: Pool, items: Vec<AgentItem<Uuid>>) -> sqlx::Result<Vec<Claimant>> {
     let (agent_ids, claims, keys) = columns(items);
     db::retrying(&pool, || {

@@ -11,7 +11,7 @@ use crate::model::output::TaskOutput;
 pub struct Position {
     pub task_id: Uuid,
     pub version: i64,
-    /// The number of chunks; none if it wants no chunks.
+    /// The number of chunks already read, or `None` if the reader does not want chunks.
     pub seq: Option<i64>,
     pub state: String,
 }
@@ -26,12 +26,13 @@ pub struct News {
     pub chunks: Vec<String>,
     /// None if the task is deleted.
     pub state: Option<String>,
-    /// JSON text, if the state has changed and no more chunks are stored.
+    /// The task's output as JSON text, if the state has changed and no more chunks are stored.
     output: Option<String>,
 }
 
 impl News {
-    /// Parsed by each reader, so that one bad row cannot fail a poll.
+    /// Parses the output. Each reader does this itself, so that one bad row cannot fail the whole
+    /// poll.
     pub fn output(&self) -> serde_json::Result<Option<TaskOutput>> {
         self.output.as_deref().map(serde_json::from_str).transpose()
     }

@@ -1,4 +1,4 @@
-//! Keyset paging: one page of a list, and where the next one starts.
+//! Keyset pagination: reads one page of a list and the cursor of the next.
 //!
 //! A page is limited in rows and in bytes, and each row is serialized as it arrives, so memory use
 //! does not depend on the size of the rows.

@@ -24,8 +24,8 @@ pub trait Searched: Sync {
     fn push_ids(&self, query: &mut QueryBuilder<Postgres>, before: Option<Uuid>, rows: i32);
 }
 
-/// A page of the rows that contain `text`. `timeout` is that of a statement, of which the scan uses
-/// a third.
+/// Returns a page of the rows that contain `text`. `timeout` is the statement timeout, and the scan
+/// may use a third of it.
 pub async fn search<T, F>(
     db: &mut PgConnection,
     filter: &F,
@@ -72,7 +72,8 @@ where
         }
     }
     let ids: Vec<Uuid> = report.excerpts.keys().copied().collect();
-    // The scan ended at the match after the page. Rows may have been deleted since.
+    // The scan found one more match than the page holds. Set the cursor from the matches, because
+    // rows may have been deleted since the scan.
     if ids.len() as i64 == limit.rows() {
         cursor = ids.first().copied();
     }

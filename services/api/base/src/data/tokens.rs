@@ -6,7 +6,7 @@ use devart_kit::db::{self, OneTrip, Pool};
 use sqlx::FromRow;
 use uuid::Uuid;
 
-/// How long the token stays valid.
+/// Checks a task's access token, and returns its remaining lifetime.
 pub async fn check_token(pool: &Pool, task_id: Uuid, token: &str) -> sqlx::Result<Duration> {
     let seconds = db::retrying(pool, || {
         sqlx::query_scalar("select devart_private.check_access_token($1, $2)")
@@ -25,7 +25,7 @@ pub struct Lease {
     pub lease_token: Uuid,
 }
 
-/// None if the secret is wrong or the lease has ended.
+/// Returns a task token's lease, or `None` if the secret is wrong or the lease has ended.
 pub async fn authenticate(
     pool: &Pool,
     task_id: Uuid,

@@ -30,7 +30,7 @@ pub struct Change<T> {
 struct Head {
     session: Session,
     key: Option<IdempotencyKey>,
-    /// A member of the body that Postgres may refuse without naming it.
+    /// A member of the body that contains U+0000, which Postgres rejects without naming the member.
     member_with_nul: Option<String>,
 }
 
@@ -66,7 +66,7 @@ impl<T> Change<T> {
         self.head.key.as_ref().map(IdempotencyKey::as_str)
     }
 
-    /// For a handler that may answer without running the change itself.
+    /// Returns the session and the body, for a handler that may respond without running the change.
     pub fn parts(&mut self) -> (&mut Session, &T) {
         (&mut self.head.session, &self.body)
     }
@@ -177,7 +177,7 @@ enum Begun {
 /// A change whose transaction is open.
 struct Open {
     transaction: Pending,
-    /// Its session counts the request as in flight until the transaction ends.
+    /// Holds the session, which counts the request as in flight until the transaction ends.
     head: Box<Head>,
 }
 

@@ -152,7 +152,8 @@ impl<E: Export> Rest<E> {
 
     async fn read(mut list: E) -> ApiResult<(String, Self)> {
         let page = list.next_page().await?;
-        // The previous page saw another row. Policies hide rows without an error.
+        // The previous page showed that more rows exist. An empty page therefore suggests that the
+        // caller has lost access, because policies hide rows without an error.
         if page.items.is_empty() {
             return Err(ApiError::forbidden(
                 "You can no longer read the remaining rows.",

@@ -121,7 +121,7 @@ impl Reserved {
     }
 }
 
-/// A hold is made under one lease, and ends with it.
+/// Whether the request is about a hold, which is created under one lease and ends with that lease.
 fn names_hold(target: &str) -> bool {
     target.starts_with("POST /api/charges/")
 }

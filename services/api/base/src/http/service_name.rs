@@ -25,7 +25,7 @@ impl<S: Send + Sync> FromRequestParts<S> for ServiceRef {
 }
 
 impl ServiceRef {
-    /// The service's id. Only a name costs a query.
+    /// Returns the service's id. The database is queried only if a name was given.
     ///
     /// # Errors
     /// 404 when the caller sees no service of that name.
@@ -34,7 +34,7 @@ impl ServiceRef {
         id.ok_or_else(|| ApiError::not_found(self.unknown()))
     }
 
-    /// The same for a field of a body or query string.
+    /// Like [`Self::id`], for a field of a body or query string.
     ///
     /// # Errors
     /// 422 when the caller sees no service of that name.
@@ -58,10 +58,10 @@ impl ServiceRef {
     }
 }
 
-/// The body with ids in place of service names, if such a member is why it was refused.
+/// Returns the body with service names replaced by ids, if `refusal` was caused by such a name.
 ///
 /// # Errors
-/// 422 for an unknown name; `refusal` if it has another cause.
+/// 422 for an unknown name, or `refusal` itself if it has another cause.
 pub async fn replace_names(
     body: &[u8],
     refusal: ApiError,

@@ -193,7 +193,8 @@ pub fn parse_query<T: DeserializeOwned>(query: &str) -> ApiResult<T> {
     })
 }
 
-/// Errors about the query as a whole carry the name in their message: "missing field `grant_type`".
+/// Returns the parameter that a parse error refers to. Errors about the whole query have the name
+/// only in their message, as in "missing field `grant_type`".
 fn field_of(path: &str, detail: &str) -> Option<String> {
     let quoted = detail.split('`').nth(1);
     match (path, quoted) {

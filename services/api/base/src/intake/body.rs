@@ -189,7 +189,8 @@ fn not_json(error: &serde_json::Error) -> ApiError {
     ApiError::malformed(format!("the body is not JSON: {error}"))
 }
 
-/// serde reports a missing field at the path of its parent, and names it only in the message.
+/// Returns the field that a parse error refers to. serde reports a missing field at the path of its
+/// parent, and names it only in the message.
 fn field_of(path: &str, detail: &str) -> Option<String> {
     let missing = detail
         .strip_prefix("missing field `")
@@ -202,7 +203,7 @@ fn field_of(path: &str, detail: &str) -> Option<String> {
     }
 }
 
-/// Cuts serde_json's " at line 1 column 20": it helps with malformed JSON, not with a wrong value.
+/// Removes serde_json's suffix " at line 1 column 20", which is useful only for malformed JSON.
 fn without_position(message: &str) -> &str {
     message
         .rsplit_once(" at line ")

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use crate::config::IssuerArgs;
 
-/// How the operator wants claims to be read.
+/// The operator's settings for reading claims.
 pub struct ClaimRules {
     email_claim: String,
     groups_claim: String,
@@ -27,12 +27,14 @@ impl ClaimRules {
         }
     }
 
-    /// A private Google account can have a company's address, so only `hd` proves membership.
+    /// Whether the account is in an allowed Google Workspace domain. A private Google account can
+    /// have a company's address, so only the claim `hd` proves membership.
     pub fn allows_domain(&self, token: &Value) -> bool {
         self.google_domains.is_empty() || self.google_domains.iter().any(|it| token["hd"] == *it)
     }
 
-    /// Whether the UserInfo response could add nothing.
+    /// Whether the ID token has both the email address and the groups, so that UserInfo is not
+    /// needed.
     pub fn is_complete(&self, token: &Value) -> bool {
         self.email(token).is_some() && find(token, &self.groups_claim).is_some()
     }
@@ -46,8 +48,8 @@ impl ClaimRules {
         (is_verified || self.trusts_email).then_some(address)
     }
 
-    /// None if the groups are unknown. A missing claim means no groups, unless the provider says
-    /// that it left them out, as Entra does above 200.
+    /// Returns the user's groups, or `None` if they are unknown. A missing claim means no groups,
+    /// unless the provider reports that it omitted them, as Entra does above 200 groups.
     pub fn groups(&self, token: &Value, user_info: &Value) -> Option<Vec<String>> {
         let name = self.groups_claim.as_str();
         for claims in [token, user_info] {

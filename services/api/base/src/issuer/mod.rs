@@ -19,7 +19,7 @@ use redirects::Redirects;
 
 /// State that the sign-in endpoints share.
 pub struct Issuer {
-    /// Where browsers reach this API.
+    /// The URL at which browsers reach this API.
     pub public_url: Url,
     /// The allowed redirect URLs.
     pub redirects: Redirects,

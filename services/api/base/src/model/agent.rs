@@ -28,7 +28,7 @@ pub struct HeartbeatAnswer {
     pub queues: Vec<String>,
 }
 
-/// Names of agents and services have the same bounds.
+/// Checks the length of an agent's or a service's name.
 ///
 /// # Errors
 /// 422 naming `name`.

@@ -3,27 +3,27 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// What a budget limits.
+/// The scope of a budget.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, sqlx::Type, ToSchema)]
 #[serde(rename_all = "snake_case")]
 #[sqlx(type_name = "text", rename_all = "snake_case")]
 pub enum BudgetScope {
-    /// What an agent spends.
+    /// An agent's spending.
     Agent,
-    /// What a task and its descendants spend.
+    /// Spending by a task and its descendants.
     Task,
-    /// What a workflow run's tasks and their descendants spend.
+    /// Spending by a workflow run's tasks and their descendants.
     Run,
-    /// What a user's personal keys, the tasks that the user created and their descendants spend in
-    /// one project. Agents that the user registered are not covered.
+    /// Spending in one project by a user's personal keys, the tasks that the user created, and
+    /// their descendants. Agents that the user registered are not covered.
     User,
     /// All spending, on every service. There is at most one.
     Total,
     /// Everything spent in a project. Only admins of the installation set it.
     Project,
-    /// What a gateway key spends.
+    /// A gateway key's spending.
     Key,
-    /// What a customer's tasks and calls spend.
+    /// Spending by a customer's tasks and calls.
     Customer,
 }
 

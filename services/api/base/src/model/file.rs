@@ -16,7 +16,7 @@ pub struct TaskFile {
     /// `input` or `output`.
     pub kind: String,
     pub name: String,
-    /// As its uploader declared it, or else from its extension.
+    /// The type that the uploader declared, or else the type for the file's extension.
     pub content_type: String,
     /// In bytes.
     pub size: i64,

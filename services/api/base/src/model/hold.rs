@@ -13,7 +13,7 @@ use crate::error::ApiError;
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct DispatchOutcome {
     pub admitted: bool,
-    /// To settle or release.
+    /// The hold to settle or release.
     pub hold_id: Option<Uuid>,
     /// The service that is billed.
     pub service_id: Option<Uuid>,
@@ -56,7 +56,7 @@ pub struct DispatchOutcome {
     pub approval_id: Option<Uuid>,
 }
 
-/// What was charged.
+/// The result of settling a hold.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct Settlement {
     pub charged_usd: Usd,

@@ -11,7 +11,7 @@ use super::file::TaskFile;
 use super::question::Question;
 use super::task::TaskStatus;
 
-/// What a customer may see of a task.
+/// The parts of a task that its customer may see.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct TaskOutput {
     pub task_id: Uuid,

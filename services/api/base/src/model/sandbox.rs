@@ -28,7 +28,7 @@ pub struct SandboxCommand {
     pub timeout_seconds: i32,
 }
 
-/// Which part of a sandbox's log.
+/// Selects the part of a sandbox's log to read.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -42,12 +42,12 @@ pub struct SandboxLogQuery {
     pub tail_lines: u32,
 }
 
-/// Which file or folder of a sandbox.
+/// Selects a file or folder in a sandbox.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct SandboxPath {
-    /// Absolute.
+    /// An absolute path.
     pub path: String,
 }
 

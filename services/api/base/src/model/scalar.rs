@@ -42,12 +42,12 @@ impl<'de> Deserialize<'de> for Usd {
     }
 }
 
-/// Whether it is nearer to 0 than any [`Decimal`].
+/// Whether the number is closer to 0 than the smallest nonzero [`Decimal`].
 fn has_too_many_decimals(number: &serde_json::Number) -> bool {
     number.as_f64().is_some_and(|number| number.abs() < 1e-28)
 }
 
-/// A point in time, as RFC 3339 with an offset. One that is given must be from 1970-01-01T00:00:00Z
+/// A point in time, as RFC 3339 with an offset. In requests, it must be from 1970-01-01T00:00:00Z
 /// to before 3000-01-01T00:00:00Z.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, ToSchema)]
 #[serde(transparent)]

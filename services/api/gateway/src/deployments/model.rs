@@ -21,10 +21,10 @@ pub struct ModelDeployment {
     pub upstream: String,
     /// New conversations are spread in proportion to the weights.
     pub weight: i32,
-    /// It has the model's own provider and upstream.
+    /// Whether the deployment has the model's own provider and upstream.
     pub is_primary: bool,
     pub health: ModelHealth,
-    /// Until then, calls go to the other deployments.
+    /// Until this time, calls go to the other deployments.
     pub cooling_until: Option<Timestamp>,
     /// Kept after the deployment recovers.
     pub last_error: Option<String>,
@@ -37,7 +37,8 @@ pub struct ModelDeployment {
 pub struct NewModelDeployment {
     /// The name of one of the gateway's providers.
     pub provider: String,
-    /// Default: that of the provider's only deployment of the model, or else the model's.
+    /// The provider's name for the model. Defaults to the upstream of the provider's only
+    /// deployment of the model, or else to the model's upstream.
     pub upstream: Option<String>,
     /// Default: 1, or unchanged.
     #[schema(minimum = 1, maximum = 1000000)]

@@ -32,7 +32,7 @@ pub struct GatewayKey {
     pub user_id: Option<Uuid>,
     /// The owner's email address.
     pub owner: Option<String>,
-    /// It is a personal key of the caller.
+    /// Whether this is one of the caller's personal keys.
     pub is_own: bool,
     pub status: GatewayKeyStatus,
     /// Null: all models of the project.
@@ -154,7 +154,8 @@ pub struct GatewayKeyFilter {
     pub cursor: Option<Uuid>,
 }
 
-/// Your budget in the project, which all your personal keys share, and who reads their prompts.
+/// Your budget in the project, which all your personal keys share, and the project's rules for
+/// storing and reading their prompts.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct Allowance {
     /// Null: you have no budget of your own.

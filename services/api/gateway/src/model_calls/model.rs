@@ -71,8 +71,8 @@ pub struct ModelCall {
     pub request_changes: Option<String>,
     /// The provider was told to drop thinking blocks that are bound to a changed conversation.
     pub dropped_thinking: Option<bool>,
-    /// Its number among the task's successful calls; a replay has its original's. A list has it
-    /// only with `task_id`.
+    /// The call's number among the task's successful calls. A replay has the number of its
+    /// original. Lists include it only when filtered by `task_id`.
     pub number: Option<i32>,
     /// Disjoint units, such as `input_token`, `cached_input_token` and `output_token`.
     #[schema(value_type = Option<std::collections::BTreeMap<String, u64>>)]
@@ -88,7 +88,7 @@ pub struct ModelCall {
     pub output_cap: Option<i32>,
     /// The reply ended at a cap that the gateway had set or lowered.
     pub cut_by_cap: bool,
-    /// The provider's, or the gateway's for a refusal.
+    /// The provider's HTTP status, or the gateway's if it refused the call.
     pub status_code: Option<i32>,
     pub error: Option<String>,
     pub first_byte_ms: Option<i32>,
@@ -111,7 +111,7 @@ pub struct ModelCallDetail {
     /// In the route's non-streamed format, also for a stream.
     #[schema(value_type = Option<Value>)]
     pub response: Option<Json<Box<RawValue>>>,
-    /// How many of the request's first messages an earlier call had already.
+    /// The number of leading messages in the request that were already part of an earlier call.
     pub known_messages: i32,
 }
 

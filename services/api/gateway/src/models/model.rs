@@ -36,7 +36,8 @@ pub struct Model {
     pub cached_input_price: Option<Usd>,
     pub cache_write_price: Option<Usd>,
     pub created_at: Timestamp,
-    /// It serves all names that match, each at its catalog price. The prices here are the highest.
+    /// Whether the model serves all names that match its pattern, each at its catalog price. The
+    /// prices shown here are then the highest of those.
     pub is_pattern: bool,
     pub health: ModelHealth,
     /// Kept after the model recovers.
@@ -159,7 +160,7 @@ pub struct Catalog {
     pub items: Vec<CatalogEntry>,
 }
 
-/// What to look for in the catalog.
+/// The filter for a catalog search.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -170,7 +171,7 @@ pub struct CatalogFilter {
     pub limit: Option<u32>,
 }
 
-/// Where the gateway is.
+/// The gateway's address and status.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct GatewayAddress {
     /// Without `/v1`. Null: `GATEWAY_URL` is not set.

@@ -25,7 +25,8 @@ use super::model::{
     ModelTest, NewModel, PriceChanges, PriceUpdate,
 };
 
-/// Shorter than the timeouts of the CLI and of common proxies.
+/// How long to wait for a model test. This is shorter than the timeouts of the CLI and of common
+/// proxies.
 const TEST_TIMEOUT: Duration = Duration::from_secs(25);
 const TEST_POLL_INTERVAL: Duration = Duration::from_millis(200);
 

@@ -7,7 +7,8 @@ use uuid::Uuid;
 
 use super::model::{NewToolCall, ToolCall, ToolCallEnd, ToolCallFilter, ToolCallPermit};
 
-/// A replay shows the texts of its original. A function tool cannot outlast its attempt.
+/// Selects tool calls. A replay shows the arguments and result of its original. A function tool
+/// that is still running after its attempt has ended is reported as `unknown`.
 macro_rules! select_calls {
     ($texts:literal) => {
         concat!(
@@ -63,7 +64,8 @@ pub async fn get(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Option<ToolCal
     query.build_query_as().fetch_optional(db).await
 }
 
-/// Agents may not read approvals, and get the calls alone.
+/// Adds each call's approver to the query, unless the caller may not read approvals, as is the case
+/// for agents.
 async fn with_approvers(
     db: &mut PgConnection,
     calls: &str,

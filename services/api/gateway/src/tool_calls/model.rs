@@ -89,7 +89,7 @@ pub struct ToolCallEnd {
     pub extra: Option<String>,
     /// The digests of the context's fields that the call changed.
     pub context: Option<BTreeMap<String, String>>,
-    /// With `error`: the tool did nothing, so calling it again needs no user.
+    /// With `error`: the tool had no effect, so calling it again needs no user's approval.
     pub had_no_effect: Option<bool>,
 }
 
@@ -153,7 +153,7 @@ pub struct ToolCall {
     /// `customer` if the approval is the customer's confirmation. Null for agents.
     #[sqlx(default)]
     pub approver: Option<String>,
-    /// Who answered that confirmation: `customer`, `service:ID` or `user:ID`.
+    /// The caller that answered the confirmation: `customer`, `service:ID` or `user:ID`.
     #[sqlx(default)]
     pub decided_by: Option<String>,
     pub cost_usd: Option<Usd>,

@@ -62,7 +62,7 @@ pub async fn confirm(
         .await
 }
 
-/// Needs a connection without a role.
+/// Returns an authorization's progress. Must run as the login role.
 pub async fn authorization(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Option<Authorization>> {
     sqlx::query_as("select * from devart_private.tool_authorization($1)")
         .bind(id)
@@ -70,7 +70,7 @@ pub async fn authorization(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Opti
         .await
 }
 
-/// Needs a connection without a role.
+/// Returns the URL to which an OAuth callback redirects the browser. Must run as the login role.
 pub async fn callback_target(
     db: &mut PgConnection,
     server: &str,

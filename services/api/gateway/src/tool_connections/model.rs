@@ -45,7 +45,8 @@ pub struct ToolConnectionFilter {
 pub struct NewToolAuthorization {
     #[schema(max_length = 64)]
     pub server: String,
-    /// For a server that uses customers' accounts. From your own sign-in.
+    /// The customer, for a server that uses customers' accounts. Take it from your application's
+    /// own sign-in.
     #[schema(max_length = 200)]
     pub customer: Option<String>,
     /// With `customer`: your page to which the browser returns, with the parameter `tool_consent`.
@@ -71,7 +72,7 @@ pub struct ToolConsentPage {
 pub struct ToolConsent {
     /// The parameter of that name in the URL to which the browser returned.
     pub tool_consent: String,
-    /// From your own sign-in.
+    /// The customer, as identified by your application's own sign-in.
     #[schema(max_length = 200)]
     pub customer: Option<String>,
 }

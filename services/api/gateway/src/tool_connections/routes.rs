@@ -165,7 +165,7 @@ async fn confirm(
     Ok(Json(ConnectedTool { server }))
 }
 
-/// Waits for a gateway to do its part.
+/// Waits for a gateway to complete its stage of the authorization.
 async fn await_stage(
     state: &AppState,
     session: &mut Session,

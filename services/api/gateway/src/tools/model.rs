@@ -8,7 +8,7 @@ use sqlx::FromRow;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-/// What the gateway does with a call of a tool.
+/// The gateway's action when a tool is called.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, sqlx::Type, ToSchema)]
 #[serde(rename_all = "snake_case")]
 #[sqlx(type_name = "text", rename_all = "snake_case")]
@@ -29,7 +29,8 @@ pub struct ToolServer {
     pub untrusted: bool,
     /// Whether a later attempt gets stored results.
     pub replay: bool,
-    /// Whose connection its calls need: `shared`, `user` or `customer`. Null: none.
+    /// The kind of account that its calls need: `shared`, `user` or `customer`. Null if they need
+    /// none.
     pub account: Option<String>,
     /// Whether a running gateway has it in its configuration.
     pub is_online: bool,

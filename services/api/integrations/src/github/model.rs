@@ -15,10 +15,10 @@ use uuid::Uuid;
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PullRequestFeedback {
-    /// Default: that of the task.
+    /// Defaults to the task's repository.
     #[schema(example = "octocat/hello-world", max_length = 200)]
     pub repository: Option<String>,
-    /// Default: that of the task.
+    /// Defaults to the task's pull request.
     #[schema(minimum = 1)]
     pub pull_number: Option<i32>,
     /// The posting task. An agent must be running it, and can post only to its pull request.
@@ -43,7 +43,7 @@ pub struct FeedbackComment {
     /// Markdown, of at most 200,000 characters.
     #[schema(value_type = String)]
     pub body: StorableText,
-    /// Default: that of the task.
+    /// Defaults to the task's kind of feedback.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "devart/code-review")]
     pub kind: Option<String>,
@@ -111,7 +111,7 @@ pub struct FeedbackReview {
     /// its location.
     #[serde(default)]
     pub comments: Vec<FeedbackLine>,
-    /// Default: that of the task.
+    /// Defaults to the task's kind of feedback.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "devart/code-review")]
     pub kind: Option<String>,

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use sqlx::FromRow;
 use utoipa::ToSchema;
 
-/// How Slack is set up for the caller and the current project.
+/// The Slack configuration of the caller and the current project.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct SlackStatus {
     /// Whether the installation has a Slack app.

@@ -12,7 +12,7 @@ use super::model::{
     WebhookMessageQuery,
 };
 
-/// Follows a call that returns messages as JSON, and makes rows of them.
+/// The SQL to append to a function call that returns messages as JSON. It converts them to rows.
 const AS_ROWS: &str = ") j, jsonb_to_record(j) m (
     id uuid, type text, data jsonb, status text, created_at timestamptz,
     next_attempt_at timestamptz, deliveries jsonb) where true";

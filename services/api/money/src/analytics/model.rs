@@ -172,7 +172,7 @@ pub struct Forecast {
     /// In the current window.
     pub spent_usd: Usd,
     pub held_usd: Usd,
-    /// Null: never.
+    /// When the budget resets; null if it never resets.
     pub window_end: Option<Timestamp>,
     /// Null: the window has no end.
     pub expected_usd: Option<Usd>,
@@ -195,17 +195,17 @@ pub struct Outlier {
     pub usual_usd: Usd,
     /// The cost above which a task is flagged.
     pub most_usd: Usd,
-    /// How many of its kind it was compared with.
+    /// The number of tasks of the same kind that it was compared with.
     pub tasks: i32,
     pub flagged_at: Timestamp,
     /// When it was unflagged.
     pub ended_at: Option<Timestamp>,
-    /// Who unflagged it; null if its cost was corrected.
+    /// The caller that unflagged the task; null if its cost was corrected.
     pub ended_by: Option<String>,
     pub reason: Option<String>,
 }
 
-/// What an attempt of a task cost.
+/// The cost of one attempt at a task.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct AttemptCosts {
     /// Null for charges outside any attempt.
@@ -220,7 +220,7 @@ pub struct AttemptCosts {
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct TaskFlag {
     pub cost_usd: Usd,
-    /// How many of its kind it was compared with.
+    /// The number of tasks of the same kind that it was compared with.
     pub tasks: i32,
     /// `mean` and standard deviation, or `mad`: median and median absolute deviation.
     pub method: String,
@@ -233,12 +233,12 @@ pub struct TaskFlag {
     pub flagged_at: Timestamp,
     /// When it was unflagged.
     pub ended_at: Option<Timestamp>,
-    /// Who unflagged it; null if its cost was corrected.
+    /// The caller that unflagged the task; null if its cost was corrected.
     pub ended_by: Option<String>,
     pub reason: Option<String>,
 }
 
-/// What a task has cost.
+/// A task's costs.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct TaskCosts {
     pub task_id: Uuid,

@@ -1,4 +1,4 @@
--- What was spent and used from the day $2 to the day $3, by the groups $1: the rows of a list.
+-- Spending and usage from day $2 to day $3, grouped by the dimensions in $1.
 select * from (
     select
         row_number() over (

@@ -17,7 +17,7 @@ use crate::services::model::{default_thresholds, utc, yes};
 pub struct Budget {
     pub id: Uuid,
     pub scope: BudgetScope,
-    /// The id of what it limits; the nil UUID for the total.
+    /// The id of the resource that the budget limits; the nil UUID for the total.
     pub scope_id: Uuid,
     /// The name of the agent, key, customer or project, the run's workflow, the task's title or the
     /// user's email address. Null if it was deleted or is not visible to you.
@@ -37,7 +37,7 @@ pub struct Budget {
     pub spent_usd: Usd,
     pub held_usd: Usd,
     pub window_start: Timestamp,
-    /// Null: never.
+    /// When the budget resets; null if it never resets.
     pub window_end: Option<Timestamp>,
     pub created_at: Timestamp,
 }
@@ -73,7 +73,7 @@ pub struct BudgetChanges {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 0)]
     pub budget_usd: Option<Usd>,
-    /// Another period or time zone begins a new window.
+    /// Changing the period or time zone starts a new window.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub period: Option<BudgetPeriod>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -136,7 +136,7 @@ pub struct BudgetDefaults {
     /// For each customer who has no budget of their own.
     pub customer_budget_usd: Option<Usd>,
     pub customer_budget_period: BudgetPeriod,
-    /// For each new top-level task, and the most that a creator below admin can give.
+    /// The budget of each new top-level task. Only admins can create a task with a higher one.
     pub task_budget_usd: Option<Usd>,
     /// The paid model calls after which a task waits for approval.
     pub task_call_limit: Option<i32>,

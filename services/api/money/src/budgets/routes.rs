@@ -80,7 +80,7 @@ async fn update(Id(id): Id, change: Change<BudgetChanges>) -> ApiResult<Response
 
 /// Delete a budget
 ///
-/// Admins only. What was charged under it stays in the records.
+/// Admins only. Its charges stay in the ledger.
 #[utoipa::path(
     delete, path = "/api/budgets/{id}", tag = "services", params(("id" = Uuid, Path)),
     responses((status = 204), Problems),

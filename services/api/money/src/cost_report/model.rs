@@ -11,7 +11,7 @@ use time::format_description::well_known::Iso8601;
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
-/// How to group a report, and what it covers.
+/// The grouping and filters of a report.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

@@ -107,7 +107,7 @@ pub struct SettleRequest {
 pub struct CorrectionRequest {
     #[schema(minimum = 0)]
     pub amount_usd: Usd,
-    /// Why, for the ledger and the audit log.
+    /// The reason, which is recorded in the ledger and the audit log.
     #[schema(min_length = 1, max_length = 1000)]
     pub reason: String,
 }

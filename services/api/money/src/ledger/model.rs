@@ -19,12 +19,12 @@ pub struct LedgerEntry {
     pub kind: String,
     pub amount_usd: Usd,
     pub service_id: Uuid,
-    /// Its name.
+    /// The service's name.
     pub service: Option<String>,
     pub task_id: Option<Uuid>,
     pub agent_id: Option<Uuid>,
     pub attempt: Option<i32>,
-    /// What was used, by unit.
+    /// The usage, by unit.
     pub usage: Option<Value>,
     /// The requested service, if its fallback was charged.
     pub delegated_from: Option<Uuid>,

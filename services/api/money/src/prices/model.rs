@@ -8,7 +8,7 @@ use sqlx::FromRow;
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
-/// What a unit of a service costs.
+/// The price of one unit of a service.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct ServicePrice {
     pub id: Uuid,
@@ -17,7 +17,7 @@ pub struct ServicePrice {
     pub unit: String,
     pub usd_per_unit: Usd,
     pub effective_from: Timestamp,
-    /// Null: until further notice.
+    /// When the price ends; null if it has no end.
     pub effective_to: Option<Timestamp>,
     pub created_by: Option<Uuid>,
     pub created_at: Timestamp,
@@ -74,7 +74,7 @@ pub struct PriceCorrection {
     pub usd_per_unit_above: Option<Usd>,
 }
 
-/// When a price ends.
+/// A request to end a price.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PriceEnd {

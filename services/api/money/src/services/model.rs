@@ -77,7 +77,7 @@ pub struct ServiceStatus {
     pub shared_with: Option<Vec<String>>,
 }
 
-/// Which projects can use a service.
+/// The projects that can use a service.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Sharing {
@@ -155,7 +155,7 @@ pub struct ServiceChanges {
     )]
     #[schema(value_type = Option<Usd>, minimum = 0)]
     pub budget_usd: Option<Option<Usd>>,
-    /// Another period or time zone begins a new window.
+    /// Changing the period or time zone starts a new window.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub period: Option<BudgetPeriod>,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -61,7 +61,7 @@ pub struct Phase {
     pub until: Option<Timestamp>,
     pub attempt: i32,
     pub agent_id: Option<Uuid>,
-    /// Its name.
+    /// The agent's name.
     pub agent: Option<String>,
     /// For an attempt: the amount spent.
     pub spent_usd: Option<Usd>,

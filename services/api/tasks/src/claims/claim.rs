@@ -1,4 +1,4 @@
-//! One request for tasks, tried until there is something to claim (docs/design/fleet.md).
+//! A claim request, which is retried until it finds tasks or times out (docs/design/fleet.md).
 
 use std::time::Duration;
 
@@ -97,7 +97,8 @@ impl Claim<'_> {
         Instant::now() < deadline && matches!(timeout_at(deadline, event).await, Ok(Some(())))
     }
 
-    /// Reads the agent's state in a batch, and claims only if waiting would be wrong.
+    /// Reads the agent's state in a batch. Claims immediately only if the claim would be refused or
+    /// would return tasks already claimed under its key.
     async fn check(&self) -> ApiResult<Step> {
         let claimant = self
             .state
@@ -122,8 +123,8 @@ impl Claim<'_> {
         claimant.map(Step::Wait).ok_or_else(ApiError::internal)
     }
 
-    /// A claim is committed only if the client is still there: when it goes away, hyper drops this
-    /// future, and with it the transaction and the seat.
+    /// Runs the claim, and commits only if the client is still connected. On a disconnect, hyper
+    /// drops this future, which rolls back the transaction and leaves the wait queue.
     async fn attempt(&self) -> ApiResult<Vec<ClaimedTask>> {
         let mut transaction = self.session.begin().await?;
         let tasks = data::claim(&mut transaction, self.max_tasks, self.key).await?;
@@ -133,7 +134,8 @@ impl Claim<'_> {
     }
 }
 
-/// A waiting claim outlasts a restart of the database, by asking again like a blocked one.
+/// Treats a database outage as if the agent were blocked, so that a waiting claim checks again
+/// later and survives a restart of the database.
 fn despite_outage(step: ApiResult<Step>) -> ApiResult<Step> {
     match step {
         Err(error) if error.status() == StatusCode::SERVICE_UNAVAILABLE => {

@@ -69,13 +69,13 @@ pub enum Outcome {
     Failed,
 }
 
-/// The end of a task.
+/// A request to finish a task.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StatusChange {
     pub status: Outcome,
     pub lease_token: Uuid,
-    /// With DONE: the result; at most 256 KiB, and readable as a task's payload must be.
+    /// With DONE: the result; at most 256 KiB, with the same JSON restrictions as a task's payload.
     #[schema(value_type = Option<Value>)]
     pub result: Option<TaskJson>,
     /// With FAILED: the reason. Characters that cannot be stored are replaced: U+0000 with ␀, an
@@ -103,7 +103,7 @@ pub struct FailureReport {
     pub retry_after_seconds: Option<u32>,
 }
 
-/// More time for a task.
+/// A request to extend a task's lease.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LeaseExtension {

@@ -179,7 +179,7 @@ async fn report_failure(Id(id): Id, change: Change<FailureReport>) -> ApiResult<
 
 /// Extend a lease
 ///
-/// Heartbeats do this for all tasks of an agent; this does it for one.
+/// Extends the lease of one task. A heartbeat extends the leases of all of an agent's tasks.
 #[utoipa::path(
     post, path = "/api/tasks/{id}/extend-lease", tag = "agent work", params(("id" = Uuid, Path)),
     request_body = LeaseExtension, responses((status = 200, body = Lease), Problems),

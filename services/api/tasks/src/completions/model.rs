@@ -28,7 +28,7 @@ pub struct TaskCompletions {
 pub struct TaskCompletion {
     pub task_id: Uuid,
     pub lease_token: Uuid,
-    /// At most 256 KiB, and readable as a task's payload must be.
+    /// At most 256 KiB, with the same JSON restrictions as a task's payload.
     #[schema(value_type = Option<Value>)]
     result: Option<Box<RawValue>>,
 }

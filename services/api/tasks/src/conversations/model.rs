@@ -49,7 +49,7 @@ pub struct Turns {
 #[into_params(parameter_in = Query)]
 pub struct TranscriptFilter {
     pub conversation: String,
-    /// With it, the conversation of another customer is empty.
+    /// If set, no turns are returned for a conversation that belongs to another customer.
     pub customer: Option<String>,
     /// `next_cursor` of the previous page.
     pub cursor: Option<String>,

@@ -61,7 +61,7 @@ pub async fn list(
     Ok(files)
 }
 
-/// The next bytes from `start`.
+/// Reads the next part of a file, from the offset `start`.
 pub async fn read(
     db: &mut PgConnection,
     task_id: Uuid,

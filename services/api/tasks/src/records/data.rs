@@ -15,7 +15,7 @@ pub async fn fork(db: &mut PgConnection, id: Uuid, fork: &TaskFork) -> sqlx::Res
         .await
 }
 
-/// JSON text, in which requests and responses are as they were sent.
+/// Returns a task's record as JSON text, with requests and responses exactly as they were sent.
 pub async fn export(db: &mut PgConnection, id: Uuid) -> sqlx::Result<String> {
     sqlx::query_scalar("select devart.export_task($1)::text")
         .bind(id)

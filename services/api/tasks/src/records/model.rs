@@ -4,7 +4,7 @@ use devart_api_base::model::Validate;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-/// Where a fork begins, and who runs it.
+/// The starting point and required capabilities of a fork.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TaskFork {

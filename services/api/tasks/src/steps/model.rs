@@ -19,7 +19,7 @@ use uuid::Uuid;
 /// The result of a step.
 pub type StepJson = GivenJson<{ MAX_READABLE_BYTES }>;
 
-/// The beginning of a step.
+/// A request to begin a step.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StepBegin {
@@ -50,7 +50,7 @@ pub struct StepPermit {
     pub approval_id: Option<Uuid>,
 }
 
-/// The end of a step.
+/// A request to complete a step.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StepCompletion {
@@ -76,7 +76,7 @@ pub struct SavedStep {
     pub key: String,
     pub status: String,
     pub lease_expires_at: Timestamp,
-    /// With a hold: what was charged.
+    /// With a hold: the result of settling it.
     pub settlement: Option<Settlement>,
 }
 
@@ -138,7 +138,7 @@ pub struct StepQuery {
     pub cursor: Option<String>,
 }
 
-/// What a task waits for: exactly one of `event`, `until` and `children`.
+/// The condition that a task waits for: exactly one of `event`, `until` and `children`.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewWait {
@@ -152,7 +152,7 @@ pub struct NewWait {
     /// With `event`: the payload to use on timeout.
     #[schema(value_type = Option<Value>)]
     pub otherwise: Option<TaskJson>,
-    /// A time.
+    /// The time to wait until.
     pub until: Option<Timestamp>,
     /// True: until none of the task's children is open.
     #[serde(default)]
@@ -214,22 +214,22 @@ pub struct Why {
     pub why: String,
     /// Whether the task may contain untrusted input.
     pub trust: Trust,
-    /// Since when (RFC 3339).
+    /// When the wait began (RFC 3339).
     pub since: Option<String>,
-    /// Until when at the latest (RFC 3339).
+    /// When the wait ends at the latest (RFC 3339).
     pub until: Option<String>,
-    /// What the task is waiting on; at most ten of each kind.
+    /// The things that the task is waiting on; at most ten of each kind.
     pub movers: Vec<Mover>,
     /// The stops and pauses that block it.
     pub stops: Vec<StopInForce>,
     /// The pending approval.
     pub approval_id: Option<Uuid>,
-    /// Since when no live agent could take it (RFC 3339).
+    /// The time since which no live agent could claim the task (RFC 3339).
     pub starved_since: Option<String>,
     /// The last five attempts that paid again for model calls of an earlier attempt.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub replay_misses: Vec<ReplayMiss>,
-    /// What differed between attempts, oldest first.
+    /// The differences between attempts, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub replay_changes: Vec<ReplayChange>,
     /// Present for an unfinished task with a concurrency key.
@@ -260,7 +260,7 @@ pub struct SlotHolder {
     pub status: TaskStatus,
 }
 
-/// Where an attempt's model calls stopped being replayed.
+/// The point at which an attempt's model calls stopped being replayed.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct ReplayMiss {
     pub attempt: i32,

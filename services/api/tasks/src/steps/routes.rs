@@ -152,7 +152,8 @@ async fn emit(change: Change<NewEvent>) -> ApiResult<Response> {
 
 /// Explain why a task has not finished
 ///
-/// What it is waiting for, since when, until when, and who can unblock it.
+/// Returns the reason for the wait, its start and deadline, and the things that can unblock the
+/// task.
 #[utoipa::path(
     get, path = "/api/tasks/{id}/why", tag = "tasks", params(("id" = Uuid, Path)),
     responses((status = 200, body = Why), Problems),

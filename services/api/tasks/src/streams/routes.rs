@@ -94,7 +94,7 @@ async fn read(
     Ok((headers, Body::from_stream(body.map(Ok::<_, Infallible>))).into_response())
 }
 
-/// The version and the number of chunks in an event's id.
+/// Parses `Last-Event-ID` into the stream's version and the number of chunks already read.
 fn last_event(headers: &HeaderMap) -> Option<(u32, u32)> {
     let Some(id) = headers.get("last-event-id").filter(|id| !id.is_empty()) else {
         return Some((0, 0));
@@ -158,7 +158,8 @@ impl Reader {
     }
 }
 
-/// In JSON text a line break can only be whitespace.
+/// Formats a server-sent event. Line breaks can be replaced, because in JSON text they are only
+/// whitespace.
 fn event(name: &str, json: &str) -> String {
     let line = json.replace('\n', " ");
     format!("event: {name}\ndata: {}\n\n", line.replace('\r', " "))

@@ -24,7 +24,7 @@ pub enum LogLevel {
 }
 
 impl LogLevel {
-    /// Its name in the database.
+    /// The value's name in the database.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Debug => "debug",

@@ -23,7 +23,7 @@ pub struct TaskEvent {
     pub detail: Option<Value>,
 }
 
-/// What a task has been charged.
+/// A charge to a task.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct Charge {
     pub id: Uuid,

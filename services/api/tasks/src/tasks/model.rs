@@ -29,7 +29,7 @@ pub struct Task {
     pub workflow_run_id: Option<Uuid>,
     pub template_id: Option<Uuid>,
     pub service_id: Option<Uuid>,
-    /// The agent that has it, or had it last.
+    /// The agent that holds the task, or held it last.
     pub agent_id: Option<Uuid>,
     pub required_capabilities: Vec<String>,
     pub payload: Value,
@@ -39,7 +39,7 @@ pub struct Task {
     pub retry_count: i32,
     pub max_retries: i32,
     pub last_error: Option<String>,
-    /// Not before this time.
+    /// The earliest time at which the task can run.
     pub run_at: Option<Timestamp>,
     /// The outcome of its last wait, if it waited.
     pub wake: Option<Value>,
@@ -47,7 +47,7 @@ pub struct Task {
     /// How long an attempt may run, regardless of heartbeats.
     pub timeout_seconds: Option<i32>,
     pub estimated_cost_usd: Option<Usd>,
-    /// It cost far more than its peers.
+    /// Whether the task is flagged for costing far more than others of its kind.
     pub is_flagged: bool,
     /// The trace that the task belongs to (W3C Trace Context).
     pub traceparent: Option<String>,
@@ -81,7 +81,7 @@ pub struct NewTask {
     pub title: String,
     /// At most 1 MiB.
     pub description: Option<String>,
-    /// The parent's when left out, else MEDIUM.
+    /// Defaults to the parent's priority, or to MEDIUM without a parent.
     pub priority: Option<TaskPriority>,
     /// Input for the agent; at most 256 KiB. So that every client can read it, it may have at most
     /// 64 levels of nesting, no number of more than 400 characters without its exponent, and no
@@ -94,7 +94,7 @@ pub struct NewTask {
     /// Only agents with all of these may take it.
     #[serde(default)]
     pub required_capabilities: Vec<String>,
-    /// Not before this time.
+    /// The earliest time at which the task can run.
     pub run_at: Option<Timestamp>,
     #[serde(default = "default_max_retries")]
     #[schema(default = 3, minimum = 0, maximum = 100)]
@@ -221,7 +221,7 @@ pub struct TaskFilter {
     pub since: Option<Timestamp>,
     /// End of a time range, exclusive.
     pub until: Option<Timestamp>,
-    /// What must have happened to the task in the range: `created` (the default), `finished` or
+    /// The event that must have occurred in the range: `created` (the default), `finished` or
     /// `charged`.
     pub event: Option<String>,
     #[param(minimum = 1, maximum = 200, default = 50)]

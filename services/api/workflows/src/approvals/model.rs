@@ -47,9 +47,9 @@ pub struct Approval {
     pub quorum: i32,
     pub status: ApprovalStatus,
     pub requested_by: Option<Uuid>,
-    /// The approvers; null means all supervisors.
+    /// The lowest role that may approve; null means supervisor.
     pub eligible_role: Option<AppRole>,
-    /// The approvers; null means all supervisors.
+    /// The users who may approve; null if approval is not restricted to specific users.
     pub eligible_people: Option<Vec<Uuid>>,
     /// Whether the task or its agent's action may contain untrusted input.
     pub trust: Trust,
@@ -190,7 +190,7 @@ pub enum ActionKind {
     Command,
 }
 
-/// What happens if the request is not decided in time. An expired request is never approved.
+/// The action to take if the request is not decided in time. An expired request is never approved.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum OnExpiry {

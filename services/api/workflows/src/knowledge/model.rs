@@ -52,7 +52,7 @@ pub struct KnowledgeText {
 pub struct NewKnowledge {
     /// 1 to 500 characters.
     pub title: String,
-    /// Text or Markdown, at most 1 MiB with all of the request.
+    /// Text or Markdown. The whole request is limited to 1 MiB.
     pub content: String,
     /// An object that searches can filter on, at most 16 KiB.
     #[serde(default = "SmallJson::empty_object")]
@@ -77,7 +77,7 @@ pub struct KnowledgeFilter {
     pub cursor: Option<Uuid>,
 }
 
-/// What to search for.
+/// A search request.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct KnowledgeSearch {
@@ -119,7 +119,7 @@ pub struct FoundPassage {
     pub source: Option<String>,
     #[schema(value_type = Trust)]
     pub trust: String,
-    /// 1 / (60 + rank), added for both ranks.
+    /// The sum of 1 / (60 + rank) over the keyword rank and the semantic rank.
     pub score: f64,
     /// Its rank in keyword search; null if no keyword matches.
     pub text_rank: Option<i32>,

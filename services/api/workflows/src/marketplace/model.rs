@@ -39,7 +39,7 @@ pub struct Item {
     pub repository_url: Option<String>,
     /// SHA-256 of the manifest, in hexadecimal.
     pub digest: String,
-    /// Who published it.
+    /// The user who published the version.
     pub publisher: Option<Uuid>,
     pub status: ItemStatus,
     pub status_reason: Option<String>,
@@ -143,7 +143,7 @@ pub struct Installed {
     pub key_id: Option<String>,
     /// For the header X-Agent-Key. It is shown only once.
     pub api_key: Option<String>,
-    /// With the defaults filled in, for the agent's program.
+    /// The configuration for the agent's program, with the defaults filled in.
     pub configuration: Option<Value>,
 }
 

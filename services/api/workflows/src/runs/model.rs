@@ -54,7 +54,7 @@ pub struct RunTemplate {
     pub status: TaskStatus,
     /// Why it was skipped or failed.
     pub reason: Option<String>,
-    /// How many elements its list had; null for one task.
+    /// The number of elements in its `for_each` list; null for a template with a single task.
     pub items: Option<i32>,
     /// How many of its tasks are done.
     pub done: i32,
@@ -101,7 +101,7 @@ pub struct NewRun {
     pub customer: Option<String>,
 }
 
-/// Where a new run begins, with the results of an earlier one.
+/// A request to start a new run that reuses the results of an earlier run.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Fork {

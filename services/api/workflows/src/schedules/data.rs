@@ -31,7 +31,8 @@ const UPDATE: &str = concat!(
     schedule_columns!(),
     " from devart.update_schedule($1, $2)"
 );
-/// `place`: the negative number of seconds since 1970, so that the latest start comes first.
+/// Selects a schedule's starts. The sort key `place` is the negated Unix time, so that the latest
+/// start comes first.
 const STARTS: &str = "
     select * from (
         select -extract(epoch from s.planned_at)::bigint as place, s.planned_at, s.at, s.run_id,

@@ -9,7 +9,7 @@ use sqlx::FromRow;
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
-/// What to do if the previous run has not finished.
+/// The action to take if the previous run has not finished.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, sqlx::Type, ToSchema)]
 #[serde(rename_all = "snake_case")]
 #[sqlx(type_name = "text", rename_all = "snake_case")]
@@ -68,7 +68,8 @@ pub struct NewSchedule {
     /// Maximum random delay added to each start.
     #[schema(minimum = 0, maximum = 86400)]
     pub jitter_seconds: Option<i32>,
-    /// It pauses itself after so many failed runs in a row; 5 when left out, 0: never.
+    /// The schedule pauses itself after this many consecutive failed runs. The default is 5, and 0
+    /// means never.
     #[schema(minimum = 0, maximum = 1000)]
     pub pause_after_failures: Option<i32>,
 }

@@ -60,7 +60,7 @@ pub struct Template {
     pub estimated_cost_usd: Option<Usd>,
     pub depends_on: Vec<String>,
     pub condition: Option<String>,
-    /// What to do when the condition is not met: skip, skip_cascade or fail.
+    /// The action to take when the condition is not met: skip, skip_cascade or fail.
     pub when_unmet: String,
     /// An expression that returns a list. One task is created for each element.
     pub for_each: Option<String>,
@@ -73,7 +73,8 @@ pub struct Template {
     /// The concurrency key of its tasks, which may contain placeholders.
     pub concurrency_key: Option<String>,
     pub concurrency_limit: Option<i32>,
-    /// What to do when its task fails permanently: fail_run, skip, skip_cascade or compensate.
+    /// The action to take when its task fails permanently: fail_run, skip, skip_cascade or
+    /// compensate.
     pub when_exhausted: String,
     pub compensate_with: Option<String>,
     /// Position in dependency order, from 0.

@@ -1,4 +1,4 @@
-//! Why a sign-in failed. The user reads a fixed sentence, and the log has the provider's details.
+//! Sign-in errors. The user sees a fixed message, and the provider's details are logged.
 
 use std::error::Error;
 use std::{io, iter};

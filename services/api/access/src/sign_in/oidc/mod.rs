@@ -60,7 +60,8 @@ pub struct Oidc {
 }
 
 impl Oidc {
-    /// None if no provider is configured. Sends no request, so the API starts while it is down.
+    /// Returns `None` if no provider is configured. Sends no request, so the API can start while
+    /// the provider is down.
     ///
     /// # Errors
     /// When a setting is missing or invalid.
@@ -143,7 +144,7 @@ impl Oidc {
         })
     }
 
-    /// The subject and all claims of a valid ID token.
+    /// Verifies an ID token, and returns its subject and all of its claims.
     fn verify(
         &self,
         client: &Client,
@@ -178,7 +179,8 @@ impl Oidc {
         Ok((subject, claims.ok_or_else(ApiError::internal)?))
     }
 
-    /// Not cached: sign-ins are rare and rate-limited, and a rotated key then works at once.
+    /// Fetches the provider's metadata and keys. They are not cached, because sign-ins are rare and
+    /// rate-limited, and a rotated key then works immediately.
     async fn discover(&self) -> ApiResult<Client> {
         let metadata =
             CoreProviderMetadata::discover_async(self.issuer.clone(), &self.transport).await;
@@ -190,7 +192,8 @@ impl Oidc {
         Ok(client.set_redirect_uri(self.callback.clone()))
     }
 
-    /// Null if the provider has no such endpoint. A failure must not be read as "no groups".
+    /// Fetches the UserInfo claims, or returns null if the provider has no such endpoint. A failed
+    /// request is an error, so that it is not mistaken for "no groups".
     async fn user_info(
         &self,
         client: &Client,

@@ -8,11 +8,12 @@ use futures::future::BoxFuture;
 use openidconnect::{AsyncHttpClient, HttpRequest, HttpResponse};
 use url::Url;
 
-/// Per request. A callback makes up to four, and must redirect before the API's own timeout.
+/// The timeout of each request. A callback makes up to four requests, and must redirect before the
+/// API's own timeout.
 const TIMEOUT: Duration = Duration::from_secs(5);
 const MAX_RESPONSE_BYTES: usize = 1024 * 1024;
 
-/// Follows no redirects, and uses only HTTPS if the issuer does.
+/// An HTTP client that follows no redirects, and allows only HTTPS if the issuer's URL uses it.
 pub struct Transport(reqwest::Client);
 
 impl Transport {

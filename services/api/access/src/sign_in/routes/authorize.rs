@@ -40,7 +40,7 @@ pub fn router() -> OpenApiRouter<AppState> {
 
 /// Log in with GitHub or OpenID Connect
 ///
-/// For browsers. Comes back to the page with `code`, for the grant `pkce`.
+/// For browsers. Redirects back to the page with `code`, for the grant `pkce`.
 #[utoipa::path(
     get, path = "/auth/v1/authorize", tag = "sessions", params(AuthorizeQuery), security(()),
     responses((status = 302, description = "To the provider"), Problems),

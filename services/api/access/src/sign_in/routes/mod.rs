@@ -100,7 +100,7 @@ fn required<T>(value: Option<T>, name: &str) -> ApiResult<T> {
     value.ok_or_else(|| ApiError::invalid(name, format!("{name} must be given")))
 }
 
-/// Parses a secret from a client. A malformed one gets the error code `unknown`.
+/// Parses a secret from a client. If it is malformed, returns the error whose code is in `unknown`.
 fn presented(text: &SecretString, unknown: &str) -> ApiResult<Secret> {
     Secret::parse(text.expose_secret()).ok_or_else(|| ApiError::sign_in(unknown))
 }

@@ -13,7 +13,7 @@ const API_VERSION: (HeaderName, HeaderValue) = (
     HeaderValue::from_static("2024-01-01"),
 );
 
-/// Problem documents are short.
+/// The size limit for reading a problem document.
 const LONGEST: usize = 64 * 1024;
 
 /// Middleware: adds the protocol version header, and Supabase's members to errors.
