@@ -38,7 +38,7 @@ impl<Id> Candidate<Id> {
         self.deferred_until.is_some()
     }
 
-    /// Whether it can be billed at all.
+    /// Whether the service can be billed at all.
     pub fn serves(&self) -> bool {
         !self.is_disabled() && !self.is_suspended() && !self.is_deferred()
     }

@@ -31,7 +31,7 @@ pub struct Cursors {
 }
 
 impl Cursors {
-    /// Where to start in a queue.
+    /// Returns the position at which to start scanning a queue.
     pub fn position(&self, queue: Queue) -> Position {
         self.positions.get(&queue).copied().unwrap_or(START)
     }
@@ -84,7 +84,7 @@ impl Taken {
             .retain(|(taken_in, ..)| *taken_in < subtransaction);
     }
 
-    /// Forgets everything.
+    /// Discards all recorded positions.
     pub fn clear(&mut self) {
         self.places.clear();
     }

@@ -8,7 +8,7 @@ use crate::price::{INPUT, OUTPUT, Prices, Usage};
 /// The cap when neither the client nor the model has one.
 const DEFAULT_CAP: u32 = 8192;
 
-/// Approvers are asked for a reply of this length, so that the approved call is not cut short.
+/// The output cap that a budget request covers, so that the approved call is not cut short.
 const APPROVED_CAP: u32 = 4096;
 
 /// The token limits of a call.

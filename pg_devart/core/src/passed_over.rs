@@ -21,7 +21,7 @@ const MOST_WALK_TIME_SHARE: i64 = 10;
 pub struct PassedOver(HashMap<Queue, (Position, i64)>);
 
 impl PassedOver {
-    /// Where to start in a queue.
+    /// Returns the position at which to start scanning a queue.
     pub fn position(&self, queue: Queue, now_us: i64) -> Position {
         self.live(queue, now_us).unwrap_or(START)
     }

@@ -405,7 +405,8 @@ fn is_unit_name(name: &str) -> bool {
     (1..=MAX_UNIT_CHARS).contains(&name.chars().count())
 }
 
-/// `None` unless it is an object; `Err` names a member that is not a number of 0 or more.
+/// Parses an object of non-negative numbers. Returns `None` if `json` is not an object, and `Err`
+/// with the name of an invalid member.
 fn decimals(json: &Value) -> Option<Result<BTreeMap<String, Decimal>, String>> {
     let members = json.as_object()?.iter();
     Some(

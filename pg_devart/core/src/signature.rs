@@ -35,7 +35,7 @@ fn mac(secret: &str, body: &[u8]) -> Hmac<Sha256> {
 
 /// Verifies a body as it streams in, without buffering it.
 pub struct Verifier {
-    /// One for each secret.
+    /// One HMAC for each secret.
     macs: Vec<Hmac<Sha256>>,
     signature: Vec<u8>,
 }

@@ -20,7 +20,7 @@ pub struct UnknownLabel {
 
 /// The common interface of these enums, for generic code.
 pub trait SqlEnum: Copy + FromStr<Err = UnknownLabel> + 'static {
-    /// Its name in Rust.
+    /// The enum's name in Rust.
     const NAME: &'static str;
     /// The enum's doc comment.
     const ABOUT: &'static str;

@@ -7,14 +7,14 @@ use crate::status::{StepEffect, StepStatus};
 pub struct Known {
     pub effect: StepEffect,
     pub status: StepStatus,
-    /// The task's attempt in which it last began.
+    /// The task attempt in which the step last began.
     pub attempt: i32,
 }
 
 /// The response to an agent that wants to begin a step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
-    /// It may run.
+    /// The step may run.
     Run,
     /// The step was approved, and may run if the approval is still valid.
     RunIfAllowed,

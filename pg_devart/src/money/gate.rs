@@ -144,7 +144,7 @@ pub struct Refused {
 }
 
 impl Ask<'_> {
-    /// Decides, and takes the money if it admits.
+    /// Admits or refuses the request, and takes the money if it is admitted.
     ///
     /// # Errors
     /// [`Error::NotFound`] for no such service.

@@ -118,7 +118,7 @@ pub struct SettlementEntries {
 }
 
 impl SettlementEntries {
-    /// The first entry of the settlement takes the usage.
+    /// Adds a settlement's ledger entries. Only the first entry records the usage.
     pub fn add(&mut self, hold_id: Uuid, settlement: &Settlement, usage: &mut Option<JsonB>) {
         for (kind, amount) in settlement.entries() {
             self.hold_ids.push(hold_id);
@@ -151,7 +151,7 @@ pub struct NewHold<'a> {
     pub usage: Option<JsonB>,
     pub prices: Option<JsonB>,
     pub ttl_seconds: f64,
-    /// Made by a claim, or for one.
+    /// Whether the hold is created by or for a claim, and so lasts as long as the lease.
     pub follows_lease: bool,
     /// Whether the call may be sent without `mark_dispatched`.
     pub dispatched: bool,

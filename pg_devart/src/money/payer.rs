@@ -104,7 +104,7 @@ impl Payer {
         }
     }
 
-    /// The key or the agent.
+    /// Returns the id of the paying gateway key or agent.
     pub fn id(&self) -> Option<Uuid> {
         self.key_id.or(self.agent_id)
     }

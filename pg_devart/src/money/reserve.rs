@@ -36,7 +36,7 @@ statement!(
 #[derive(Debug, Clone, Copy)]
 pub struct Terms<'a> {
     pub ttl_seconds: f64,
-    /// Made by a claim, or for one.
+    /// Whether the hold is created by or for a claim, and so lasts as long as the lease.
     pub follows_lease: bool,
     /// Whether the call may be sent immediately. If false, the hold is released when it expires.
     pub dispatched: bool,

@@ -58,7 +58,7 @@ pub fn acting_as<R>(role: pg_sys::Oid, work: impl FnOnce() -> R) -> R {
 struct Before {
     user: pg_sys::Oid,
     context: i32,
-    /// Invalid where there was no SET ROLE.
+    /// The role chosen by SET ROLE, or the invalid OID if there was none.
     role: pg_sys::Oid,
     was_superuser: bool,
 }

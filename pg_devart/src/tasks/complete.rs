@@ -192,7 +192,8 @@ fn lock(session: &Session, task_ids: &[Uuid], lease_tokens: &[Uuid], agent: Opti
     }
 }
 
-/// Suspends a task that was not completed because it ends in doubt. Returns whether it did.
+/// Suspends a task that was not completed because a user must decide first (`ends_in_doubt`).
+/// Returns whether it was suspended.
 fn asks(
     session: &Session,
     task_id: Uuid,

@@ -179,7 +179,7 @@ fn leave(session: &Session, task_id: Uuid) {
     OFFER.with(|statement| statement.rows(session, &[key_id.into()]).len());
 }
 
-/// Locks a task, and returns whether it is on offer in one of the lanes.
+/// Locks a task, and returns whether it can be claimed from one of the lanes.
 pub fn lock_offered(session: &Session, task_id: Uuid, lanes: &[i32]) -> bool {
     LOCK_OFFERED.with(|statement| {
         let rows = statement.rows(session, &[task_id.into(), lanes.to_vec().into()]);
@@ -223,8 +223,8 @@ fn slots_taken(session: &Session, key_id: Uuid) -> usize {
     holders.len()
 }
 
-/// Frees the slot of a task that stays queued after all. If the agent cannot pay for it
-/// (`was_refused`), later tasks of its key may pass it.
+/// Frees the slot of a task that a claim left in the queue. If the agent cannot pay for the task
+/// (`was_refused`), later tasks of its key may overtake it.
 pub fn return_slot(session: &Session, task_id: Uuid, was_refused: bool) {
     let reason = if was_refused { "refused" } else { "busy" };
     give_back(session, task_id, reason);

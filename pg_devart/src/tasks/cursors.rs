@@ -22,7 +22,7 @@ static ENDS: Watch = Watch::new(Ends {
     ..Ends::NOTHING
 });
 
-/// Where to start in a queue.
+/// Returns the position at which to start scanning a queue.
 pub fn position(queue: Queue) -> Position {
     CURSORS.with_borrow(|cursors| cursors.position(queue))
 }

@@ -11,7 +11,8 @@ statement!(
     [UUIDARRAYOID]
 );
 
-/// Runs no statement unless there is a webhook endpoint or a trace exporter.
+/// Queues webhooks and traces for finished tasks. Runs no statement unless there is a webhook
+/// endpoint or a trace exporter.
 pub fn announce(session: &Session, task_ids: &[Uuid]) {
     if !task_ids.is_empty() && settings::current(session).announces_finished_tasks {
         FINISHED.with(|statement| statement.rows(session, &[task_ids.to_vec().into()]).len());

@@ -19,7 +19,7 @@ thread_local! {
     static DEFERRED: RefCell<(Option<Rc<Deferrals>>, i64, PassedOver)> = RefCell::default();
 }
 
-/// Where to start in a queue under these stops.
+/// Returns the position at which to start scanning a queue under these stops.
 pub fn position(stops: &Rc<InForce>, queue: Queue) -> Position {
     PASSED.with_borrow_mut(|(known, passed)| {
         if !Rc::ptr_eq(known, stops) {
@@ -38,7 +38,7 @@ pub fn walked(queue: Queue, last: Position, next: Option<Position>, began_us: i6
     });
 }
 
-/// Where to start in a queue while these services are deferred.
+/// Returns the position at which to start scanning a queue while these services are deferred.
 pub fn position_behind_deferred(deferrals: &Rc<Deferrals>, queue: Queue) -> Position {
     if deferrals.is_empty() {
         return START;

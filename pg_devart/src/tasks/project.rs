@@ -56,7 +56,7 @@ pub fn assign(trigger: &PgTrigger, row: &mut NewRow) -> Uuid {
 
 fn refuse_parent(row: &mut NewRow, exists: bool) {
     if !caller::is_operator() {
-        // The policies and the foreign key then report a foreign and an unknown parent alike.
+        // A parent in another project then gets the same error as one that does not exist.
         row.set(c"parent_task_id", Uuid::from_bytes([0; 16]));
     } else if exists {
         Error::invalid("parent_task_id", "must be in the project of the run").raise();

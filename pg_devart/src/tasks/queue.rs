@@ -42,7 +42,7 @@ thread_local! {
 pub struct Search<'a> {
     /// The lanes that the agent can serve.
     pub lanes: &'a [i32],
-    /// Where to start in each queue.
+    /// Returns the position at which to start scanning each queue.
     pub start: &'a dyn Fn(Queue) -> Position,
     /// How many tasks to take at most.
     pub wanted: usize,

@@ -333,7 +333,7 @@ begin
             'email', 'No account has this email address.', 'P0002');
     end if;
     perform devart_private.replace_password(v_user_id, reset_password.encrypted_password);
-    -- An intruder may have created or rotated any of them.
+    -- Revoke the user's gateway keys, because an intruder may have created or rotated any of them.
     perform devart_private.end_gateway_key(k) from devart.gateway_keys k
     where k.user_id = v_user_id and k.revoked_at is null;
 end

@@ -27,7 +27,7 @@ begin
 end
 $$;
 
--- Whether an update changed more than the record of when and by whom the row was written.
+-- Whether an update changed any column other than created_at, updated_at and updated_by.
 create or replace function devart_private.is_change(p_before jsonb, p_after jsonb)
 returns boolean language sql immutable
 set search_path = pg_catalog, pg_temp as $$

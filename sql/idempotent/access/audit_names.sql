@@ -1,8 +1,9 @@
 -- Names for the ids in the audit log. They are looked up when it is read, so that the permanent
 -- log does not collect personal data.
 
--- An installation's admin reads the log of all projects, but its service account reads the tasks
--- and documents of only one.
+-- Whether the caller may read the titles in this project's audit entries. An installation admin
+-- reads the log of all projects, but a service account can read only its own project's tasks and
+-- documents.
 create or replace function devart_private.reads_titles_of(p_project_id uuid)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -11,7 +12,7 @@ begin
 end
 $$;
 
--- The entry with an id in place of a title that the caller cannot read.
+-- Returns the entry, with its title replaced by the row's id if the caller may not read the title.
 create or replace function devart_private.readable_entry(p_entry devart.audit_log)
 returns devart.audit_log language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$

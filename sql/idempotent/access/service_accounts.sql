@@ -261,7 +261,7 @@ begin
     union all
     select true, concat(k.name, ' in ' || nullif(p.name, 'default')), k.prefix
     from devart.gateway_keys k join devart.projects p on p.id = k.project_id
-    -- The creation or rotation that showed the current secret.
+    -- Find the audit entry of the creation or rotation that revealed the current secret.
     join devart.audit_log l on l.table_name = 'gateway_keys' and l.row_id = k.id::text
         and l.after ->> 'prefix' = k.prefix and (l.before ->> 'prefix') is distinct from k.prefix
     where k.user_id is null and k.revoked_at is null and coalesce(k.expires_at > now(), true)

@@ -152,7 +152,7 @@ begin
 end
 $$;
 
--- The history that the task has read, newest first.
+-- Returns the earlier turns that make up this task's conversation history, newest first.
 create or replace function devart_private.earlier_turns(p_task_id uuid, p_before bigint, p_rows int)
 returns table (
     turn bigint, task_id uuid, title text, description text, payload jsonb, result jsonb,

@@ -38,7 +38,8 @@ begin
 end
 $$;
 
--- The caller has locked the task, and found the approval open. Errors: 22023.
+-- Records a customer's answer to a confirmation. The caller has locked the task and checked that
+-- the approval is pending. Errors: 22023.
 create or replace function devart_private.decide_as_customer(p_id uuid, p_answer jsonb, p_by text)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$

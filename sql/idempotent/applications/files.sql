@@ -7,7 +7,7 @@ set search_path = pg_catalog, pg_temp as $$
     select to_jsonb(p_file) - '{upload_id,project_id,uploaded_by,is_complete}'::text[]
 $$;
 
--- p_kind: null for both.
+-- Returns a task's complete files as a JSON array. A null p_kind selects both inputs and outputs.
 create or replace function devart_private.files_of(p_task_id uuid, p_kind text)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off

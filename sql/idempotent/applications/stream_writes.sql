@@ -117,8 +117,9 @@ begin
 end
 $$;
 
--- It checks leases without locking their tasks, so that a batch delays no heartbeat or completion.
--- A late write of an earlier attempt is refused by the stream's row. Errors: 22023, 42501.
+-- Appends a batch of writes to task streams. It checks leases without locking their tasks, so that
+-- a batch delays no heartbeat or completion. A late write from an earlier attempt is detected
+-- through the stream's row and refused. Errors: 22023, 42501.
 create or replace function devart.write_streams(writes jsonb)
 returns table (place bigint, task_id uuid, code text, detail text)
 language plpgsql security definer

@@ -201,7 +201,8 @@ begin
 end
 $$;
 
--- A page of p_rows turns, which ends early at 8 MiB. p_turns has one more if another page follows.
+-- Returns a page of up to p_rows turns, ending early at 8 MiB. p_turns has one extra element if
+-- another page follows.
 create or replace function devart_private.transcript_page(
     p_turns devart_private.conversation_turns[], p_rows int, p_is_for_model boolean
 )

@@ -17,7 +17,7 @@ begin
             'the request is not shown in full here: review it with devart inbox %s, and '
             'approve there', p_approval.id);
     end if;
-    -- Also for "default", since the user's home project may be another one.
+    -- Set the project even if it is "default", since the user's home project may be another one.
     perform set_config('devart.project', p.name, true)
     from devart.projects p where p.id = p_approval.project_id;
     v_decided := devart_private.as_person(p_user_id, $sql$

@@ -82,7 +82,7 @@ begin
             substr(v_name, strpos(v_name, '/') + 1), (p_new -> 'weight')::int)
         from devart.service_registry s where s.name = p_path[2];
     when v_kind = 'fallback' then
-        -- write_config has cleared the previous one.
+        -- write_config has already cleared the previous fallback.
         perform devart.add_model(p_path[2], fallback => v_text) where p_new is not null;
     when p_id is null and p_path[3] = 'services' then
         insert into devart.service_registry as s (name) values (p_path[4]) returning s.id into p_id;

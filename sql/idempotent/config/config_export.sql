@@ -1,6 +1,6 @@
 -- Reading the installation's configuration.
 
--- Everything to which a file can give a budget or limits.
+-- Returns every object whose budget or limits a configuration file can set.
 create or replace function devart_private.config_subjects()
 returns table (path text[], scope text, id uuid) language sql stable
 set search_path = pg_catalog, pg_temp as $$

@@ -67,7 +67,7 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
             'again, it starts at $0'
         from jsonb_each(p_before) b, cast(b.key as text[]) k (path)
         where case devart_private.config_kind(k.path)
-            -- A service keeps counting without a budget.
+            -- Services are exempt, because they track their spending even without a budget.
             when 'budget' then not p_after ? b.key and k.path[1] in ('budget', 'projects')
                 and k.path[3] is distinct from 'services'
             when 'budget_defaults' then exists (

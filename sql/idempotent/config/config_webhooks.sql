@@ -52,7 +52,7 @@ begin
 end
 $$;
 
--- The fields of an entry that are a variable which the CLI could not expand.
+-- Returns the fields of an entry that still hold a variable, because the CLI could not expand it.
 create or replace function devart_private.config_unset_variables(p_webhook jsonb)
 returns table (field text, variable text) language sql immutable rows 1
 set search_path = pg_catalog, pg_temp as $$

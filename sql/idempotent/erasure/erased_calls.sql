@@ -23,7 +23,8 @@ returns uuid[] language sql stable
 set search_path = pg_catalog, pg_temp set jit = off as $$
     with recursive erased as materialized (
         select l.digests, devart_private.read_parts(r, l.digests) as whole,
-            -- Only calls with this message are compared. The reply before a short one is rarer.
+            -- Only calls that contain this sample message are compared. The preceding reply is used
+            -- if possible, because it is more distinctive than a short last message.
             devart_private.read_parts(r, array[
                 l.digests[cardinality(l.digests) - (cardinality(l.digests) > 2)::int]]) as sample
         from devart_private.stored_requests r,

@@ -41,8 +41,9 @@ begin
 end
 $$;
 
--- Follows or cancels one batch. Runs come first, so that none reacts to its cancelled tasks.
--- Returns whether nothing was left.
+-- Finds the copies of one batch of erased work (follow_erased), or else cancels one batch. Runs are
+-- cancelled first, so that no run reacts to its cancelled tasks. Returns true if there was nothing
+-- left to do.
 create or replace function devart_private.stop_erased_work(p_erasure_id uuid)
 returns boolean language plpgsql
 set search_path = pg_catalog, pg_temp as $$

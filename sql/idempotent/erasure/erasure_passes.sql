@@ -166,7 +166,8 @@ begin
     ('webhooks', v_has_ids, 'devart_private.webhook_messages', 'id', 'true', $sql$
         delete from {source} r
         where {batch} and devart_private.mentions_erased(($1).id, case
-            -- A task's message is about that task, although it names its parent and its run.
+            -- Match a task event by its task_id only, although it also names the parent and the
+            -- run.
             when r.type like 'task.%' then r.data -> 'task_id' else r.data end)$sql$),
     -- A view belongs to no project, so it is deleted only if the subject was found in this one.
     ('saved views', v_kind <> 'retention' and p_erasure.counts - 'budgets' <> '{}',

@@ -9,7 +9,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_rows text := p_pass.among
         || coalesce(' and r.' || p_pass.key || ' > ' || quote_literal(p_after), '');
-    -- These passes handle many other rows for each of their own.
+    -- These two passes use smaller batches, because each of their rows involves many other rows.
     v_size constant int :=
         case when p_pass.name in ('find repetitions', 'expire tasks') then 100 else 1000 end;
     v_is_done boolean;
@@ -21,7 +21,8 @@ begin
         execute p_pass.statement into v_is_done using p_erasure;
         return case when not v_is_done then '' end;
     elsif p_pass.key = 'ctid' then
-        -- For a table without a suitable index, whose rows do not move.
+        -- Walk the table by block. This is for tables that lack a suitable index and whose rows do
+        -- not move.
         v_block := coalesce((p_after::point)[0], 0) + 100;
         if v_block * current_setting('block_size')::int < pg_relation_size(p_pass.source) then
             v_last := format('(%s,0)', v_block);

@@ -85,7 +85,8 @@ begin
         into pinned_id, is_bound, v_provider
         from devart_private.pinned_deployment(devart_private.pin_digest(
             p_model.id, p_call.project_id, (p_conversation ->> 'previous_response')::uuid)) d;
-        -- An unknown response dates from when the primary deployment was the only one.
+        -- A response without a pin is assumed to come from the primary deployment, from when that
+        -- was the only one.
         v_provider := case when p_kinds -> v_provider = p_kind then v_provider end;
     elsif v_work_id is not null then
         -- A task that has used its prompt_cache_key keeps its deployment, even if other tasks with

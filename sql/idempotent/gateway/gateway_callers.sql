@@ -42,8 +42,9 @@ begin
 end
 $$;
 
--- Why a member cannot use personal keys, or null. Viewers of the project "default" may date from
--- before gateway keys, when the role only read. A key's budget does not count: its owner sets it.
+-- Returns why a member cannot use personal keys, or null. Viewers of the project "default" need a
+-- budget, because they may predate gateway keys, when their role was read-only. A key's own budget
+-- does not count, since its owner sets it.
 create or replace function devart_private.personal_key_refusal(
     p_project_id uuid, p_user_id uuid, p_role devart.app_role
 )

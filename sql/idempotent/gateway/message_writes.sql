@@ -1,6 +1,6 @@
 -- Stores the requests of model calls as parts that calls share (docs/design/stored-messages.md).
 
--- The part of a message's key that comes from a call.
+-- Returns the day and owner under which a call's messages are stored, and its conversation, if any.
 create or replace function devart_private.message_owner(
     p_call devart.model_calls, out day date, out id uuid, out conversation_id uuid
 )
@@ -90,7 +90,7 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_owner record;
-    -- These three have an element for each call, and v_places has the call of each part.
+    -- These three arrays have one element per call. v_places maps each part to its call.
     v_days date[];
     v_owners uuid[];
     v_conversations uuid[];

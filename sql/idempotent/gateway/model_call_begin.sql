@@ -128,7 +128,8 @@ begin
 end
 $$;
 
--- The cap for a request that needs one and has none. An unknown model may have a small context.
+-- Returns the output cap for a request that requires one but does not set it. An unknown model gets
+-- a lower cap, because it may have a small context window.
 create or replace function devart_private.modest_output_cap(p_model devart.models, p_least int)
 returns int language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$

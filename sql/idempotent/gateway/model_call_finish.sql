@@ -139,7 +139,8 @@ begin
             when v_call.service_id = any (p_balanced) and v_call.deployment_id is not null
             then devart_private.note_deployment_health(v_call, p_results[v_at])
             else (p_results[v_at] ->> 'defer_seconds')::float8 end;
-        -- Rate limits are per model, so one of them does not defer a whole pattern.
+        -- Providers limit each model separately, so a 429 for one model does not defer a whole
+        -- pattern.
         if v_defer_seconds is not null and strpos(v_call.model_used, '*') = 0 then
             perform devart_private.defer_model(v_call.service_id, v_defer_seconds);
         end if;

@@ -77,8 +77,8 @@ set search_path = pg_catalog, pg_temp as $$
     order by c.model, c.provider = p_provider desc, c.provider = 'azure' desc
 $$;
 
--- What a model copies from the catalog. A pattern gets the highest prices of its matches; its calls
--- are priced one by one (model_call_prices).
+-- Returns the catalog entry that supplies a model's defaults. A pattern gets the highest prices of
+-- its matches, but each of its calls is priced separately (model_call_prices).
 create or replace function devart_private.catalog_defaults(p_provider text, p_upstream text)
 returns devart.model_catalog language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$

@@ -1,6 +1,7 @@
 -- Gateway keys with their owners and spending.
 
--- A budget as it stands now. Its row is reset only by the first charge after its window has ended.
+-- Returns a budget's current state. The stored row is reset only by the first charge after its
+-- window has ended.
 create or replace function devart_private.budget_now(p_budget devart.budgets)
 returns devart.budgets language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -15,7 +16,8 @@ begin
 end
 $$;
 
--- What a project has spent in this month (UTC). The nil UUID stands for no key or no user.
+-- Returns a project's spending in the current month (UTC), by key and user. The nil UUID stands for
+-- no key or no user.
 create or replace function devart_private.month_spending(p_project_id uuid)
 returns table (key_id uuid, user_id uuid, spent_usd numeric) language sql stable
 set search_path = pg_catalog, pg_temp as $$

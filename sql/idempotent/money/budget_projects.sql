@@ -100,7 +100,8 @@ begin
 end
 $$;
 
--- A budget that an admin sets to something else no longer follows the project's default.
+-- Sets from_default: a budget follows the project's default only while its amount and period match
+-- that default.
 create or replace function devart_private.budgets_leave_default()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

@@ -132,7 +132,7 @@ create policy task_logs_read on devart.task_logs for select to authenticated
 create policy task_logs_read_own on devart.task_logs for select to devart_agent
     using (devart.is_my_task(task_id));
 
--- These follow their task, whose policies apply in the subquery.
+-- These rows are visible only if their task is. The task's policies apply in the subquery.
 create policy project on devart.task_dependencies as restrictive for select to authenticated
     using ((select true from devart.tasks t where t.id = task_id));
 create policy project on devart.task_steps as restrictive for select to authenticated
@@ -226,7 +226,7 @@ create policy model_calls_read_own on devart.model_calls for select to devart_ag
     using (agent_id = (select devart.my_agent_id()) or devart.is_my_task(task_id));
 create policy model_calls_read_all on devart.model_calls for select to devart_grafana using (true);
 
--- sums of the ledger, and what they are compared with
+-- ledger summaries and cost statistics
 create policy usage_days_read on devart.usage_days for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy usage_hours_read on devart.usage_hours for select to authenticated
@@ -346,7 +346,7 @@ create policy projects_read on devart.projects for select to authenticated, deva
 create policy audit_log_read on devart.audit_log for select to authenticated
     using ((select devart.get_my_role()) = 'admin');
 
--- Grafana sees every row of what it reads; grants.sql says which columns.
+-- Grafana sees all rows of these tables. grants.sql restricts the columns.
 create policy tasks_read_all on devart.tasks for select to devart_grafana using (true);
 create policy agents_read_all on devart.agents for select to devart_grafana using (true);
 create policy agent_sandboxes_read_all on devart.agent_sandboxes for select to devart_grafana

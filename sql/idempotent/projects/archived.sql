@@ -1,6 +1,7 @@
 -- Archived projects.
 
--- For maintenance and bridges, which skip the work of an archived project instead of failing.
+-- Whether a project is archived. Maintenance and bridges use this to skip its work instead of
+-- failing.
 create or replace function devart_private.is_archived(p_project_id uuid)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$

@@ -37,7 +37,7 @@ begin
 end
 $$;
 
--- Without a search_path, so that Postgres inlines it.
+-- Returns a lane's routing key. It sets no search_path, so that Postgres inlines it.
 create or replace function devart_private.lane_key(p_project_id uuid, p_capabilities text[])
 returns text language sql stable as $$
     select devart_private.routing_prefix(p_project_id)

@@ -24,8 +24,9 @@ begin
 end
 $$;
 
--- The calls whose limits all have room for the whole batch. Takes no lock. Likely output
--- counts while a call runs, but the last call needs no room for its own.
+-- Returns the calls whose limits all have room for the whole batch. Takes no lock. A running call's
+-- estimated output counts against a limit, but the last call of the batch needs no room for its own
+-- estimate.
 create or replace function devart_private.plans_within_limits(
     p_plans devart_private.planned_call[]
 )

@@ -52,8 +52,8 @@ begin
 end
 $$;
 
--- Adds a call's limits to its plan, and the output tokens that they count. A deployment counts the
--- cap that is sent if it has a token limit, and otherwise the client's.
+-- Adds a call's limits to its plan, with the output tokens that count against them. A deployment
+-- with a token limit counts the cap that the gateway sends. Otherwise it counts the client's cap.
 drop function if exists devart_private.output_at_deployment(devart.model_calls, bigint, bigint);
 create or replace function devart_private.with_limits(
     p_plan devart_private.planned_call, p_model_id uuid, p_client_has_cap boolean

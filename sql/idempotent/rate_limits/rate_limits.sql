@@ -4,8 +4,8 @@ create or replace trigger rate_limits_audit
     after insert or update or delete on devart_private.rate_limits
     for each row execute function devart_private.audit();
 
--- The thing that a limit applies to. All columns are null if it does not exist. user_id: the owner
--- of a personal key.
+-- Looks up the key, agent, project, deployment or tool server that a limit applies to. All columns
+-- are null if it does not exist. user_id is the owner of a personal key.
 create or replace function devart_private.rate_limit_subject(
     p_scope text, p_id uuid,
     out name text, out project_id uuid, out service_id uuid, out user_id uuid

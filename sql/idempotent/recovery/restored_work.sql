@@ -1,7 +1,8 @@
 -- A restored task may have continued after the backup, so its effects need a user's decision.
 
--- When the task, or the work that it descends from or is a fork of, was restored. Null if it is new
--- or was released. The nearest ancestor decides, which is the one with the newest id.
+-- Returns the time at which the task, an ancestor or the original of its forks was restored. Null
+-- if the task is new or was released. The nearest ancestor, which has the newest id, takes
+-- precedence.
 create or replace function devart_private.restored_at(p_task_id uuid)
 returns timestamptz language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$

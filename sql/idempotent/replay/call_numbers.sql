@@ -2,7 +2,8 @@
 -- list can shrink between attempts, so the response that requested each call and its context take
 -- precedence.
 
--- A field's value is one or two digests. The second ignores any current time in the field.
+-- Whether two values of a context field share a digest. Each value has one or two digests, and the
+-- second ignores any current time in the field.
 create or replace function devart_private.digests_fit(p_one text, p_other text)
 returns boolean language sql immutable
 set search_path = pg_catalog, pg_temp as $$

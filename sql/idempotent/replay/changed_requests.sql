@@ -61,7 +61,8 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
         '( [0-9]+)[.]0+(?= )', '\1', 'g')
 $$;
 
--- The whole arguments of a response's tool calls, and its words with a digit or an @.
+-- Returns the values that a response may quote from its request: each argument value of its tool
+-- calls, and each word that contains a digit or an @.
 create or replace function devart_private.quoted_values(p_response jsonb)
 returns table (value text, is_argument boolean) language sql immutable
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$

@@ -46,8 +46,8 @@ set search_path = pg_catalog, pg_temp as $$
     where a.task_id = p_task_id and not a.is_exact;
 $$;
 
--- Replays are included: response_id is the call that was paid for. A stream counts from its start,
--- since clients run its tool calls before it ends.
+-- Returns a task's committed model calls, including replays. response_id is the call that was paid
+-- for. A streamed call counts from its start, since clients run its tool calls before it ends.
 create or replace function devart_private.committed_calls(p_task_id uuid)
 returns table (id uuid, response_id uuid, attempt int, created_at timestamptz, is_exact boolean)
 language plpgsql stable

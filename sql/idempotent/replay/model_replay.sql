@@ -109,8 +109,8 @@ begin
 end
 $$;
 
--- Whether this attempt may have gone past a call without making it, by a saved step or from a
--- checkpoint. A request with that call's user message is then a new one.
+-- Whether this attempt may have skipped the call p_earlier, by reusing a saved step or resuming
+-- from a checkpoint. If so, a request with that call's user message counts as a new call.
 create or replace function devart_private.may_have_skipped(
     p_call devart.model_calls, p_earlier devart.model_calls
 )

@@ -53,7 +53,8 @@ begin
 end
 $$;
 
--- False for anyone but the agent that works on the parent.
+-- Whether a new child with this title may repeat one from an earlier attempt. Always false unless
+-- the caller is running the parent.
 create or replace function devart.may_repeat_child(p_parent_task_id uuid, p_title text)
 returns boolean language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off

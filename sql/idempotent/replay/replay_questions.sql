@@ -18,7 +18,8 @@ begin
 end
 $$;
 
--- When a user last said that the task does other work than its record.
+-- Returns the last time that a user decided that the task's work differs from its record, or
+-- -infinity.
 create or replace function devart_private.other_work_since(p_task_id uuid)
 returns timestamptz language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$

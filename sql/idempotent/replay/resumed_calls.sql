@@ -27,7 +27,8 @@ exception when data_exception or program_limit_exceeded then
 end
 $$;
 
--- Of the responses of parallel agents, the one with the most similar call, or else the first.
+-- Chooses among the responses of parallel agents. Returns the response whose tool call has the most
+-- similar arguments, or else the first.
 create or replace function devart_private.closest_response(p_ids uuid[], p_arguments text)
 returns uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$

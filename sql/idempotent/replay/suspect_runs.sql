@@ -1,7 +1,7 @@
 -- Finds the earlier runs that a `once` call may repeat, each with a reason. The guard asks a user
 -- about them (repeated_effects.sql).
 
--- Whether the task could call this tool when it made a run of another one.
+-- Whether the tool of p_call was available to the task at the time of p_run, a run of another tool.
 create or replace function devart_private.was_available(
     p_call devart.tool_calls, p_run devart.tool_calls
 )
@@ -58,8 +58,8 @@ begin
 end
 $$;
 
--- Runs of this tool that failed in this attempt, or whose error it has replayed. Another call of
--- the same response is no retry.
+-- Returns the runs of this tool that failed in this attempt, or whose error it has replayed.
+-- Another call from the same response does not count as a retry.
 create or replace function devart_private.failed_runs(p_call devart.tool_calls)
 returns setof uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$

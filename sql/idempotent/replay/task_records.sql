@@ -1,6 +1,6 @@
 -- A task's record: its numbered model calls, and its export.
 
--- A replay has the number of its original.
+-- Numbers a task's successful model calls. A replay has the same number as its original.
 create or replace function devart.call_numbers(task_id uuid)
 returns table (call_id uuid, number int) language sql stable
 set search_path = pg_catalog, pg_temp as $$

@@ -51,8 +51,8 @@ begin
 end
 $$;
 
--- Whether this is a new call of a tool inside which two attempts have waited, in calls that were
--- never made again.
+-- Whether this call has new arguments, and at least two earlier attempts were suspended inside
+-- calls of the same tool that were never resumed.
 create or replace function devart_private.has_unused_waits(p_call devart.tool_calls)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -197,8 +197,9 @@ set search_path = pg_catalog, pg_temp as $$
     where p_seconds > 0 and w.until > clock_timestamp()
 $$;
 
--- A task has one pending request at a time. If it has this key, or belongs to a parallel call, the
--- caller waits for it too. Returns the verdict of ask_about_tool_call, or null if there is none.
+-- Makes the caller wait for the task's pending request, if that has this key or belongs to a
+-- parallel call. A task has one pending request at a time. Returns a verdict like
+-- ask_about_tool_call, or null if there is no such request.
 create or replace function devart_private.join_pending_request(
     p_task devart.tasks, p_key text, p_can_wait boolean
 )

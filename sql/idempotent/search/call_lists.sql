@@ -114,7 +114,8 @@ begin
             'c.customer = ' || quote_literal(customer),
             case when tag is not null then format(
                 'c.tags @> %L and c.tags - ''devart:customer'' <> ''{}''', jsonb_object(v_tag)) end,
-            -- A lost call can still succeed. Worded so that the planner counts the outcome once.
+            -- A lost call can still succeed. The condition is written so that the planner does not
+            -- apply the outcome's selectivity twice.
             case when v_is_rare then 'c.outcome::text <> ''succeeded'''
                 when outcome is not null then 'c.outcome = $2' end,
             case when outcome = 'running' then

@@ -14,7 +14,8 @@ begin
         begin
             v_text := unistr(v_text);
         exception when syntax_error or data_exception then
-            -- Keeps surrogate pairs and other valid characters, and drops each other backslash.
+            -- Keep the escapes of surrogate pairs and other valid characters, and remove all other
+            -- backslashes.
             v_text := unistr(regexp_replace(v_text,
                 '(\\u[dD][89abAB][[:xdigit:]]{2}\\u[dD][c-fC-F][[:xdigit:]]{2}'
                 '|\\u(?!0000|[dD][89a-fA-F])[[:xdigit:]]{4})|\\', '\1', 'g'));
@@ -45,8 +46,9 @@ begin
 end
 $$;
 
--- Lowercase, with one form of sigma and of the Turkish i. Unlike upper(), it keeps the length.
--- p_is_ascii: only ASCII letters will be compared, which is faster.
+-- Lowercases a text, and normalizes the variants of sigma and of the Turkish i. Unlike upper(),
+-- this keeps the length. p_is_ascii means that only ASCII letters will be compared, which is
+-- faster.
 create or replace function devart_private.caseless(p_text text, p_is_ascii boolean)
 returns text language plpgsql immutable strict
 set search_path = pg_catalog, pg_temp as $$
@@ -107,7 +109,8 @@ begin
             v_at := strpos(devart_private.caseless(v_text, true), p_phrase);
         end if;
         if v_at > 0 then
-            -- From the start of its string or of a word, to the end of its string.
+            -- Return the match with some context, cut at the boundaries of its JSON string. The
+            -- leading context starts at a whole word.
             return regexp_replace(
                     regexp_replace(substr(v_text, v_at - 24, 24), '^.*": ?"|^"', ''),
                     '^(?=.{24})\S* ', '')

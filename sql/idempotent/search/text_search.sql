@@ -65,7 +65,8 @@ declare
     v_sees_all constant boolean := devart_private.sees_project(v_project_id);
     v_reads_prompts constant boolean := devart.reads_prompts();
     v_user_id constant uuid := devart.my_user_id();
-    -- The parts of the latest calls without a match. A conversation's calls share most of theirs.
+    -- The parts already searched in recent calls that had no match. The calls of a conversation
+    -- share most of their parts.
     v_searched uuid[] := '{}';
     v_parts uuid[];
     v_call record;

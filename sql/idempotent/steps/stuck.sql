@@ -78,7 +78,8 @@ begin
 end
 $$;
 
--- The view's rows. Operators get those of all projects, and callers with a role those of theirs.
+-- Returns the stuck tasks. Operators see all projects, and callers with a role see their current
+-- project.
 create or replace function devart.stuck_tasks()
 returns table (task_id uuid, since timestamptz, problem text)
 language plpgsql stable security definer

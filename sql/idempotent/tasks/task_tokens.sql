@@ -10,9 +10,10 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.lease_key k
 $$;
 
--- The secret for an agent whose key the API has checked; no row if it does not hold this lease.
--- The attempt is handed to another program, as under the runner. That program's own tools run again
--- in every attempt, so only its identical requests are replayed.
+-- Returns the task token's secret for an agent whose key the API has checked, or no row if the
+-- agent does not hold this lease. The token hands the attempt to another program, as `devart agent
+-- run` does. That program's own tools run again in every attempt, so only its identical requests
+-- are replayed.
 create or replace function devart_private.issue_task_token(
     p_agent_id uuid, p_key_id text, p_task_id uuid, p_lease_token uuid
 )

@@ -1,8 +1,8 @@
 -- Admits a call to a tool server. Called by the gateway.
 
--- The previous identical call of the attempt, from which this one gets its number. With p_resumed
+-- Returns the attempt's previous identical call, from which p_call gets its number. With p_resumed
 -- the agent continues a session instead of starting over, so all attempts count. A call that was
--- not sent, or whose outcome is unknown, leaves its number to the next.
+-- not sent, or whose outcome is unknown, is skipped, so the next call reuses its number.
 create or replace function devart_private.previous_tool_call(
     p_call devart.tool_calls, p_resumed boolean
 )

@@ -68,8 +68,8 @@ begin
 end
 $$;
 
--- Where the callback sends the browser: a URL, or a path of the console. Null for an unknown state.
--- Each server has its own callback, so that one cannot collect the codes of another.
+-- Returns the callback's redirect target: a URL, or a path in the console. Null for an unknown
+-- state. Each server has its own callback, so that no server can collect another's codes.
 create or replace function devart_private.tool_callback_target(p_server text, p_state text)
 returns text language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -139,7 +139,7 @@ begin
 end
 $$;
 
--- For the API, which got the id from one of the functions above.
+-- Returns the status of an authorization to the API, which got the id from a function above.
 create or replace function devart_private.tool_authorization(p_id uuid)
 returns table (stage text, url text, expires_at timestamptz, error text, server text)
 language sql stable security definer rows 1

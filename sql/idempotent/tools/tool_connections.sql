@@ -116,7 +116,7 @@ begin
 end
 $$;
 
--- The entry names no customer, so an erasure need not find it.
+-- Writes an audit entry for a connection. It omits the customer, so an erasure need not find it.
 create or replace function devart_private.audit_connection(
     p_of devart_private.tool_connections, p_action text, p_actor text
 )

@@ -7,8 +7,9 @@ set search_path = pg_catalog, pg_temp as $$
     select substr(sha256(convert_to(p_key, 'UTF8')), 1, 8)
 $$;
 
--- The conventions count cached tokens as input tokens, which the ledger does not. Their newer name
--- for cache_creation is cache_write, which some versions of Langfuse add to the input again.
+-- Returns a call's token usage as span attributes. Unlike the ledger, the conventions count cached
+-- tokens as input tokens. Their newer name for cache_creation is cache_write, which some versions
+-- of Langfuse add to the input again.
 create or replace function devart_private.usage_attributes(p_call devart.model_calls)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -34,7 +35,8 @@ set search_path = pg_catalog, pg_temp as $$
         jsonb_build_object(
             'gen_ai.operation.name', o.operation,
             'gen_ai.provider.name', coalesce(p_call.provider, m.provider, 'unknown'),
-            -- Backends look up prices by the requested model, so it is the provider's name.
+            -- Backends look up prices by the requested model, so use the provider's name for the
+            -- model.
             'gen_ai.request.model', coalesce(u.model, p_call.model_asked),
             'gen_ai.response.model', u.model, 'devart.model', p_call.model_asked,
             'http.response.status_code', p_call.status_code, 'user.id', p_call.user_id,
@@ -126,8 +128,9 @@ set search_path = pg_catalog, pg_temp as $$
             'devart.approval.id', p_approval.id, 'devart.approval.status', p_approval.status)
 $$;
 
--- The spans of a task, from its creation or its last manual retry to the end at or after an event.
--- Calls are exported when they end, so only tool calls that never did are included.
+-- Returns a task's spans, from its creation or last manual retry to its first final status at or
+-- after the event p_event_id. Calls are exported when they end, so this includes only the tool
+-- calls that never ended.
 create or replace function devart_private.task_spans(
     p_task devart.tasks, p_event_id bigint, p_with_content boolean
 )

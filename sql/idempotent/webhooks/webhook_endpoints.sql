@@ -159,7 +159,7 @@ begin
             coalesce(events, array[case format when 'slack' then 'alert.*' else '*' end]),
             coalesce(format, 'json'), devart_private.new_webhook_secret())
     returning e.* into v_endpoint;
-    -- Its lock also serializes concurrent callers for the count below.
+    -- The lock that this call takes also serializes concurrent callers for the count below.
     perform devart_private.sync_webhook_topic();
     if (select count(*) from devart_private.webhook_endpoints e
         where e.project_id = v_project_id) > 50 then

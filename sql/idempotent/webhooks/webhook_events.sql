@@ -24,7 +24,7 @@ begin
 end
 $$;
 
--- The predicate of a sentence about a task, run or approval that has reached this status.
+-- Returns the words that describe a task, run or approval with this status, such as "is done".
 create or replace function devart_private.outcome_in_words(p_status text)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
@@ -130,7 +130,8 @@ $$;
 create or replace trigger approvals_emit_event after insert or update of status on devart.approvals
     for each row execute function devart_private.emit_approval_event();
 
--- devart-notify adds an alert's sentence, which it shares with Telegram and Slack.
+-- Emits the webhook event for an alert. devart-notify adds the message text, which is the same as
+-- for Telegram and Slack.
 create or replace function devart_private.emit_alert_event()
 returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$

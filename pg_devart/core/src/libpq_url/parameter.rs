@@ -73,7 +73,7 @@ const HARMLESS_VALUES: [(&str, &[&str]); 17] = [
     ("target_session_attrs", &["any", "primary", "read-write"]),
 ];
 
-/// Whether the driver understands it.
+/// Whether the driver understands the parameter.
 pub(super) fn is_understood(name: &str) -> bool {
     UNDERSTOOD.contains(&name) || (name.starts_with("options[") && name.ends_with(']'))
 }
@@ -83,7 +83,7 @@ pub(super) fn is_ignored(name: &str) -> bool {
     IGNORED.contains(&name)
 }
 
-/// Whether this is a parameter as libpq knows it, and not the rest of a password.
+/// Whether `pair` is a libpq parameter, and not the rest of a password.
 pub(super) fn is_libpqs(pair: &str) -> bool {
     let Some(Ok(name)) = pair.split_once('=').map(|(name, _)| decode("", name)) else {
         return false;

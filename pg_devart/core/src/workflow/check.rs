@@ -45,7 +45,7 @@ pub struct CheckedTemplate {
     pub successors: Vec<usize>,
     /// The positions of the templates whose results this one reads.
     pub reads: Vec<usize>,
-    /// Whether it runs only when another has failed.
+    /// Whether this template runs only when another has failed.
     pub compensates: bool,
 }
 

@@ -33,7 +33,7 @@ pub fn value<'c>(
     work: &'c Work,
 ) -> Result<Cow<'c, Value>, TemplateError> {
     let at_path = scope.read(text.split('.'));
-    // A key that exists wins, whatever characters it has.
+    // An existing key takes precedence over parsing the text as an expression.
     if let Some(value) = at_path.filter(|value| !value.is_null()) {
         return Ok(Cow::Borrowed(value));
     }
@@ -50,7 +50,8 @@ pub fn value<'c>(
     }
 }
 
-/// Keys may have characters that are operators in an expression: `content-type`, `first name`.
+/// Whether the text is a path and not an expression. Keys may contain operator characters or
+/// spaces, as in `content-type` or `first name`.
 fn is_path(text: &str) -> bool {
     if text
         .chars()

@@ -40,11 +40,11 @@ statement!(
 
 /// A locked budget or service.
 pub struct Limit {
-    /// Includes what the batch has added so far.
+    /// The limit's state, including the amounts that the batch has added so far.
     pub standing: Candidate,
     scope: BudgetScope,
     pub window_id: Uuid,
-    /// An approver has raised it for a task.
+    /// Whether an approver has raised the limit for a task.
     pub is_raised: bool,
     is_changed: bool,
 }
@@ -72,7 +72,7 @@ impl Limit {
     }
 }
 
-/// All limits of a batch, by id. One that was deleted is missing.
+/// All limits of a batch, by id. Deleted limits are omitted.
 pub struct Limits {
     pub budgets: BTreeMap<Uuid, Limit>,
     pub services: BTreeMap<Uuid, Limit>,

@@ -47,8 +47,8 @@ struct Added<'a> {
     answer: Value,
 }
 
-/// `None` if the settlement is late, reaches an alert threshold, or is not valid, or if the usage
-/// has a unit without a price.
+/// Applies a settlement to the limits in memory. Returns `None` if it is late, reaches an alert
+/// threshold or is invalid, or if the usage has a unit without a price.
 fn add<'a>(limits: &mut Limits, hold: &'a Hold, usage: &Usage) -> Option<Added<'a>> {
     let prices = hold.prices.as_ref()?;
     let (billable, unpriced) = prices.billable(usage);

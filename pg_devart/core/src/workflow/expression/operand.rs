@@ -103,7 +103,7 @@ impl<'c> Operand<'c> {
         }
     }
 
-    /// How many characters, elements or members it has.
+    /// Returns the number of characters, elements or members in the value.
     pub fn length(&self, work: &Work) -> Result<Option<usize>, TooMuchWork> {
         Ok(Some(match self.view() {
             View::List(items) => items.len(),
