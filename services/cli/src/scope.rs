@@ -1,4 +1,4 @@
-//! What `--project` means for each command.
+//! Applies `--project` to each command.
 
 use anyhow::{Result, ensure};
 use devart_common::warn;
@@ -13,9 +13,8 @@ use devart_operator::project;
 
 use crate::Command;
 
-/// Selects the project. A command for the whole installation says that it is one, and refuses to
-/// make a change under the option. `DEVART_PROJECT` is set for a whole shell, so it refuses
-/// nothing.
+/// Selects the project. A command that changes the whole installation fails with `--project`. With
+/// `DEVART_PROJECT`, which is set for a whole shell, it only prints a note.
 pub fn enter(command: &Command, name: Option<&str>, is_option: bool) -> Result<()> {
     if let Some(name) = name.filter(|it| !matches!(*it, "" | project::DEFAULT)) {
         let fact =
@@ -39,7 +38,7 @@ pub fn enter(command: &Command, name: Option<&str>, is_option: bool) -> Result<(
     }
 }
 
-/// These must work before the selected project exists.
+/// Whether the command must work before the selected project exists.
 fn precedes_projects(command: &Command) -> bool {
     matches!(
         command,
@@ -54,7 +53,8 @@ fn precedes_projects(command: &Command) -> bool {
     )
 }
 
-/// These would do harm if the user believed them to be confined to a project.
+/// Whether the command changes the whole installation, which would be harmful if the user believed
+/// it to be confined to a project.
 fn changes_installation(command: &Command) -> bool {
     match command {
         Command::User(it) => !matches!(

@@ -151,7 +151,8 @@ async fn run<S: Statement>(statement: Arc<S>, batch: Vec<Queued<S>>) {
     }
 }
 
-/// After a lost connection or a shutdown, the batch may have committed and must not be repeated.
+/// Whether a single call may have caused the error. After a lost connection or a shutdown, the
+/// batch may have committed and must not be repeated.
 fn may_be_one_calls_fault(error: &sqlx::Error) -> bool {
     let code = error.as_database_error().and_then(|it| it.code());
     code.is_some_and(|code| !code.starts_with("08") && !code.starts_with("57P"))

@@ -72,7 +72,8 @@ impl Call {
                     let _ = client.send(response);
                     return stream.pump().await;
                 }
-                // The client's retry makes its own attempt.
+                // The client has disconnected, so skip the fallback. A retry arrives as a new
+                // request.
                 Relayed::TryFallback(_) if client.is_closed() => return,
                 Relayed::TryFallback(response) => failure = Some(response),
                 Relayed::Abandoned => return,

@@ -6,11 +6,11 @@ use clap::{Parser, value_parser};
 use devart_kit::config::{PoolArgs, TelemetryArgs};
 use secrecy::SecretString;
 
-/// Serves OpenAI's and Anthropic's APIs, and meters each call against budgets.
+/// Serves OpenAI's, Anthropic's and Gemini's APIs, and meters each call against budgets.
 ///
 /// Providers come from the environment: GATEWAY_PROVIDER_<NAME>_URL, _KEY or _KEY_FILE, and _KIND
-/// (openai or anthropic). OPENAI_API_KEY and ANTHROPIC_API_KEY alone give the providers openai and
-/// anthropic.
+/// (openai, anthropic or gemini). OPENAI_API_KEY, ANTHROPIC_API_KEY or GEMINI_API_KEY alone
+/// configures the provider openai, anthropic or gemini.
 #[derive(Debug, Clone, Parser)]
 #[command(name = "devart-gateway", version)]
 #[allow(rustdoc::invalid_html_tags)]

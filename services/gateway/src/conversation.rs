@@ -20,7 +20,7 @@ pub struct Conversation {
 }
 
 impl Conversation {
-    /// A task is one conversation, so its messages are not read.
+    /// Computes a request's digests. A task is one conversation, so its messages are not read.
     pub fn of(request: &ModelRequest, is_task: bool) -> Self {
         let stored = request.value("conversation");
         let mut conversation = Self {
@@ -66,8 +66,8 @@ pub fn digest(value: &Value) -> Option<Uuid> {
     Some(digest::short(Sha256::new_with_prefix(text)))
 }
 
-/// Only texts and ids count: between turns, clients move `cache_control` and turn strings into
-/// blocks.
+/// Hashes only texts and ids, because between turns, clients move `cache_control` and turn strings
+/// into blocks.
 fn add_text(hash: &mut Sha256, part: &Value) {
     match part {
         Value::String(text) => hash.update(text),

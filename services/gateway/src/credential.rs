@@ -22,15 +22,15 @@ impl Credential {
         Self::read(headers, None)
     }
 
-    /// The same, and `?key=` on the routes that Gemini's API has.
+    /// As [`Self::of`], and also reads `?key=` on Gemini's routes.
     pub fn of_request(uri: &Uri, headers: &HeaderMap) -> Result<Self, GatewayError> {
         let query = uri.query().filter(|_| uri.path().contains("/models"));
         let key = query.and_then(|it| it.split('&').find_map(|pair| pair.strip_prefix("key=")));
         Self::read(headers, key)
     }
 
-    /// A client may send several keys, some left over from its environment; a task token comes
-    /// first.
+    /// Picks a key. A client may send several, some left over from its environment, and a task
+    /// token takes precedence.
     fn read(headers: &HeaderMap, in_query: Option<&str>) -> Result<Self, GatewayError> {
         let text = |name: &str| Some(headers.get(name)?.to_str().ok()?.trim());
         let bearer = text(header::AUTHORIZATION.as_str())
@@ -75,7 +75,7 @@ impl Credential {
         })
     }
 
-    /// `dvk_<id, 12>_<secret, 32>`. Its `key_id` keeps the `dvk_`.
+    /// Parses `dvk_<id, 12>_<secret, 32>`. The `key_id` keeps the `dvk_`.
     fn of_gateway_key(text: &str) -> Option<Self> {
         let (id, _) = text.strip_prefix(GATEWAY_KEY)?.split_once('_')?;
         Some(Self {
@@ -91,7 +91,7 @@ impl Credential {
             .is_some_and(|it| it.starts_with(GATEWAY_KEY))
     }
 
-    /// The error for when the database does not accept it.
+    /// The error for a key that the database rejects.
     pub fn rejected(&self) -> GatewayError {
         match self.task_id {
             Some(task_id) => GatewayError::lease_ended(task_id),

@@ -13,7 +13,7 @@ pub struct Deflated {
 }
 
 impl Deflated {
-    /// `None` if Postgres could not read the events as text.
+    /// Compresses a reply. Returns `None` if Postgres could not read the events as text.
     pub fn of(response: &str, events: &[u8]) -> Option<Self> {
         str::from_utf8(events)
             .ok()

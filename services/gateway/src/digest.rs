@@ -4,7 +4,8 @@ use serde_json::Value;
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
-/// The first 128 bits. Digests are compared only within one conversation, task, agent or key.
+/// The first 128 bits of a hash. Digests are compared only within one conversation, task, agent or
+/// key.
 pub fn short(hash: Sha256) -> Uuid {
     Uuid::from_slice(&hash.finalize()[..16]).expect("16 bytes")
 }

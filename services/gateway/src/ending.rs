@@ -49,9 +49,11 @@ pub struct Ending {
     pub other_models: Vec<OtherModel>,
     /// If the input is estimated: the digest of `previous_response_id`.
     pub continues: Option<Uuid>,
-    /// If the input is estimated: the prompt's prefixes, by which an earlier turn corrects it.
+    /// If the input is estimated: the digests of the prompt's prefixes, with which the database
+    /// finds an earlier turn to correct the estimate.
     pub prefixes: Vec<Uuid>,
-    /// Otherwise: the longest of them and the estimate, for later turns.
+    /// If the input is reported: the digest of the longest prefix. It is stored with
+    /// `input_estimate`, to correct the estimates of later turns.
     pub prompt_prefix: Option<Uuid>,
     pub input_estimate: Option<u64>,
     pub reply: Option<Reply>,

@@ -106,8 +106,8 @@ impl Endpoint {
         }
     }
 
-    /// The member of a request that holds the conversation. `devart_private.conversation_member`
-    /// agrees.
+    /// The member of a request that holds the conversation. Must match
+    /// `devart_private.conversation_member`.
     pub fn conversation_member(self) -> &'static str {
         match self {
             Self::Responses | Self::Compact | Self::InputTokens => "input",

@@ -56,7 +56,7 @@ impl GatewayError {
         Self::new(StatusCode::UNAUTHORIZED, "lease_ended", message)
     }
 
-    /// Suggests the nearest of the `known` names.
+    /// The error for an unknown model. It suggests the most similar of the `known` names.
     pub fn unknown_model(model: &str, known: &[&str]) -> Self {
         let similarity =
             |name: &str| strsim::jaro_winkler(&name.to_lowercase(), &model.to_lowercase());
@@ -109,7 +109,7 @@ impl GatewayError {
         )
     }
 
-    /// For a refusal by `begin_model_call` of a call to `model`.
+    /// The error for a call to `model` that `begin_model_call` refused.
     pub fn refused(refusal: &Refusal, model: &str) -> Self {
         let reason = &refusal.reason;
         let forbidden = |code| {
@@ -223,7 +223,8 @@ impl GatewayError {
         self
     }
 
-    /// Codex retries a 402 or 403, and shows its own text for a 429. It prints a 400 and stops.
+    /// Adapts the error for Codex, which retries a 402 or 403 and shows its own text for a 429, but
+    /// prints a 400 and stops.
     pub fn for_codex(mut self) -> Self {
         if self.code == OVER_BUDGET {
             self.status = StatusCode::BAD_REQUEST;
@@ -276,7 +277,7 @@ impl GatewayError {
     /// The response, in the route's format.
     pub fn respond(mut self, route: Endpoint) -> Response {
         metrics::counter!("devart_gateway_errors_total", "code" => self.code).increment(1);
-        // Clients of this route retry a 402, but not this.
+        // Clients of the Responses API retry a 402, but not this 429.
         if self.status == StatusCode::PAYMENT_REQUIRED && route.is_responses() {
             self.status = StatusCode::TOO_MANY_REQUESTS;
         }

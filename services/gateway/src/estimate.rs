@@ -12,7 +12,8 @@ const TOKENS_PER_IMAGE: u64 = 1600;
 /// A page of a PDF is billed as its text and as an image.
 const TOKENS_PER_PAGE: u64 = 3000;
 
-/// For a PDF whose list of pages is compressed. Larger files are large because of their images.
+/// Used to estimate the pages of a PDF whose page list is compressed. The estimate is capped,
+/// because large files consist mostly of images.
 const BYTES_PER_PAGE: usize = 5000;
 const MOST_GUESSED_PAGES: usize = 100;
 
@@ -94,7 +95,7 @@ fn read_base64(json: &[u8]) -> (Vec<u8>, usize) {
     }
 }
 
-/// `around`: the text around it, which has its media type.
+/// Estimates an attachment's tokens. `around` is the surrounding text, which has its media type.
 fn attachment_tokens(base64: &[u8], around: &str) -> u64 {
     let bytes = base64.len() / 4 * 3;
     if base64.starts_with(b"JVBER") {
@@ -126,7 +127,8 @@ fn pdf_pages(pdf: &[u8]) -> usize {
     }
 }
 
-/// The unit to hold the input in: a request that asks for caching may write all of it.
+/// The unit in which the input is reserved. A request that asks for caching may write all of its
+/// input to the cache.
 pub fn input_unit(body: &str) -> &'static str {
     match body.contains("\"cache_control\"") {
         true if body.contains("\"1h\"") => "cache_write_1h_token",

@@ -2,7 +2,7 @@
 
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 
-/// The gateway sets these itself.
+/// The headers that the gateway sets itself.
 const RESERVED: [&str; 6] = [
     "authorization",
     "content-encoding",
@@ -12,7 +12,7 @@ const RESERVED: [&str; 6] = [
     "transfer-encoding",
 ];
 
-/// A list, to which the client and the gateway add their own entries.
+/// A header that is a list, to which the client and the gateway add their own entries.
 const ADDITIVE: &str = "anthropic-beta";
 
 pub struct FixedHeaders(HeaderMap);

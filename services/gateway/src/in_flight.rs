@@ -10,7 +10,7 @@ use uuid::Uuid;
 
 use crate::store::Store;
 
-/// Also how soon a call notices that its task was cancelled.
+/// How often holds are renewed, and so how soon a call notices that its task was cancelled.
 const RENEW_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The running calls, by id.

@@ -30,5 +30,5 @@ pub struct Call {
     pub test_of: Option<Uuid>,
 }
 
-/// Where the response goes. Closed when the client has disconnected.
+/// The channel for the response. It is closed when the client has disconnected.
 pub type Client = oneshot::Sender<Response>;

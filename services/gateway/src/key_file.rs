@@ -74,7 +74,8 @@ impl KeyFile {
     }
 }
 
-/// A key is ASCII, so without its zero bytes UTF-16 of either byte order is UTF-8.
+/// Parses a key in UTF-8 or UTF-16. Keys are ASCII, so removing the zero bytes converts UTF-16 of
+/// either byte order to UTF-8.
 fn parse(bytes: &[u8]) -> Result<String> {
     let bytes: Vec<u8> = bytes.iter().copied().filter(|it| *it != 0).collect();
     let text = String::from_utf8_lossy(match bytes.as_slice() {

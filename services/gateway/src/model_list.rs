@@ -86,7 +86,8 @@ fn gemini_entry(model: &Model) -> Value {
     json!({"name": format!("models/{}", model.name), "displayName": model.name})
 }
 
-/// A route whose format the client reads, where the path does not name one.
+/// Infers the client's API from the request, for paths that several APIs share. Returns an endpoint
+/// of that API.
 pub fn format_of(uri: &Uri, headers: &HeaderMap) -> Endpoint {
     if headers.contains_key("x-goog-api-key") || uri.path().contains("/v1beta/") {
         Endpoint::GenerateContent

@@ -7,11 +7,11 @@ use uuid::Uuid;
 use crate::digest;
 use crate::request::ModelRequest;
 
-/// In bytes. Providers cache no prompt below 1,024 tokens.
+/// The shortest prefix, in bytes. Providers cache no prompt below 1,024 tokens.
 const SHORTEST: usize = 4096;
 
-/// Each prefix is a quarter longer than the one before, so the last covers at least 80% of the
-/// prompt.
+/// The digests of a prompt's prefixes. Each prefix is a quarter longer than the one before, so the
+/// last covers at least 80% of the prompt.
 pub fn of(request: &ModelRequest) -> Vec<Uuid> {
     let (mut hash, mut digests) = (Sha256::new(), Vec::new());
     let (mut read, mut next) = (0, SHORTEST);

@@ -52,7 +52,7 @@ const VENDORS: [(&str, &str, &str, &str); 3] = [
 
 type Environment = BTreeMap<String, String>;
 
-/// Whose conventions a provider follows.
+/// The API that a provider implements.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Kind {
     OpenAi,
@@ -125,7 +125,7 @@ impl Providers {
         self.0.get(name)
     }
 
-    /// Where a request that names no model goes: `openai`, or else the only provider of that kind.
+    /// The provider for a request that names no model: `openai`, or else the only one of that kind.
     pub(crate) fn for_conversations(&self) -> Option<&Provider> {
         let mut of_kind = self.0.values().filter(|it| it.kind == Kind::OpenAi);
         let only = of_kind.next().filter(|_| of_kind.next().is_none());
@@ -168,7 +168,7 @@ fn add_vendors(environment: &mut Environment) {
             continue;
         }
         let kind = format!("{PREFIX}{name}_KIND");
-        // One of devart's own keys is there for a client of the gateway.
+        // Ignore a devart key in a vendor's variable: it is meant for a client of the gateway.
         let is_vendors = |key: &&String| !matches!(key.get(..4), Some("dva_" | "dvg_" | "dvk_"));
         if environment.contains_key(&key) || environment.contains_key(&format!("{key}_FILE")) {
             environment.insert(url, default_url.to_owned());
@@ -370,7 +370,8 @@ pub(crate) fn cause(error: reqwest::Error) -> String {
     http_client::root_cause(&error.without_url())
 }
 
-/// Anthropic's clients take the base URL without `/v1`, and users often leave it out for others.
+/// Parses a base URL, and appends the API version if it is missing. Anthropic's clients take the
+/// base URL without `/v1`, and users often leave it out for others.
 fn base_url(text: &str, kind: Kind) -> Option<Url> {
     let mut url: Url = text.parse().ok()?;
     let path = url.path().trim_end_matches('/').to_owned();

@@ -24,10 +24,10 @@ use crate::tags::Tags;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 
-/// Shorter than the time for which the API waits.
+/// The timeout of a test call. It is shorter than the API's wait for the result.
 const TEST_TIMEOUT: Duration = Duration::from_secs(22);
 
-/// Leaves a reasoning model room to think.
+/// The output cap of a test call, which leaves a reasoning model room to think.
 const TEST_CAP: u32 = 256;
 
 /// Reports until `shutdown`, then signs off.
@@ -115,7 +115,7 @@ async fn call(gateway: &Arc<Gateway>, test: &ModelTest) -> Result<Response, Gate
     } else if upstream.contains("embed") {
         (Endpoint::Embeddings, json!({"input": "OK"}))
     } else if cap != "max_tokens" && (upstream.contains("codex") || upstream.contains("-pro")) {
-        // OpenAI serves these models only here.
+        // OpenAI serves these models only through the Responses API.
         (
             Endpoint::Responses,
             json!({"input": messages, "max_output_tokens": TEST_CAP}),

@@ -71,7 +71,7 @@ pub struct ModelRequest {
     pub input_unit: &'static str,
     pub input_tokens: u64,
     body: String,
-    /// Where in the body each member's value is, in the client's order.
+    /// The byte range of each member's value in the body, in the client's order.
     members: Vec<(String, Range<usize>)>,
 }
 
@@ -195,7 +195,7 @@ impl ModelRequest {
         &self.body
     }
 
-    /// In bytes.
+    /// The size of the body, in bytes.
     pub fn size(&self) -> usize {
         self.body.len()
     }
@@ -237,12 +237,13 @@ impl ModelRequest {
         }
     }
 
-    /// The body with these members set to their JSON, and without those.
+    /// The body with the `changed` members set to their JSON, and the `dropped` members removed.
     pub fn edited(&self, changed: &[(&str, impl Display)], dropped: &[&str]) -> Vec<u8> {
         join(&self.body, &self.members, changed, dropped).into_bytes()
     }
 
-    /// Reads the whole request, which only the calls of tasks need.
+    /// Computes the identity for replay. This reads the whole request, so it is done only for
+    /// tasks.
     pub fn identity(&self) -> Identity {
         let members: BTreeMap<&str, &str> = self.all().collect();
         let mut hash = Sha256::new_with_prefix(self.route.name());
@@ -293,7 +294,7 @@ pub fn is_model_name(name: &str) -> bool {
     (1..=LONGEST_MODEL).contains(&name.chars().count()) && !name.contains(char::is_control)
 }
 
-/// Reads a part of a request. Of a repeated member the last one counts, as it does for providers.
+/// Parses a part of a request. If a member is repeated, the last one counts, as for providers.
 pub fn read<T: DeserializeOwned>(json: &str) -> Option<T> {
     serde_json::from_str(json)
         .or_else(|_| serde_json::from_value(wire::parse(json)))
@@ -340,7 +341,8 @@ fn join(
     object
 }
 
-/// Of a repeated member only the last one is kept, so the provider reads what the gateway read.
+/// Locates the top-level members. If one is repeated, only the last is kept, so that the provider
+/// and the gateway read the same value.
 fn members(body: &str) -> serde_json::Result<Vec<(String, Range<usize>)>> {
     let members: BTreeMap<String, &RawValue> = serde_json::from_str(body)?;
     let place = |raw: &str| {

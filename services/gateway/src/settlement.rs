@@ -23,7 +23,7 @@ use crate::{conversation, observe, prefixes, provider_objects, wire};
 const RETRY_FOR: Duration = Duration::from_secs(300);
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
-/// In characters.
+/// The maximum length of an error, in characters.
 const LONGEST_ERROR: usize = 10_000;
 
 /// A call for which money is held.
@@ -34,7 +34,7 @@ pub struct Held {
     pub flight: Flight,
     /// The gateway added the option to drop thinking blocks.
     pub dropped_thinking: bool,
-    /// A customer waits for it.
+    /// Whether a customer is waiting for the call.
     is_urgent: bool,
     started: Instant,
     first_byte: Option<Duration>,
@@ -59,14 +59,14 @@ impl Held {
         }
     }
 
-    /// The provider has sent a part of its response's body.
+    /// Records when the first byte of the provider's response body arrived.
     pub fn note_byte(&mut self) {
         self.first_byte
             .get_or_insert_with(|| self.started.elapsed());
     }
 
-    /// The ending of a call that the provider has worked on. `response`: as much of it as there is.
-    /// `output_tokens`: an estimate, for when the provider did not report its final usage.
+    /// The ending of a call that the provider has worked on. `response` may be partial.
+    /// `output_tokens` is an estimate, used if the provider did not report its final usage.
     pub fn billed(&self, outcome: &'static str, response: &Value, output_tokens: u64) -> Ending {
         let (request, cap) = (&self.request, self.admission.output_cap);
         let reported = Usage::reported(request.route, response);

@@ -54,7 +54,8 @@ pub fn data(event: &[u8]) -> Cow<'_, str> {
         .unwrap_or_default()
 }
 
-/// An event before and after the random text with which OpenAI hides the length of a token.
+/// The parts of an event before and after the random padding with which OpenAI hides the length of
+/// a token.
 pub fn around_padding(event: &[u8]) -> [&[u8]; 2] {
     static NAME: LazyLock<Finder> = LazyLock::new(|| Finder::new(r#","obfuscation":""#));
     let Some(start) = NAME.find(event).map(|at| at + NAME.needle().len()) else {

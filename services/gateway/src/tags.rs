@@ -11,7 +11,7 @@ use crate::error::GatewayError;
 use crate::request::ModelRequest;
 
 const HEADER: &str = "x-devart-tags";
-/// As in `devart_private.with_customer`.
+/// The tag that holds the customer, as in `devart_private.with_customer`.
 const CUSTOMER_TAG: &str = "devart:customer";
 const LONGEST_CUSTOMER: usize = 200;
 const MOST_TAGS: usize = 10;
@@ -63,7 +63,7 @@ pub enum NamedCustomer {
     Invalid(String),
 }
 
-/// `None` if the request names no customer, or if `x-devart-customer` does.
+/// The customer in the body. `None` if there is none, or if `x-devart-customer` already names one.
 pub fn named_customer(request: &ModelRequest, tags: &Tags) -> Option<NamedCustomer> {
     if tags.contains_key(CUSTOMER_TAG) {
         return None;

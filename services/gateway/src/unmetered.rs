@@ -35,7 +35,8 @@ async fn count_tokens(gateway: &Gateway, call: &Call) -> Result<Whole, GatewayEr
     send(gateway, call, provider, &model.upstream, body).await
 }
 
-/// The request names no model, so the caller must be allowed some model of the provider.
+/// Creates a conversation. The request names no model, so the caller needs access to at least one
+/// of the provider's models.
 async fn create_conversation(gateway: &Gateway, call: &Call) -> Result<Whole, GatewayError> {
     let models = model_list::all(gateway, &call.caller, None).await?;
     let provider = gateway.providers.for_conversations().ok_or_else(|| {

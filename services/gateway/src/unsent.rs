@@ -34,7 +34,7 @@ impl Ticket {
     }
 }
 
-/// Releases the calls of these tickets, forever.
+/// Periodically releases the calls that were admitted with lost tickets. Never returns.
 pub async fn release(mut lost: mpsc::Receiver<Ticket>, store: Store) {
     let mut open: Vec<(Ticket, u8)> = Vec::new();
     loop {

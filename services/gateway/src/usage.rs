@@ -23,8 +23,7 @@ const BILLED_TOOLS: [(&str, &str); 4] = [
 /// Service tiers, speeds and regions that change the price of a token.
 const TIERS: [&str; 5] = ["flex", "priority", "fast", "ultrafast", "us"];
 
-/// Where providers report the part of the input that they read from a cache, other than OpenAI's
-/// place for it.
+/// The JSON pointers at which providers other than OpenAI report cached input tokens.
 const CACHED: [&str; 5] = [
     "/prompt_cache_hit_tokens",
     "/cached_tokens",
@@ -33,16 +32,16 @@ const CACHED: [&str; 5] = [
     "/cache_read_input_tokens",
 ];
 
-/// A stated cost of this much is not in dollars.
+/// A stated cost this large is assumed not to be in dollars.
 const IMPLAUSIBLE_USD: u32 = 10_000;
 
 /// The usage of a call.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Usage {
     pub units: BTreeMap<&'static str, u64>,
-    /// Part of the output.
+    /// The reasoning tokens, which are included in the output tokens.
     pub reasoning_tokens: Option<u64>,
-    /// Not part of the units.
+    /// The usage of other models, which is not included in the units.
     pub other_models: Vec<OtherModel>,
 }
 
@@ -114,7 +113,7 @@ impl Usage {
         }
     }
 
-    /// Input includes what was read from or written to the cache.
+    /// Adds usage in OpenAI's format, whose input count includes cache reads and writes.
     fn add_openai(&mut self, usage: &Value, input: &str, output: &str) {
         let [read, written] = [input, output].map(|it| &usage[format!("{it}_tokens_details")]);
         let [input, output] = [input, output].map(|it| count(&usage[format!("{it}_tokens")]));
@@ -137,7 +136,7 @@ impl Usage {
         self.reasoning_tokens = written["reasoning_tokens"].as_u64();
     }
 
-    /// Input excludes the cache.
+    /// Adds tokens in Anthropic's format, whose input count excludes cache reads and writes.
     fn add_anthropic_tokens(&mut self, part: &Value) {
         let cache_write = count(&part["cache_creation_input_tokens"]);
         let for_an_hour = count(&part["cache_creation"]["ephemeral_1h_input_tokens"]);
@@ -161,8 +160,9 @@ impl Usage {
         self.units.entry(INPUT).or_default();
     }
 
-    /// The totals exclude compaction and advisors. After a fallback they are the last model's, so
-    /// each attempt is counted instead. One that was declined before any output is usually free.
+    /// Adds usage in Anthropic's format. Its totals exclude compaction and advisors. After a
+    /// fallback they cover only the last model, so each attempt is counted instead. An attempt that
+    /// was declined before any output is usually free.
     fn add_anthropic(&mut self, usage: &Value) {
         let parts = || items(&usage["iterations"]);
         let has_fallback = parts().any(|it| it["type"] == "fallback_message");
@@ -206,8 +206,8 @@ pub fn tiers(response: &Value) -> Vec<&'static str> {
     known_tiers(tier, &usage["speed"], &usage["inference_geo"])
 }
 
-/// Those of these values that change the price. OpenAI's tier `fast` is `priority` by another name;
-/// Anthropic's speed `fast` has its own price.
+/// Returns the given values that change the price. OpenAI's tier `fast` is `priority` by another
+/// name; Anthropic's speed `fast` has its own price.
 pub fn known_tiers(tier: &Value, speed: &Value, region: &Value) -> Vec<&'static str> {
     let tier = if tier == "fast" {
         Some("priority")

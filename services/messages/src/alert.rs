@@ -224,7 +224,7 @@ pub struct BudgetAlert {
     pub kind: Kind,
     pub scope: Scope,
     pub scope_id: Uuid,
-    /// The service's name; none for another scope.
+    /// The service's name, or `None` for another scope.
     pub service: Option<String>,
     /// The name of the project, key or user.
     pub name: Option<String>,

@@ -282,7 +282,7 @@ fn figures(text: Text, alert: &BudgetAlert) -> Text {
         .plain(" USD")
 }
 
-/// In UTC, since chats have no time zone.
+/// Formats the budget window in UTC, since chats have no time zone.
 fn window(alert: &BudgetAlert) -> String {
     let start = minute(alert.window_start);
     match alert.window_end {

@@ -86,14 +86,14 @@ fn first_line(text: &str) -> (&str, &str) {
     text.split_once('\n').unwrap_or((text, ""))
 }
 
-/// A comment starts at a `#` that follows white space.
+/// Removes a trailing comment, which starts at a `#` that follows white space.
 fn without_comment(line: &str) -> &str {
     let mut marks = line.match_indices('#').map(|(at, _)| at);
     let start = marks.find(|at| line[..*at].ends_with(char::is_whitespace));
     &line[..start.unwrap_or(line.len())]
 }
 
-/// Literal, except for a quote written as in a shell: `'\''`.
+/// Reads a single-quoted value. It is literal, except for a quote escaped as in a shell: `'\''`.
 fn single_quoted(mut text: &str) -> Result<(String, &str)> {
     let mut value = String::new();
     loop {

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-/// The folder, unless another is chosen.
+/// The default folder.
 pub const DEFAULT: &str = "/etc/devart";
 
 /// `DEVART_ENV_DIR`, or the default.

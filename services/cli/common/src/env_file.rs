@@ -54,7 +54,8 @@ fn render(comment: &str, entries: &[(String, String)]) -> String {
     text
 }
 
-/// These are not exported, so that an agent started from the sourcing shell does not inherit them.
+/// Whether a variable is a provider's key. These are not exported, so that an agent started from
+/// the sourcing shell does not inherit them.
 fn is_provider_key(name: &str) -> bool {
     matches!(
         name,

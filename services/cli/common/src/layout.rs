@@ -21,10 +21,10 @@ use crate::{ownership, sourced};
 /// `/.s.PGSQL.65535.lock`).
 const LONGEST_SOCKET_DIR: usize = 80;
 
-/// Where state goes when the servers cannot enter the clone.
+/// The parent of the state directory when the servers' users cannot access the clone.
 pub const OUTSIDE: &str = "/var/lib/devart";
 
-/// The text before and after the clone's path in the README of such a state directory.
+/// The text before and after the clone's path in the README of an external state directory.
 const NOTE: (&str, &str) = ("State of the devart clone in ", ".\n");
 
 /// The directories of one installation.
@@ -35,7 +35,7 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// The clone named by `DEVART_ROOT`, or the one around the current directory.
+    /// The clone named by `DEVART_ROOT`, or else the clone that contains the current directory.
     pub fn find() -> Result<Self> {
         if let Some(root) = std::env::var_os("DEVART_ROOT") {
             return Ok(Self {
@@ -225,7 +225,7 @@ impl Layout {
         Ok(())
     }
 
-    /// A copied clone must not work on the servers of the original.
+    /// Fails in a copied clone, which must not operate the original's servers.
     pub fn refuse_state_of_another(&self) -> Result<()> {
         if let Some(owner) = self.state_of_another() {
             bail!(

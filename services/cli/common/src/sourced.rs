@@ -29,7 +29,8 @@ pub fn mark(lines: &[(String, String)]) -> String {
     marks.join(" ")
 }
 
-/// The hash is long enough that a value set by the user is never mistaken for a sourced one.
+/// Hashes one assignment. The hash is long enough that a value set by the user is never mistaken
+/// for a sourced one.
 fn mark_of(name: &str, value: &str) -> String {
     hex::encode(&Sha256::digest(format!("{name}={value}"))[..8])
 }
@@ -60,7 +61,7 @@ fn without_others(mut environment: Settings, here: &Path, is_recorded: IsRecorde
         Ok(theirs) if !theirs.is_empty() => {
             environment.retain(|name, value| theirs.get(name) != Some(value));
         }
-        // Their values are unknown, so drop every variable that they may have set.
+        // The other installation's values are unknown, so drop every variable that it may have set.
         _ => environment.retain(|name, _| !is_recorded(name)),
     }
     environment

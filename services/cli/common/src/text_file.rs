@@ -6,8 +6,8 @@ use anyhow::{Context, Result, bail, ensure};
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use encoding_rs::{Encoding, UTF_16BE, UTF_16LE, WINDOWS_1252};
 
-/// How many bytes outside ASCII a guess needs, unless it is Windows-1252. Single-byte encodings are
-/// easily confused: one Russian sentence can pass for Hebrew.
+/// How many non-ASCII bytes are needed to trust a detected encoding other than Windows-1252.
+/// Single-byte encodings are easily confused: one Russian sentence can pass for Hebrew.
 const SINGLE_BYTE_EVIDENCE: usize = 200;
 const MULTI_BYTE_EVIDENCE: usize = 16;
 /// Punctuation and symbols of Windows-1252 that English text uses.
@@ -72,7 +72,7 @@ fn strictly(encoding: &'static Encoding, bytes: &[u8]) -> Result<String> {
     Ok(text.into_owned())
 }
 
-/// In UTF-16, ASCII characters have a zero byte, always on the same side.
+/// Detects UTF-16 without a byte order mark, from the zero bytes of its ASCII characters.
 fn unmarked_utf16(bytes: &[u8]) -> Option<&'static Encoding> {
     let zeros = |side| {
         bytes
@@ -122,8 +122,8 @@ fn neighbors(text: &str) -> impl Iterator<Item = (char, char)> {
     text.chars().zip(text.chars().skip(1))
 }
 
-/// The detector needs letters, so it cannot place text that has only symbols outside ASCII. Next
-/// to a letter, the bytes of £ and ± are Polish letters.
+/// Whether all non-ASCII characters are symbols, in which case the encoding detector cannot decide.
+/// Next to a letter, £ and ± do not count, because their bytes may be Polish letters.
 fn has_only_symbols(western: &str) -> bool {
     let is_letter = |sign: char, other: char| "£±".contains(sign) && other.is_alphabetic();
     western
@@ -138,8 +138,8 @@ fn has_pound_prices(western: &str) -> bool {
     2 * prices.count() > western.matches('£').count()
 }
 
-/// Read as Windows-1252, the accented letters of Mac Roman and the DOS code pages become control
-/// characters, or capitals inside a word.
+/// Whether the text seems to be in Mac Roman or a DOS code page. Read as Windows-1252, their
+/// accented letters become control characters, or capitals inside a word.
 fn is_mac_or_dos(western: &str) -> bool {
     western.chars().any(|it| !it.is_ascii() && it.is_control())
         || neighbors(western).any(|(a, b)| a.is_ascii_lowercase() && "ŠŽŸ".contains(b))

@@ -1,4 +1,4 @@
-//! Which variables go into each service's environment file. A service gets no other's secrets.
+//! The variables in each service's environment file. No service gets another service's secrets.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -49,7 +49,7 @@ fn http_url(text: &str) -> Result<String> {
     Ok(text.trim_end_matches('/').to_owned())
 }
 
-/// An option, unless it is empty, as Compose passes a variable that is not set.
+/// The option's value, unless it is empty. Compose passes an unset variable as an empty string.
 pub fn given(option: &Option<String>) -> Option<&str> {
     option.as_deref().filter(|it| !it.is_empty())
 }
@@ -87,7 +87,7 @@ pub struct Secrets {
 }
 
 impl Secrets {
-    /// Takes each from the environment, else from the API's file, else generates it.
+    /// Takes each secret from the environment, else from the API's file, else generates it.
     pub fn settle(files: &Files) -> Result<Self> {
         let stored = files.read("api")?;
         let settle = |name: &str| {
@@ -163,7 +163,7 @@ impl Environment<'_> {
         self.server.login(name, role, &self.passwords[role])
     }
 
-    /// For services that link to the API.
+    /// The `API_PUBLIC_URL` line, for services that link to the API.
     fn public_url(&self) -> Line {
         let local = crate::probe::local_url(8080);
         let default = given(&self.stored_public_url).unwrap_or(&local);

@@ -18,13 +18,13 @@ pub struct Line {
     earlier: Earlier,
 }
 
-/// What happens to a value that the file already has.
+/// How to treat a value that the file already has.
 enum Earlier {
     Replaced,
     Kept,
-    /// A URL stays, with this percent-encoded password.
+    /// Keep the URL, but replace its password with this percent-encoded one.
     KeptWithPassword(String),
-    /// Public keys stay, given as JSON or as `@FILE`.
+    /// Keep the value if it is public keys, given as JSON or as `@FILE`.
     KeptIfKeys,
 }
 
@@ -38,7 +38,8 @@ impl Line {
         }
     }
 
-    /// A line that is written only if the file lacks the variable.
+    /// A line that sets `chosen`. Without `chosen`, it sets `default` if the file lacks the
+    /// variable.
     pub fn or_default(name: &str, chosen: Option<&str>, default: &str) -> Self {
         match chosen {
             Some(value) => Self::set(name, value),
@@ -49,7 +50,7 @@ impl Line {
         }
     }
 
-    /// A database URL. In one that the file already has, only the password is replaced.
+    /// A line with a database URL. If the file already has the URL, only its password is replaced.
     pub fn login(name: &str, url: &str, encoded_password: String) -> Self {
         Self {
             earlier: Earlier::KeptWithPassword(encoded_password),
@@ -163,7 +164,7 @@ fn merge(earlier: &str, lines: &[Line]) -> Result<String> {
     Ok(text.join("\n") + "\n")
 }
 
-/// Replaces a file in one step. It keeps its owner and mode; a new one is private.
+/// Replaces a file atomically, keeping its owner and mode. A new file is private.
 fn replace(path: &Path, text: &str) -> std::io::Result<()> {
     let temporary = path.with_extension("new");
     let _ = fs::remove_file(&temporary);

@@ -14,7 +14,7 @@ use crate::variable;
 use crate::{gateway, realtime};
 
 /// Checks the database, the API and gateway that the environment names, and the services that the
-/// environment files place on this machine. Of those only the API has to run.
+/// environment files place on this machine. Of these services, only the API is required.
 pub async fn all(target: &Target) -> Result<Vec<PartHealth>> {
     // This error names the server, and the cause if it refuses the login.
     target.connect().await?;

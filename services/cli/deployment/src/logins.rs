@@ -27,7 +27,7 @@ pub const BRIDGE_URL: &str = "BRIDGE_DATABASE_URL";
 /// The variable with Grafana's database password, which Grafana takes separately from the address.
 pub const GRAFANA_PASSWORD: &str = "GRAFANA_POSTGRES_PASSWORD";
 
-/// Where the services reach the database.
+/// The database server, as the services connect to it.
 pub struct Server {
     /// `HOST:PORT`.
     pub address: String,
@@ -35,7 +35,7 @@ pub struct Server {
     pub database: String,
     /// The TLS parameters of the owner's URL, as they were written.
     tls: Vec<String>,
-    /// Whether the operator gave the address. Only then does it replace those in the files.
+    /// Whether the operator gave the address. Only then does it replace the addresses in the files.
     is_chosen: bool,
 }
 

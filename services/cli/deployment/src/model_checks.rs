@@ -14,7 +14,8 @@ const DIFFERENT: &str = "select is_override, string_agg(distinct model, ', ')
 const RETIRED: &str = "select name::text, retirement from devart.model_status
     where retirement is not null and status <> 'DISABLED' order by name";
 
-/// The median, so that a few entries of your own do not make the catalog look new.
+/// The catalog's age in days. It is the median, so that a few custom entries do not make the
+/// catalog look new.
 const AGE: &str = "select current_date - percentile_disc(0.5) within group (order by as_of)
     from devart.model_catalog";
 const MOST_DAYS: i32 = 60;

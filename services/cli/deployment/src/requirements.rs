@@ -10,7 +10,8 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 pub const CREATE_DATABASE: &str =
     "create it with `createdb --encoding UTF8 --locale C.UTF-8 --template template0 NAME`";
 
-/// `pg_settings` omits settings that the user may not read, so `is_preloaded` can be null.
+/// Queries the server's version and settings. `pg_settings` omits settings that the user may not
+/// read, so `is_preloaded` can be null.
 const FACTS: &str = "
     select current_setting('server_version_num')::int / 10000 as major,
         pg_is_in_recovery() as is_standby,
@@ -93,7 +94,7 @@ pub async fn unmet(connection: &mut PgConnection) -> Result<Vec<Problem>> {
     Ok(problems)
 }
 
-/// Whether a UTF-8 database knows the case of letters outside ASCII.
+/// Whether a UTF-8 database can convert the case of non-ASCII letters.
 async fn folds_case(connection: &mut PgConnection) -> Result<bool> {
     sqlx::query_scalar("select lower(chr(201)) = chr(233)")
         .fetch_one(connection)

@@ -223,8 +223,8 @@ fn name_what_depends(error: sqlx::Error) -> anyhow::Error {
     }
 }
 
-/// Before the first release the extension changes without a new version, so `alter extension
-/// update` has nothing to do.
+/// Adds advice to an "undefined function" error. Unreleased builds change the extension without a
+/// new version, so `alter extension update` does not add the function.
 fn explain_missing_function(error: sqlx::Error) -> anyhow::Error {
     const UNDEFINED_FUNCTION: &str = "42883";
     let code = error.as_database_error().and_then(|error| error.code());

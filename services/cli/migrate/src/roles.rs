@@ -14,7 +14,8 @@ const MISSING: &str = "
     where to_regrole(r.name) is null
       and exists (select from devart_private.migrations m where m.name ^@ r.migration)";
 
-/// Such a restore leaves everything to the user who ran it, even if the roles are created later.
+/// Detects a restore without the roles. The user who ran it then owns all objects, even if the
+/// roles are created later.
 const HAS_LOST_OWNERS: &str = "
     select exists (
         select from pg_namespace d, pg_namespace a, pg_class u
@@ -23,7 +24,7 @@ const HAS_LOST_OWNERS: &str = "
           and u.relowner = d.nspowner)
        and exists (select from devart_private.migrations m where m.name ^@ '0003')";
 
-/// Refuses a migrated database whose roles do not exist, or did not when it was restored.
+/// Refuses a migrated database whose roles are missing, or were missing when it was restored.
 pub(super) async fn require(connection: &mut PgConnection) -> Result<()> {
     if !super::exists(connection, "devart_private.migrations").await? {
         return Ok(());

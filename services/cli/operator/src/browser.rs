@@ -6,7 +6,7 @@ use std::process::Stdio;
 use tokio::process::Command;
 use url::Url;
 
-/// A failure is ignored, because the address has been printed.
+/// Opens the page. A failure is ignored, because the address has been printed.
 pub fn open(page: &Url) {
     let variable = |name: &str| env::var(name).ok().filter(|it| !it.is_empty());
     let has_display = variable("DISPLAY").is_some() || variable("WAYLAND_DISPLAY").is_some();

@@ -26,7 +26,7 @@ pub async fn note_project(remote: &Remote) -> Result<()> {
     Ok(())
 }
 
-/// The same for a report from the database.
+/// As [`note_project`], for a report from the database.
 pub async fn note_project_of_database(db: &mut PgConnection) -> Result<()> {
     let has_others: bool = sqlx::query_scalar("select count(*) > 1 from devart.projects")
         .fetch_one(db)
@@ -44,7 +44,7 @@ fn only(project: &str, option: &str) {
     warn!("note: this covers only the project {project}. For others, use {option}");
 }
 
-/// Says so if a list from the database has reached its limit.
+/// Prints a note if a list from the database has reached its limit.
 pub fn note_limit(rows: usize, limit: i64) {
     if rows as i64 >= limit {
         warn!("note: only the first {rows} are listed; there may be more");

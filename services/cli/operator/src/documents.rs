@@ -135,7 +135,7 @@ impl Document {
         self.into_parts_of(MAX_PART_BYTES)
     }
 
-    /// The same with a smaller limit.
+    /// As [`Self::into_parts`], with parts of at most `max_bytes`.
     pub fn into_parts_of(self, max_bytes: usize) -> Vec<Document> {
         let mut parts = Vec::new();
         let mut rest = self.content.as_str();

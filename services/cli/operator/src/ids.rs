@@ -37,7 +37,7 @@ impl fmt::Display for GivenId {
 }
 
 impl GivenId {
-    /// For clap, where a name is accepted too.
+    /// A clap parser that accepts an id or a name.
     pub fn or_name(text: &str) -> Result<Self, String> {
         crate::names::name(text).map(Self)
     }
@@ -51,7 +51,8 @@ impl GivenId {
         self.0.len() == 8 && self.0.bytes().all(|it| it.is_ascii_hexdigit())
     }
 
-    /// The full id of something of one of these kinds, as `devart.find_by_short_id` names them.
+    /// Resolves the full id. `kinds` are the kinds of objects to search, as
+    /// `devart.find_by_short_id` names them.
     pub async fn resolve(&self, db: &mut PgConnection, kinds: &[&str]) -> Result<Uuid> {
         if let Some(id) = self.full() {
             // The database's owner can reach every project by id.

@@ -25,8 +25,8 @@ macro_rules! as_json {
 }
 
 impl List {
-    /// Prints the list, unless the command should print it as text from the database: then it
-    /// returns false. The filter's members are the API's query parameters.
+    /// Prints the list and returns true, or returns false if the caller must print it as text from
+    /// the database. The filter's members are the API's query parameters.
     pub async fn print(&self, format: Format, filter: &Value) -> Result<bool> {
         let is_printed = format.json || Remote::instead_of_database(true)?.is_some();
         if is_printed {

@@ -88,7 +88,7 @@ impl Remote {
         warn!("API: {} ({}){project}", self.api.url, self.origin);
     }
 
-    /// Where the credential came from.
+    /// The source of the credential.
     pub fn origin(&self) -> &str {
         &self.origin
     }

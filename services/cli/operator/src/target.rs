@@ -1,4 +1,4 @@
-//! Which database a command works on.
+//! Chooses the database that a command works on.
 
 use std::path::PathBuf;
 

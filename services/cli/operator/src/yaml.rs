@@ -26,7 +26,7 @@ pub struct Document {
     pub value: Value,
     /// The line of each part by its path: `templates.0.key`.
     lines: BTreeMap<String, usize>,
-    /// The same for keys. A nested value begins below its key.
+    /// The line of each key by its path. A nested value begins below its key.
     key_lines: BTreeMap<String, usize>,
     /// The top-level keys whose values have an anchor.
     anchored: BTreeSet<String>,

@@ -14,7 +14,7 @@ use uuid::Uuid;
 
 /// Longer than a claim waits for a task.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(40);
-/// How long a request is repeated after a temporary failure. An outage is waited out in full.
+/// How long a request is retried after a temporary failure. During an outage there is no limit.
 const RETRY_FOR: Duration = Duration::from_secs(120);
 
 /// A request that did not succeed.
@@ -108,7 +108,7 @@ impl Api {
                 Err(failure) if failure.is_temporary() => failure,
                 outcome => return outcome,
             };
-            // A request that fails while heartbeats succeed has a problem of its own.
+            // Extend the deadline only while heartbeats fail too, which indicates an outage.
             if self.missed_beats() > missed_beats {
                 missed_beats = self.missed_beats();
                 deadline = Instant::now() + RETRY_FOR;

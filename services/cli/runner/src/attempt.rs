@@ -27,7 +27,7 @@ const RESULT_BYTES: usize = 128 * 1024;
 /// The API takes 256 KiB, and JSON needs six bytes for each escape character of colored output.
 const RESULT_JSON_BYTES: usize = 255 * 1024;
 const ERROR_BYTES: usize = 2000;
-/// How long the last output may take. A process that left the group can keep the pipes open.
+/// How long to wait for remaining output. A process that left the group can keep the pipes open.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(15);
 
 enum Outcome {
@@ -36,7 +36,7 @@ enum Outcome {
     /// Another attempt would fail in the same way.
     FailedPermanently(String),
     Crashed(String),
-    /// It failed, and devart was unavailable while it ran.
+    /// The command failed, and devart was unavailable while it ran.
     MetOutage(String),
     Untrusted,
     Interrupted(Interruption),
@@ -167,7 +167,8 @@ impl Attempt<'_> {
                 RESULT_JSON_BYTES,
             )));
         }
-        // During a stop the gateway refuses calls at once, before the next heartbeat.
+        // Send a heartbeat now: the command may have failed because of a stop, which the gateway
+        // enforces before the next heartbeat reports it.
         let _asked = self.leases.beat(self.api).await;
         if let Ok(interruption) = interrupted.try_recv() {
             return Ok(Outcome::Interrupted(interruption));
@@ -215,7 +216,7 @@ impl Attempt<'_> {
         }
     }
 
-    /// Null if this attempt has made none.
+    /// The attempt's last model call, or null if it has made none.
     async fn last_model_call(&self) -> Result<Value, Failure> {
         let path = format!("/api/model-calls?task_id={}&limit=1", self.lease.task_id);
         let page = self.api.retrying(|| self.api.get(&path)).await?;
@@ -245,7 +246,7 @@ impl Attempt<'_> {
                 }
             }
             Outcome::Failed(error) | Outcome::FailedPermanently(error) => error,
-            // A reported failure would turn replay off.
+            // Let the lease expire, because reporting a failure would disable replay.
             Outcome::Crashed(cause) => {
                 self.log(&cause).await;
                 self.leases.expire(self.api, self.lease).await?;

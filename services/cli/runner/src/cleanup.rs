@@ -23,7 +23,8 @@ pub async fn run(api: Api, owner: String) {
     }
 }
 
-/// An agent cannot read a task that it no longer holds, but a refused lease names its status.
+/// Removes a task's directory if the task has ended. An agent cannot read a task that it no longer
+/// holds, so the status is taken from the error of a lease extension.
 pub async fn remove_if_ended(api: &Api, task_id: Uuid) {
     let path = format!("/api/tasks/{task_id}/extend-lease");
     let body = json!({"lease_token": Uuid::nil()});

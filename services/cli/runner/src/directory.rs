@@ -19,7 +19,7 @@ const OWNER_FILE: &str = "owner";
 /// A private directory that is removed when dropped, unless it is kept.
 pub struct Directory {
     pub path: PathBuf,
-    /// It has the files of an earlier attempt.
+    /// Whether the directory has the files of an earlier attempt.
     pub is_resumed: bool,
     is_kept: bool,
     _lock: File,
@@ -101,7 +101,7 @@ fn belongs_to(path: &Path, owner: &str) -> bool {
     fs::read_to_string(path.join(OWNER_FILE)).is_ok_and(|it| it == owner)
 }
 
-/// Returns none while another process or user has the directory.
+/// Locks the directory. Returns `None` if another process has locked it or another user owns it.
 fn lock(path: &Path) -> Result<Option<File>> {
     let Some(lock) = File::open(path).ok().filter(|it| it.try_lock().is_ok()) else {
         return Ok(None);

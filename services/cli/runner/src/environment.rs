@@ -25,7 +25,8 @@ const INHERITED: [&str; 15] = [
     "VIRTUAL_ENV",
 ];
 
-/// With these the command could act as the agent, or spend outside the budgets.
+/// Variables that are withheld, because they would let the command act as the agent or spend
+/// outside the budgets.
 const WITHHELD: [&str; 4] = [
     "ANTHROPIC_API_KEY",
     "ANTHROPIC_AUTH_TOKEN",

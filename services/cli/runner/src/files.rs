@@ -15,8 +15,8 @@ use crate::leases::Lease;
 const MAX_BYTES: u64 = 25 << 20;
 const MAX_FILES: usize = 100;
 
-/// Returns the paths within `work`. They have a folder of their own, because a coding agent would
-/// take a customer's file beside it for its own settings.
+/// Downloads the input files, and returns their paths within `work`. They get a separate folder,
+/// because a coding agent could mistake a customer's file for its own settings.
 pub async fn download_inputs(api: &Api, lease: Lease, work: &Path) -> Result<Vec<String>> {
     let list = format!("/api/tasks/{}/files", lease.task_id);
     let files = match api.retrying(|| api.get(&list)).await {

@@ -1,4 +1,4 @@
-//! Which agent the runner is: the one of `DEVART_API_KEY`, or one that it registered itself.
+//! The runner's agent: the owner of `DEVART_API_KEY`, or an agent that the runner registers itself.
 
 use std::fs::{DirBuilder, OpenOptions};
 use std::io::Write;
@@ -83,7 +83,8 @@ async fn check(api: &Api, project: Option<&str>, capabilities: &[String]) -> Res
     Ok(())
 }
 
-/// The same command line at the same address is the same agent after a restart.
+/// The path of the stored key. It depends on the URL, the capabilities and the program, so a
+/// restarted runner is the same agent.
 fn key_file(url: &str, capabilities: &[String], program: &str) -> Result<PathBuf> {
     let config = variable("XDG_CONFIG_HOME")
         .map(PathBuf::from)

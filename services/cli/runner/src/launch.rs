@@ -18,7 +18,8 @@ use crate::program::Program;
 
 /// The variables whose values must not reach the log or the result.
 const TOKENS: [&str; 2] = ["DEVART_TASK_TOKEN", "DEVART_GATEWAY_KEY"];
-/// The task follows it, because the program may have been ended before it saved the first prompt.
+/// The prompt for a resumed session. The task is appended to it, because the program may have been
+/// stopped before it saved the first prompt.
 const CONTINUE: &str = "You were interrupted. Continue the task below, and do not repeat finished \
     work. If a tool call was waiting for approval, repeat it with exactly the same arguments.\n\n";
 

@@ -14,7 +14,8 @@ use uuid::Uuid;
 
 use crate::api::{Api, Failure};
 
-/// This is also how long a command outlives a cancellation or a budget refusal.
+/// The time between heartbeats, and so how long a command outlives a cancellation or a budget
+/// refusal.
 const INTERVAL: Duration = Duration::from_secs(2);
 const BEAT_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -84,7 +85,8 @@ impl Leases {
         }
     }
 
-    /// Sends heartbeats for as long as it is polled, and calls `on_deactivated` when one says so.
+    /// Sends heartbeats for as long as it is polled. Calls `on_deactivated` if the agent is
+    /// deactivated.
     pub async fn keep(self, api: Api, on_deactivated: impl Fn()) {
         let mut is_failing = false;
         loop {

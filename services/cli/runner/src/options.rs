@@ -2,7 +2,7 @@
 
 use clap::Args;
 
-/// What to run, and for which tasks.
+/// The arguments of `devart agent run`.
 #[derive(Args)]
 pub struct Options {
     /// A capability of the agent; may be repeated

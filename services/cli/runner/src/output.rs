@@ -38,7 +38,7 @@ impl Tail {
     fn push(&self, part: &[u8]) {
         let mut bytes = self.bytes.lock().unwrap_or_else(PoisonError::into_inner);
         bytes.extend(part);
-        // One byte more than the limit stays, as the sign of a cut.
+        // Keep one byte more than the limit, so that the truncation can be detected later.
         if bytes.len() > 2 * self.limit {
             let excess = bytes.len() - self.limit - 1;
             bytes.drain(..excess);

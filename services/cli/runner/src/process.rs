@@ -30,7 +30,8 @@ impl Process {
         Ok(self.child.wait().await?)
     }
 
-    /// Asks the group to end, and kills what is left when the command has exited or time is up.
+    /// Sends SIGTERM to the group, then kills the remaining processes once the command has exited
+    /// or the grace period is over.
     pub async fn end(mut self) {
         self.signal(Signal::SIGTERM);
         let _exited = timeout(GRACE, self.child.wait()).await;

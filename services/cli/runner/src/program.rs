@@ -103,7 +103,8 @@ impl Program {
         }
     }
 
-    /// Coding agents go on without a server that they cannot find, so a typo must stop the runner.
+    /// Checks the servers of `--tools`. Coding agents ignore a server that they cannot find, so a
+    /// typo must stop the runner.
     pub async fn check_tools(&self, api: &Api) -> Result<()> {
         let ping = json!({"jsonrpc": "2.0", "id": 1, "method": "ping"});
         for name in &self.tools {
@@ -129,7 +130,7 @@ impl Program {
     }
 }
 
-/// A listed name can be a pattern such as `claude-*`.
+/// Whether a listed name, which can be a pattern such as `claude-*`, matches the model.
 fn serves(listed: &str, model: &str) -> bool {
     match listed.split_once('*') {
         Some((start, end)) => model.starts_with(start) && model.ends_with(end),
@@ -164,7 +165,8 @@ fn find(executable: &str) -> Result<PathBuf> {
     Ok(absolute(path)?)
 }
 
-/// The command runs in another directory, where `python agent.py` would not find its script.
+/// Makes an argument absolute if it names a file. The command runs in another directory, where
+/// `python agent.py` would not find its script.
 fn absolute_if_file(argument: String) -> String {
     let is_file = argument.contains(['.', '/']) && Path::new(&argument).is_file();
     let path = absolute(&argument).ok().filter(|_| is_file);

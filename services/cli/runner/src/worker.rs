@@ -32,7 +32,8 @@ struct Worker {
     slots: Arc<Semaphore>,
 }
 
-/// The first signal lets running commands finish. The second ends them and requeues their tasks.
+/// Runs the worker. The first signal lets running commands finish. The second ends them and
+/// requeues their tasks.
 pub async fn run(api: Api, program: Program, options: Options) -> Result<()> {
     let concurrency = options.concurrency;
     let worker = Arc::new(Worker {

@@ -34,7 +34,7 @@ pub struct Target {
 }
 
 impl Target {
-    /// `text`: the part of the path after `models/`.
+    /// Parses the part of a path after `models/`.
     pub fn parse(text: &str) -> Option<Self> {
         let (model, method) = text.rsplit_once(':')?;
         let (_, route, streamed) = METHODS.into_iter().find(|it| it.0 == method)?;
@@ -45,7 +45,8 @@ impl Target {
         })
     }
 
-    /// Without `alt=sse`, Gemini streams one JSON array, which none of Google's clients asks for.
+    /// Requires `alt=sse` for a stream. Without it, Gemini streams one JSON array, which none of
+    /// Google's clients asks for.
     pub fn check_query(&self, query: Option<&str>) -> Result<(), GatewayError> {
         let is_sse = query.is_some_and(|it| it.split('&').any(|pair| pair == "alt=sse"));
         match self.streamed && !is_sse {

@@ -26,7 +26,7 @@ pub fn reported(response: &Value) -> Option<Usage> {
     Some(usage)
 }
 
-/// These tokens are also counted as input or output, so a price for their unit is a surcharge.
+/// Adds the media tokens. They are also counted as input or output, so their price is a surcharge.
 fn add_media(usage: &mut Usage, reported: &Value) {
     let tokens = |list: &str, modality: &str| {
         let detail = items(&reported[list]).find(|it| it["modality"] == modality);
@@ -45,7 +45,7 @@ fn add_media(usage: &mut Usage, reported: &Value) {
     }
 }
 
-/// Gemini 3 and later bill each search query, and earlier models each grounded prompt.
+/// Adds the searches. Gemini 3 and later bill each query, and earlier models each grounded prompt.
 fn add_grounding(usage: &mut Usage, response: &Value) {
     let of_all = |list: &'static str| {
         items(&response["candidates"]).flat_map(move |it| items(&it["groundingMetadata"][list]))

@@ -11,7 +11,7 @@ const CODES: [&str; 5] = [
     "enforced_spend_limit_reached",
 ];
 
-/// Only the beginning counts, since the rest of a message can quote the request.
+/// The beginnings of account error messages. The rest is ignored, since it can quote the request.
 const BEGINNINGS: [&str; 10] = [
     "credit balance is too low",
     "you have reached your specified",

@@ -185,7 +185,8 @@ async fn send(call: &Call, held: &mut Held, provider: &Provider, body: Vec<u8>) 
         Ok(headers) => headers,
         Err(problem) => return Received::Nothing(problem),
     };
-    // If a deployment dies before its first byte of output, only the one that takes over is paid.
+    // If a deployment fails before its first byte of output, only the deployment that takes over is
+    // charged for.
     let can_move = held.admission.has_alternative;
     let upstream = match provider
         .post(call, &held.admission.upstream, headers, body)

@@ -20,7 +20,7 @@ use crate::sse::{self, Splitter};
 use crate::traffic::{Counted, TRAFFIC};
 use crate::wire::{self, Event, Reply};
 
-/// How many chunks may wait for a slow client before the provider has to.
+/// How many chunks are buffered for a slow client before reading from the provider pauses.
 const BUFFERED_CHUNKS: usize = 8;
 
 /// In bytes. The buffer of unwritten events is reused up to this size.
@@ -32,7 +32,8 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long the head of a response is held back for the first event.
 const FIRST_EVENT_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// How long keep-alive comments are held back for it. They exist to keep clients from timing out.
+/// How long keep-alive comments are held back for the first event. They exist to keep clients from
+/// timing out.
 const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A longer stream is replayed from its assembled response.
@@ -42,7 +43,7 @@ const LARGEST_STORED: usize = 16 * 1024 * 1024;
 pub(super) struct Opened {
     pub upstream: reqwest::Response,
     pub begins_with_error: bool,
-    /// It has ended without an event.
+    /// Whether the stream ended without an event.
     pub is_empty: bool,
     read: Vec<u8>,
     first_data: String,
@@ -100,9 +101,9 @@ impl Opened {
 
 /// Why a stream ended.
 enum End {
-    /// With its last event, which is not passed on yet.
+    /// The last event arrived. It has not been passed on yet.
     Complete(Bytes),
-    /// With an error event, likewise.
+    /// An error event arrived. It has not been passed on yet.
     Failed(Bytes),
     Cut(String),
     Abandoned,
@@ -158,7 +159,7 @@ impl Stream {
         };
         let (held, mut upstream) = (self.held, Some(self.upstream));
         if !matches!(end, End::Complete(_)) {
-            // Closing the connection is what stops the provider.
+            // Closing the connection makes the provider stop generating.
             upstream = None;
         }
         let (tokens, response) = (self.reply.output.tokens(), self.reply.finish());

@@ -19,7 +19,7 @@ const BEGIN: &str = "select devart_private.begin_model_calls($1, $2, $3)";
 const FINISH: &str = "select devart_private.finish_model_calls(
     $1, $2, $3, $4, $5, $6, $7, null, $8, $9, $10, $11, $12)";
 
-/// The SQLSTATE when other calls took the room of a rate limit first.
+/// The SQLSTATE raised when concurrent calls used up a rate limit first.
 const LOST_RACE: &str = "DV429";
 
 /// `begin_model_calls`.

@@ -41,10 +41,11 @@ const IS_FOR_CUSTOMER: &str = "select devart_private.is_customers_task($1)";
 const REPORT: &str = "select devart_private.report_gateway($1, $2, $3)";
 const FINISH_TEST: &str = "select devart_private.finish_model_test($1, $2, $3)";
 
-/// In bytes. Storing a larger call would delay the others of its batch.
+/// The largest call that is batched, in bytes. Storing a larger one would delay its batch.
 const LARGEST_BATCHED_CALL: usize = 1 << 20;
 
-/// In bytes. Sending this much is cheaper than asking which parts are missing.
+/// The largest request that is sent whole, in bytes. Sending this much is cheaper than asking which
+/// parts are missing.
 const LARGEST_SENT_WHOLE: usize = 32 << 10;
 
 /// How many connections may look up tasks at once. The batches need the others.
@@ -163,7 +164,7 @@ impl Store {
         let found = async {
             let permit = Arc::clone(&self.lookups).acquire_owned().await.ok()?;
             let pool = self.pool.clone();
-            // In a task of its own, so that the timeout does not cost the connection.
+            // Run in a separate task, so that a timeout does not close the connection.
             let found = tokio::spawn(async move {
                 let query = sqlx::query_scalar(IS_FOR_CUSTOMER).bind(task_id);
                 let _permit = permit;
@@ -188,7 +189,7 @@ impl Store {
         Ok(answer.as_ref().map(Verdict::read).transpose()?)
     }
 
-    /// `failed`: the deployments that have been tried for this request.
+    /// Asks for admission. `failed` lists the deployments that have been tried for this request.
     pub async fn begin(
         &self,
         call: &Call,

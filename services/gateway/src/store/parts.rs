@@ -56,7 +56,8 @@ impl<'a> Parts<'a> {
         std::iter::from_fn(next).unzip()
     }
 
-    /// `missing`: ascending positions in the outline, from 1. `None` sends every part.
+    /// The parts to send. `missing` lists ascending positions in the outline, from 1. With `None`,
+    /// every part is sent.
     pub fn to_send(&self, missing: Option<&[i32]>) -> [Vec<Sent>; 2] {
         let mut place = 1;
         self.0.each_ref().map(|list| {
@@ -113,7 +114,8 @@ fn group(children: Vec<Part>) -> Part {
     }
 }
 
-/// The first message is usually the system prompt, which may change while the others do not.
+/// Groups all messages but the first. That is usually the system prompt, which may change while the
+/// others do not.
 fn conversation(mut messages: Vec<Part>) -> Vec<Part> {
     let others = messages.split_off(messages.len().min(1));
     messages.extend(grouped(others));

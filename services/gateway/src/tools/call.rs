@@ -26,7 +26,7 @@ pub const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const LIMIT_WAIT: Duration = Duration::from_secs(10);
 const LIMIT_POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-/// How often, a second apart, the record of a call is retried while the database is unavailable.
+/// How many times recording a call is tried, a second apart, while the database is unavailable.
 const FINISH_ATTEMPTS: u32 = 300;
 
 /// A caller and the tool server that it calls.
@@ -81,7 +81,7 @@ impl Call {
                     let request = request.with_arguments(arguments.clone());
                     match self.send_and_record(call_id, &session, request).await {
                         Ok(reply) => return Ok(reply),
-                        // The database now asks for a new connection.
+                        // The grant has ended, so the next verdict asks for a new connection.
                         Err(_) if session.account.as_ref().is_some_and(|it| it.has_ended()) => {}
                         Err(cause) => break format!("The tool {tool} did not run: {cause}"),
                     }
@@ -170,7 +170,8 @@ impl Call {
         let (server, seconds) = (&self.server, self.server.timeout.as_secs());
         let account = session.account.as_deref();
         if let Some(account) = account {
-            // Before the timeout starts, after which the outcome would count as unknown.
+            // Get the token before the call's timeout starts, since a timeout makes the outcome
+            // unknown.
             let token = account.token(None).await;
             token.map_err(|error| server.explain(&error, Some(account)))?;
         }
@@ -204,7 +205,8 @@ impl Call {
         })
     }
 
-    /// The next call gets a new session, since this one may be stuck.
+    /// The reply for a call with an unknown outcome. Closes the caller's sessions, which may be
+    /// stuck.
     fn unknown(&self, cause: &str) -> (&'static str, Reply) {
         self.server.close_sessions(&self.caller);
         let name = &self.server.name;
@@ -239,7 +241,8 @@ fn received(result: &CallToolResult, secrets: &Secrets) -> (&'static str, Reply)
     )
 }
 
-/// The official SDKs for TypeScript and Python report invalid arguments as the tool's own error.
+/// Whether an error is about invalid arguments, which the official SDKs for TypeScript and Python
+/// report as the tool's own error.
 fn is_about_arguments(error: &str) -> bool {
     let first_line = error.lines().next().unwrap_or_default();
     first_line.starts_with("MCP error -32602: Input validation error")

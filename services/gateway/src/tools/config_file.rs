@@ -10,7 +10,7 @@ use super::jsonc;
 use super::oauth::OAuthConfig;
 use super::secrets::Secrets;
 
-/// Where clients keep their servers.
+/// The JSON pointers at which MCP clients list their servers.
 const LISTS: [&str; 3] = ["/mcpServers", "/servers", "/mcp/servers"];
 
 /// Members of other clients that an operator may rely on, and their replacements.
@@ -31,7 +31,7 @@ pub struct ServerConfig {
     pub cwd: Option<String>,
     pub url: Option<String>,
     pub headers: BTreeMap<String, String>,
-    /// Its results are untrusted input.
+    /// Whether the server's results are untrusted input.
     pub untrusted: bool,
     pub replay: Option<bool>,
     #[serde(skip)]

@@ -26,7 +26,7 @@ use super::oauth::Account;
 use crate::config::Config;
 use crate::providers::client_builder;
 
-/// A longer message is not read. Above the largest result, which gets an error of its own.
+/// The longest message that is read. It exceeds the result size limit, which has its own error.
 pub const LARGEST_MESSAGE: usize = 32 * 1024 * 1024;
 
 const MOST_REDIRECTS: usize = 5;
@@ -107,7 +107,8 @@ pub fn was_turned_away(error: &ServiceError) -> bool {
         if matches!(it.error.downcast_ref(), Some(Error::Auth(_))))
 }
 
-/// Another origin must not get the credentials, and other statuses would drop the request's body.
+/// The redirect policy: only 307 and 308 within the origin. Another origin must not get the
+/// credentials, and other statuses would drop the request's body.
 fn redirect(attempt: Attempt) -> Action {
     let (status, origin) = (attempt.status().as_u16(), attempt.url().origin());
     let problem = if attempt.previous().iter().any(|it| it.origin() != origin) {
@@ -186,7 +187,8 @@ impl StreamableHttpClient for Http {
             return Err(Error::SessionExpired);
         }
         match response {
-            // Without the request's id it would be ignored, and the caller would wait.
+            // An error without the request's id would be ignored, and the caller would keep
+            // waiting.
             Ok(Posted::Json(JsonRpcMessage::Error(it), _)) if it.id != id => {
                 Err(Error::UnexpectedServerResponse(it.error.message))
             }

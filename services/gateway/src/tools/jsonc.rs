@@ -16,7 +16,7 @@ pub fn parse(bytes: &[u8]) -> Result<Value> {
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
     let options = ParseOptions {
         allow_missing_commas: false,
-        // They would drop the backslashes of a Windows path.
+        // Extended escapes would drop the backslashes of a Windows path.
         allow_extended_string_escapes: false,
         ..ParseOptions::default()
     };

@@ -12,7 +12,8 @@ use super::store::Verdict;
 use crate::error::GatewayError;
 
 impl Call {
-    /// The inner error is for the MCP client. The outer one becomes an HTTP status.
+    /// Lists the tools. The inner error is for the MCP client. The outer one becomes an HTTP
+    /// status.
     pub async fn list(&self) -> Result<Result<Arc<[Tool]>, ErrorData>, GatewayError> {
         let Self { server, caller, .. } = self;
         let unavailable = |error| ErrorData::internal_error(error, None);

@@ -142,7 +142,8 @@ impl Proxy {
         if matches!(&*envelope.method, "initialize" | "server/discover")
             && server.account_kind().is_none()
         {
-            // For its instructions. If the server is down, listing its tools reports that.
+            // Listing the tools also loads the server's instructions. A failure is reported later,
+            // when the client lists the tools.
             let _ = server.tools().await;
         }
         let registration = self.cancellations.register(key(&envelope.id));

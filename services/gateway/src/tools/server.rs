@@ -32,7 +32,7 @@ pub struct Server {
     pub name: String,
     pub config: Arc<ServerConfig>,
     pub store: Store,
-    /// For connecting, and for each call.
+    /// The timeout for connecting, and for each call.
     pub timeout: Duration,
     pub oauth: Option<Arc<OAuth>>,
     tasks: TaskTracker,
@@ -46,11 +46,11 @@ pub struct Server {
 
 #[derive(Default)]
 struct State {
-    /// As the latest session listed them. Unused if each owner has an account.
+    /// The tools as the latest session listed them. Unused if each owner has an account.
     tools: Option<Arc<[Tool]>>,
     instructions: Option<String>,
     slots: HashMap<SlotKey, Slot>,
-    /// By grant. The sessions of one account share its token.
+    /// The accounts, by grant. The sessions of one account share its token.
     accounts: HashMap<Option<Uuid>, Weak<Account>>,
 }
 
@@ -126,7 +126,8 @@ impl Server {
         })
     }
 
-    /// Tells the database of a server with connections, which cannot be listed without one.
+    /// Reports a server with connections to the database. Its tools cannot be listed without a
+    /// connection.
     pub async fn announce(&self) -> sqlx::Result<()> {
         let (name, account) = (&self.name, self.account_kind());
         self.store
@@ -154,7 +155,7 @@ impl Server {
         Ok(self.state().tools.clone().unwrap_or_default())
     }
 
-    /// The server's advice to models, known once its tools are.
+    /// The server's instructions for models, available once its tools have been listed.
     pub fn instructions(&self) -> Option<String> {
         self.state().instructions.clone()
     }
@@ -306,7 +307,7 @@ impl Server {
 
     async fn open_and_list(&self, account: &Option<Arc<Account>>) -> anyhow::Result<Session> {
         if let Some(account) = account {
-            // Both handshakes would otherwise try to get one.
+            // Get the token first, because both handshakes would otherwise try to get one.
             account.token(None).await?;
         }
         let http = self

@@ -34,17 +34,18 @@ const CANCEL_TIMEOUT: Duration = Duration::from_secs(5);
 
 const LONGEST_LOG_LINE: u64 = 64 * 1024;
 
-/// Dropping it closes the connection and ends the process.
+/// A session with a tool server. Dropping it closes the connection and ends the process.
 pub struct Session {
     pub client: RunningService<RoleClient, ClientConfig>,
-    /// As the server listed them for this session.
+    /// The tools as the server listed them for this session.
     pub tools: Arc<[Tool]>,
     pub account: Option<Arc<Account>>,
     _process: Option<ProcessGroup>,
 }
 
 impl Session {
-    /// Tries the older handshake first, because some older servers exit on an unknown request.
+    /// Opens a session. Tries the older handshake first, because some older servers exit on an
+    /// unknown request.
     pub async fn open(name: &str, config: &Arc<ServerConfig>, http: Option<&Http>) -> Result<Self> {
         if let Some(problem) = &config.problem {
             bail!("{problem}");
@@ -120,7 +121,7 @@ impl Session {
     }
 }
 
-/// A result without content is parsed as another kind.
+/// Extracts a tool's result. `rmcp` parses a result without content as another variant.
 fn tool_result(result: ServerResult) -> Result<CallToolResult, ServiceError> {
     match result {
         ServerResult::CallToolResult(result) => Ok(result),

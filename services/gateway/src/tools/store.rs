@@ -112,7 +112,7 @@ impl Store {
             .map(drop)
     }
 
-    /// `None` if the caller's key is not valid.
+    /// The tools that the caller is offered. `None` if its key is not valid.
     pub async fn offered_tools(
         &self,
         caller: &Credential,
@@ -127,7 +127,8 @@ impl Store {
             .await
     }
 
-    /// Those of these servers that the caller's project may use. `None` if its key is not valid.
+    /// Filters the servers to those that the caller's project may use. `None` if its key is not
+    /// valid.
     pub async fn usable_servers(
         &self,
         caller: &Credential,

@@ -88,12 +88,13 @@ pub fn tool_names(tools: &Value) -> Vec<&str> {
     all.map(|it| name(unwrapped(it))).collect()
 }
 
-/// Chat Completions nests tools and their calls under their type.
+/// Unwraps a tool or a tool call, which Chat Completions nests under its type.
 fn unwrapped(tool: &Value) -> &Value {
     tool.get("function").or(tool.get("custom")).unwrap_or(tool)
 }
 
-/// A built-in tool of the Responses API has only a type, such as `shell` and `shell_call`.
+/// A tool's name. A built-in tool of the Responses API has only a type, such as `shell` and
+/// `shell_call`.
 fn name(tool: &Value) -> &str {
     let kind = text(&tool["type"]).trim_end_matches("_call");
     let kind = kind.trim_end_matches("_use_preview");

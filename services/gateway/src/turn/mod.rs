@@ -11,27 +11,28 @@ use sha2::{Digest, Sha256};
 use self::items::Item;
 use crate::endpoint::Endpoint;
 
-/// In characters, as for a function tool.
+/// The maximum length of a tool's name in characters, as for a function tool.
 const LONGEST_NAME: usize = 128;
 
 /// A request's part of `model_calls.turn`.
 #[derive(Debug, Default, Serialize)]
 pub struct Turn {
-    /// The tool calls that it answers, or else its last user message.
+    /// The digest of the tool calls that the request answers, or else of its last user message.
     #[serde(skip_serializing_if = "Option::is_none")]
     position: Option<String>,
-    /// The id of a tool call that it answers.
+    /// The digest of the id of a tool call that the request answers.
     #[serde(skip_serializing_if = "Option::is_none")]
     answers: Option<String>,
-    /// The id of its latest tool call or stored response, unless it starts that turn over.
+    /// The digest of the id of the latest tool call or stored response, unless the request restarts
+    /// that turn.
     #[serde(skip_serializing_if = "Option::is_none")]
     continues: Option<String>,
-    /// For a new turn, the item before each copy of its user message. "Send it" is another request
-    /// after another draft.
+    /// For a new turn, the digest of the item before each copy of its user message. The same
+    /// message, such as "Send it", is a different request when it follows a different draft.
     after: Vec<String>,
-    /// The format that a text must have.
+    /// The digest of the required response format.
     format: String,
-    /// These three only explain what has changed.
+    /// `system`, `tools` and `results` are used only to explain how a request has changed.
     system: String,
     tools: String,
     results: String,
@@ -50,7 +51,8 @@ pub struct Reply {
 }
 
 impl Turn {
-    /// `tools`: the request's member of that name as JSON text, which is often most of it.
+    /// Computes a request's turn. `tools` is the request's `tools` member as JSON text, which is
+    /// often most of the request.
     pub fn of(route: Endpoint, request: &Value, tools: &str) -> Self {
         let mut all = Vec::new();
         match route {
@@ -106,7 +108,7 @@ impl Turn {
         turn
     }
 
-    /// The request ends with results of tools, and perhaps with user messages after them.
+    /// Handles a request that ends with tool results, and perhaps with user messages after them.
     fn answer(&mut self, earlier: &[Item], tail: &[Item]) {
         let (mut ids, mut outputs, mut added) = (Vec::<&str>::new(), Vec::new(), Vec::new());
         for item in tail {
@@ -129,7 +131,7 @@ impl Turn {
         self.results = key(&outputs);
     }
 
-    /// The request begins a turn.
+    /// Handles a request that begins a turn.
     fn begin(&mut self, items: &[Item], request: &Value) {
         let Some(at) = items.iter().rposition(|it| matches!(it, Item::User(_))) else {
             return;
@@ -151,7 +153,7 @@ impl Turn {
 }
 
 impl Reply {
-    /// `response` is in the route's non-streamed format.
+    /// Reads a response, which is in the route's non-streamed format.
     pub fn of(route: Endpoint, response: &Value) -> Self {
         let (mut reply, mut all) = (Self::default(), Vec::new());
         match route {
@@ -238,7 +240,7 @@ fn key(value: &impl Serialize) -> String {
     digest(&serde_json::to_vec(value).unwrap_or_default())
 }
 
-/// 64 bits, since digests are compared only within one task.
+/// A 64-bit digest. That is enough, since digests are compared only within one task.
 fn digest(bytes: &[u8]) -> String {
     hex::encode(&Sha256::digest(bytes)[..8])
 }

@@ -22,7 +22,7 @@ pub struct Completion {
 }
 
 impl Assembler for Completion {
-    /// Most chunks differ from the one before only in their text.
+    /// The fast path for a chunk that differs from the previous one only in its text, as most do.
     fn push_text(&mut self, data: &str, output: &mut Output) -> bool {
         let Some((head, text, tail)) = split_at_content(data) else {
             self.frame = Default::default();
@@ -97,7 +97,8 @@ impl Assembler for Completion {
     }
 }
 
-/// A chunk before, in and after its only member `content`, if that is a string.
+/// Splits a chunk into the text before, the value of, and the text after its only member `content`,
+/// if that is a string.
 fn split_at_content(data: &str) -> Option<(&str, String, &str)> {
     static NAME: LazyLock<Finder> = LazyLock::new(|| Finder::new(r#""content":"#));
     let (head, rest) = data.split_at(NAME.find(data.as_bytes())? + NAME.needle().len());
@@ -125,7 +126,8 @@ fn tool_calls(message: &mut Object) -> impl Iterator<Item = &mut Object> {
     calls.into_iter().flatten().filter_map(Value::as_object_mut)
 }
 
-/// For each choice one chunk with the message and one with the reason why it ended.
+/// Converts a completion to a stream. Each choice gets one chunk with the message and one with the
+/// finish reason.
 pub fn as_stream(mut completion: Object, wants_usage: bool) -> String {
     let choices = take_objects(&mut completion, "choices");
     let usage = completion.remove("usage");

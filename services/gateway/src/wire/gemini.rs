@@ -212,7 +212,7 @@ impl Candidate {
     }
 }
 
-/// An event lists only the sources that earlier ones lacked, or repeats them.
+/// Merges grounding metadata. An event may list only new sources, or repeat earlier ones.
 fn add_grounding(grounding: &mut Object, newer: Object) {
     for (name, new) in newer {
         match (grounding.entry(name).or_insert(Value::Null), new) {

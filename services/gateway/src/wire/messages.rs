@@ -157,7 +157,7 @@ struct Input {
     input: Option<Box<RawValue>>,
 }
 
-/// `text`: the message as it was stored.
+/// Converts a message to a stream. `text` is the message as it was stored.
 pub fn as_stream(mut message: Object, text: &str) -> String {
     let inputs: Inputs = serde_json::from_str(text).unwrap_or_default();
     let blocks = take_objects(&mut message, "content");

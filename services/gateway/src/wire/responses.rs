@@ -14,7 +14,7 @@ use crate::usage::items;
 #[derive(Default)]
 pub struct Response {
     latest: Object,
-    /// For a stream that is cut before that.
+    /// The finished items, used if the stream is cut off before its last event.
     done_items: Vec<Value>,
 }
 
@@ -72,7 +72,7 @@ struct Stream {
 }
 
 impl Stream {
-    /// `place`: the members that say which item and part the event is about.
+    /// Writes an event. `place` has the members that identify the event's item and part.
     fn write(&mut self, kind: &str, place: &Value, members: &[(&str, &Value)]) {
         let mut event = place.clone();
         event["type"] = format!("response.{kind}").into();

@@ -28,7 +28,7 @@ pub struct Api {
 
 impl Api {
     pub fn new(url: &str, bot_token: &str, app_token: &str) -> anyhow::Result<Self> {
-        // A response repeats the message.
+        // Allow large responses, because Slack's response repeats the message.
         let options = HttpOptions {
             largest_answer: 1 << 20,
             ..HttpOptions::default()

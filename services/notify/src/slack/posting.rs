@@ -111,7 +111,7 @@ impl Posting {
         message["channel"] = json!(channel);
         message["ts"] = json!(ts);
         match self.api.call("chat.update", &message).await {
-            // A user has deleted it, which needs no attention from an operator.
+            // A user has deleted the message, which needs no attention from an operator.
             Err(HandlerError::Permanent(error)) if error.ends_with("message_not_found") => Ok(ts),
             outcome => outcome.map(|_| ts),
         }

@@ -19,7 +19,7 @@ use tokio_tungstenite::tungstenite::protocol::Role;
 use super::api::Api;
 use super::interactions::Interactions;
 
-/// For connecting, for silence before a ping, and for the response to that ping.
+/// The timeout for connecting, for silence before a ping, and for the response to that ping.
 const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Stays connected until it is dropped.

@@ -77,8 +77,8 @@ impl Sender {
         }
     }
 
-    /// Waits here while the backend is down. Retries through the outbox would make the database
-    /// build the spans of the whole backlog again and again.
+    /// Sends a batch, and retries here while the backend is down. Retries through the outbox would
+    /// make the database build the spans of the whole backlog repeatedly.
     async fn send(&self, batch: &[u8]) -> Outcome {
         let mut pauses = Pauses::new(Duration::from_millis(200), Duration::from_secs(30));
         loop {

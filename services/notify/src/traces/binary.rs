@@ -1,10 +1,10 @@
 //! Keeps images, audio and files out of traces. Each protocol and framework wraps them differently,
 //! often as JSON inside a string, so they are recognized by their base64 instead of their position.
 
-/// Longer than hashes, ids and most paths.
+/// The shortest base64 run that is treated as binary. It is longer than hashes, ids and most paths.
 const SHORTEST: usize = 256;
 
-/// How PNG, JPEG, GIF and WebP begin. Such an image can be shorter.
+/// The base64 prefixes of PNG, JPEG, GIF and WebP, which identify an image even in a shorter run.
 const IMAGES: [&str; 4] = ["iVBORw0KGgo", "/9j/4", "R0lGOD", "UklGR"];
 
 /// The first `longest` characters of the text, with `[binary]` in place of base64.

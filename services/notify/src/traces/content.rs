@@ -5,10 +5,10 @@ use serde_json::{Value, json};
 
 use super::binary;
 
-/// In characters.
+/// The maximum length of a text, in characters.
 const LONGEST_TEXT: usize = 50_000;
 
-/// In bytes. Of a longer conversation, only the latest messages are exported.
+/// The maximum size of a conversation, in bytes. Beyond it, only the latest messages are exported.
 const LONGEST_CONVERSATION: usize = 500_000;
 
 /// The value of `gen_ai.input.messages`.

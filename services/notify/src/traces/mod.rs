@@ -23,7 +23,7 @@ use backend::Backend;
 pub use settings::TraceArgs;
 use span::StoredSpan;
 
-/// The rest of the pool stays free for webhooks and Slack.
+/// How many connections traces may use. The rest of the pool stays free for webhooks and Slack.
 const CONNECTIONS: usize = 2;
 
 /// Exports traces until the process is asked to stop, if a backend is configured.

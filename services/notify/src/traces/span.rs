@@ -8,7 +8,7 @@ use uuid::Uuid;
 use super::otlp::{KeyValue, STATUS_ERROR, Span, Status};
 use super::{binary, content};
 
-/// In characters.
+/// The maximum length of a tool's arguments or result, in characters.
 const LONGEST_TOOL_TEXT: usize = 100_000;
 
 #[derive(sqlx::FromRow)]

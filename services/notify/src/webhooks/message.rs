@@ -45,7 +45,8 @@ impl Message {
     }
 }
 
-/// It ends with a link rather than a button, whose clicks an app would have to acknowledge.
+/// The body for a Slack webhook. It ends with a link rather than a button, whose clicks an app
+/// would have to acknowledge.
 fn for_slack(text: &Text, project: &str, url: &str) -> Value {
     let label = match project {
         "default" => "Open console".to_owned(),

@@ -78,7 +78,8 @@ struct Worker {
 }
 
 impl Worker {
-    /// Waits for a database that is unavailable. Fails if the login may not send webhooks.
+    /// Returns the endpoints with due messages, retrying while the database is unavailable. Fails
+    /// if the login may not send webhooks.
     async fn due(&self) -> anyhow::Result<Vec<Uuid>> {
         loop {
             match self.store.due().await {

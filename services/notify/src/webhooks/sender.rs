@@ -124,7 +124,7 @@ async fn beginning_of(mut response: Response) -> String {
     storable(&String::from_utf8_lossy(&body))
 }
 
-/// Postgres cannot store NUL in text.
+/// Replaces NUL, which Postgres cannot store in text.
 fn storable(text: &str) -> String {
     text.replace('\0', "\u{fffd}")
 }

@@ -1,4 +1,4 @@
-//! `devart init`: takes an empty database to a working one. It is safe to repeat.
+//! `devart init`: sets up devart in an empty database. It is safe to repeat.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -90,7 +90,7 @@ pub async fn run(options: Init) -> Result<()> {
     Ok(())
 }
 
-/// Connects, and names the fix for the usual first mistakes.
+/// Connects. For common setup mistakes, the error says how to fix them.
 async fn connect(target: &Target) -> Result<PgConnection> {
     const INVALID_CATALOG_NAME: &str = "3D000";
     let error = match target.connect().await {
@@ -180,7 +180,7 @@ async fn set_passwords(
 /// The account that is created while the database has no admin.
 struct Admin {
     email: String,
-    /// Generated if there is none.
+    /// If `None`, a password is generated.
     password: Option<String>,
 }
 

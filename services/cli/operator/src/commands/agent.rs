@@ -20,7 +20,7 @@ const COLUMNS: &[Column] = &[
     ("CAPABILITIES", "capabilities"),
 ];
 
-/// What can be done with registered agents.
+/// The subcommands of `devart agent` that manage registered agents.
 #[derive(Debug, Subcommand)]
 pub enum Manage {
     /// List agents, newest first

@@ -25,7 +25,7 @@ pub struct Voter {
     person: Option<String>,
 }
 
-/// What to show.
+/// The arguments of `devart inbox`.
 #[derive(Debug, Args)]
 pub struct Inbox {
     /// Show one approval in full, with its exact action or its task

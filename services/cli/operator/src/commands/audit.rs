@@ -16,7 +16,7 @@ const COLUMNS: &[Column] = &[
     ("CHANGES", "changes"),
 ];
 
-/// Which entries to list.
+/// The arguments of `devart audit`.
 #[derive(Debug, Args)]
 pub struct Audit {
     /// The first day, in UTC

@@ -16,7 +16,7 @@ pub(super) const ROLES_FILE: &str = "roles.sql";
 /// The output of `pg_dump --format=custom`.
 pub(super) const DUMP_FILE: &str = "database.dump";
 
-/// Where the backup goes.
+/// The arguments of `devart backup`.
 #[derive(Debug, Args)]
 pub struct Backup {
     /// A folder that does not exist yet

@@ -48,7 +48,8 @@ with recursive used (oid) as (
         execute format('revoke temporary on database %I from public', current_database()); end$$)
     where not has_database_privilege('public', current_database(), 'temporary')
     union all
-    -- The dump names no version, and its grants are for the functions of this one.
+    -- The dump does not name the extension's version, and its grants refer to this version's
+    -- functions.
     select 4, format('create extension if not exists pg_devart version %L;', e.extversion)
     from pg_extension e where e.extname = 'pg_devart'
     union all

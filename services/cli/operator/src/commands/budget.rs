@@ -31,7 +31,7 @@ const COLUMNS: &[Column] = &[
     ("RESETS", "window_end"),
 ];
 
-/// What can be done with budgets.
+/// The subcommands of `devart budget`.
 #[derive(Debug, Subcommand)]
 pub enum Budget {
     /// List budgets and their spending; `service list` shows those of services
@@ -58,7 +58,7 @@ pub enum Budget {
     Remove(Owner),
 }
 
-/// Whose spending a budget limits.
+/// The owner of a budget.
 #[derive(Debug, Args)]
 pub struct Owner {
     /// What the budget limits; `members`, `customers` and `tasks` are the defaults for each,
@@ -190,8 +190,8 @@ async fn set(owner: &Owner, (usd, period): (Decimal, &str)) -> Result<()> {
 }
 
 impl Owner {
-    /// Without a name, the amount stands in its place. clap's `allow_missing_positional` would
-    /// leave no way to give a name that starts with a hyphen.
+    /// Takes the amount from the `name` argument, where clap puts it if the name is omitted. clap's
+    /// `allow_missing_positional` would leave no way to give a name that starts with a hyphen.
     fn take_amount(&mut self) -> Result<Amount> {
         let last = self.name.take().context("give an amount, such as 20/day")?;
         model::budget(&last)

@@ -65,7 +65,7 @@ const FIELDS: &[Column] = &[
     ("erased", "erased_at"),
 ];
 
-/// What can be done with model calls.
+/// The subcommands of `devart call`.
 #[derive(Debug, Subcommand)]
 pub enum Call {
     /// List model calls, newest first
@@ -79,7 +79,7 @@ pub enum Call {
     },
 }
 
-/// Which calls to list.
+/// The arguments of `devart call list`.
 #[derive(Debug, Args)]
 pub struct List {
     /// Only the calls of this task
@@ -166,7 +166,7 @@ async fn find_key(remote: &Remote, given: &str) -> Result<String> {
     if Uuid::parse_str(given).is_ok() {
         return Ok(given.to_owned());
     }
-    // Of a whole key, only the prefix is used and repeated in errors.
+    // If a full key is given, use only its prefix, so that errors never show the secret.
     let prefix = given.get(..16).filter(|it| it.starts_with("dvk_"));
     let given = prefix.unwrap_or(given);
     let mut keys = remote.list("/api/keys", &json!({"revoked": true})).await?;

@@ -16,7 +16,7 @@ use crate::yaml::write::{block, inline};
 
 const PATH: &str = "/api/config";
 
-/// What can be done with the configuration.
+/// The subcommands of `devart config`.
 #[derive(Debug, Subcommand)]
 pub enum Config {
     /// Print the configuration as YAML, without secrets

@@ -15,7 +15,7 @@ use crate::remote::Remote;
 use crate::table::Format;
 use crate::{columns, coverage, names};
 
-/// Which costs to show.
+/// The arguments of `devart costs`.
 #[derive(Debug, Args)]
 pub struct Costs {
     /// Show one task's cost and why it is flagged

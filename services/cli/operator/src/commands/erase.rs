@@ -1,4 +1,4 @@
-//! `devart erase`: shows what an erasure covers, asks, and follows it to its end.
+//! `devart erase`: previews an erasure, asks for confirmation, and waits until it completes.
 
 use std::io::{IsTerminal, stdin};
 use std::time::Duration;

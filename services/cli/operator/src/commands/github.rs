@@ -43,7 +43,7 @@ pub enum Github {
     AppManifest(app::AppManifest),
 }
 
-/// What can be done with rules.
+/// The subcommands of `devart github rules`.
 #[derive(Debug, Subcommand)]
 pub enum Rules {
     /// Set a rule, replacing the one for the same repositories and event

@@ -16,7 +16,7 @@ const COLUMNS: &[Column] = &[
     ("ROLE", "role"),
 ];
 
-/// What can be done with group mappings.
+/// The subcommands of `devart group`.
 #[derive(Debug, Subcommand)]
 pub enum Group {
     /// Give a group's users a role in a project, or change that role

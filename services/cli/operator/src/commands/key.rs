@@ -35,7 +35,7 @@ const ALLOWANCE: &[Column] = &[
     ("comment", "request_note"),
 ];
 
-/// What can be done with gateway keys.
+/// The subcommands of `devart key`.
 #[derive(Debug, Subcommand)]
 pub enum Key {
     /// Create a key and print it once
@@ -221,10 +221,10 @@ impl Options {
     }
 }
 
-/// A name finds only the caller's keys and those of applications, since many members have a
-/// `laptop`.
+/// Returns the API path of a key. A name matches only the caller's keys and those of applications,
+/// because different members often use the same name, such as `laptop`.
 async fn path_of(remote: &Remote, given: &str) -> Result<String> {
-    // Of a whole key, only the prefix is used and repeated in errors.
+    // If a full key is given, use only its prefix, so that errors never show the secret.
     let prefix = given.get(..16).filter(|it| it.starts_with("dvk_"));
     let given = prefix.unwrap_or(given);
     let mut keys = remote.all(KEYS).await?;
@@ -239,7 +239,7 @@ async fn path_of(remote: &Remote, given: &str) -> Result<String> {
     }
 }
 
-/// Standard output has only the secret, so that a script can capture it.
+/// Prints a key. Only the secret goes to standard output, so that a script can capture it.
 fn print_secret(key: &Value, format: Format) {
     if format.json {
         return print_json(key);

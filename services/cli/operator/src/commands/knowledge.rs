@@ -22,7 +22,7 @@ pub use import::{Imported, import};
 /// How long a search waits for its query to be embedded.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// What can be done with knowledge.
+/// The subcommands of `devart knowledge`.
 #[derive(Debug, Subcommand)]
 pub enum Knowledge {
     /// Add the documents of a folder: Markdown, MDX, reStructuredText, text, HTML, CSV, Word

@@ -28,7 +28,7 @@ const COLUMNS: &[Column] = &[
     ("IN FLIGHT", "calls_in_flight"),
 ];
 
-/// What can be done with rate limits.
+/// The subcommands of `devart limit`.
 #[derive(Debug, Subcommand)]
 pub enum Limit {
     /// List rate limits and their usage
@@ -44,7 +44,7 @@ pub enum Limit {
     Remove(Subject),
 }
 
-/// Whose calls are limited.
+/// The key, agent, project, deployment or tool server whose calls are limited.
 #[derive(Debug, Args)]
 pub struct Subject {
     /// What the limit applies to
@@ -107,7 +107,7 @@ async fn all(remote: &Remote) -> Result<Vec<Value>> {
     Ok(list["items"].as_array().cloned().unwrap_or_default())
 }
 
-/// Null if it is not listed.
+/// The rate limits of one subject, or null if it is not listed.
 async fn one(remote: &Remote, id: Uuid) -> Result<Value> {
     let (mut items, id) = (all(remote).await?.into_iter(), json!(id));
     Ok(items.find(|it| it["scope_id"] == id).unwrap_or_default())

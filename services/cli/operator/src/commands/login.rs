@@ -15,7 +15,7 @@ use crate::remote::{self, Refusal, Remote};
 use crate::session::Session;
 use crate::target::Target;
 
-/// Where to log in, and as whom.
+/// The arguments of `devart login`.
 #[derive(Debug, Args)]
 pub struct Login {
     /// The API's address, such as https://devart.example.org

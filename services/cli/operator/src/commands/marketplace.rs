@@ -19,7 +19,7 @@ use crate::lists;
 use crate::table::Format;
 use crate::variables;
 
-/// What can be done with the marketplace.
+/// The subcommands of `devart marketplace`.
 #[derive(Debug, Subcommand)]
 pub enum Marketplace {
     /// Publish a workflow or an agent from a file
@@ -85,7 +85,7 @@ pub struct Publish {
     repository_url: Option<String>,
 }
 
-/// What to look for.
+/// The arguments of `devart marketplace search`.
 #[derive(Debug, Args)]
 pub struct Search {
     /// Words that must all occur in the name, description or tags
@@ -121,7 +121,7 @@ pub struct Named {
     item: Item,
 }
 
-/// What to install.
+/// The arguments of `devart marketplace install`.
 #[derive(Debug, Args)]
 pub struct Install {
     #[arg(value_name = "OWNER/NAME[@VERSION]")]

@@ -18,7 +18,7 @@ use crate::remote::Remote;
 use crate::table::Format;
 use crate::{columns, lists, names};
 
-/// What can be done with models.
+/// The subcommands of `devart model`.
 #[derive(Debug, Subcommand)]
 pub enum Model {
     /// Add a model, or change the one with this name. Omitted options come from the price catalog

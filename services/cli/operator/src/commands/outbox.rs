@@ -9,7 +9,7 @@ use crate::lists;
 use crate::names;
 use crate::table::Format;
 
-/// What can be done with the outbox.
+/// The subcommands of `devart outbox`.
 #[derive(Debug, Subcommand)]
 pub enum Outbox {
     /// List topics, or individual messages with --topic or --buried
@@ -20,7 +20,7 @@ pub enum Outbox {
     Purge(Purge),
 }
 
-/// What to show.
+/// The arguments of `devart outbox list`.
 #[derive(Debug, Args)]
 pub struct List {
     /// List the messages of this topic
@@ -36,7 +36,7 @@ pub struct List {
     format: Format,
 }
 
-/// What to deliver again.
+/// The arguments of `devart outbox replay`.
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 pub struct Replay {
@@ -50,7 +50,7 @@ pub struct Replay {
     all: bool,
 }
 
-/// What to delete.
+/// The arguments of `devart outbox purge`.
 #[derive(Debug, Args)]
 pub struct Purge {
     /// Ids of messages, whatever their state
@@ -67,7 +67,7 @@ pub struct Purge {
 /// Runs the command on the database of `DATABASE_URL`, or else on this clone's.
 pub async fn run(command: Outbox) -> Result<()> {
     if let Outbox::List(it) = &command {
-        // JSON and the API list messages, also without a filter.
+        // With `--json` or through the API, messages are listed even without a filter.
         let filter = serde_json::json!({"topic": it.topic, "buried": it.buried, "limit": it.limit});
         if lists::OUTBOX.print(it.format, &filter).await? {
             return Ok(());

@@ -26,7 +26,7 @@ const MEMBERS: &[Column] = &[
     ("FROM GROUP", "from_group"),
 ];
 
-/// What can be done with projects.
+/// The subcommands of `devart project`.
 #[derive(Debug, Subcommand)]
 pub enum Project {
     /// Create a project
@@ -70,7 +70,7 @@ pub enum Project {
     Billing(Billing),
 }
 
-/// What can be done with members.
+/// The subcommands of `devart project member`.
 #[derive(Debug, Subcommand)]
 pub enum Member {
     /// Add a member, or change their role
@@ -99,7 +99,7 @@ pub enum Member {
     },
 }
 
-/// What can be done with billing users.
+/// The subcommands of `devart project billing`.
 #[derive(Debug, Subcommand)]
 pub enum Billing {
     /// Let a user read the costs and budgets of all projects
@@ -221,7 +221,7 @@ async fn member(command: Member) -> Result<()> {
     Ok(())
 }
 
-/// Adds a member or changes their role. No role removes them.
+/// Adds a member or changes their role. Without a role, removes the member.
 pub(super) async fn set_member(
     remote: &Remote,
     project: &str,

@@ -83,7 +83,7 @@ async fn execute(db: &mut PgConnection, sql: &'static str) -> Result<()> {
     done.map(drop).map_err(database::explain)
 }
 
-/// Runs one step, and prints what still waits.
+/// Runs one step, and prints the restored work that still waits.
 pub async fn run(it: Recovery) -> Result<()> {
     let mut db = super::connect_for(matches!(it, Recovery::Status)).await?;
     match it {

@@ -18,7 +18,7 @@ use super::recovery;
 use crate::postgres_tools::Tool;
 use crate::target::Target;
 
-/// What is restored, and where.
+/// The arguments of `devart restore`.
 #[derive(Debug, Args)]
 pub struct Restore {
     /// A folder that `devart backup` wrote, or a file that `pg_dump --format=custom` wrote
@@ -191,8 +191,8 @@ fn restore_dump(pg_restore: &Tool, url: &str, dump: &Path) -> Result<()> {
     restored.map(drop)
 }
 
-/// Gives the restored database its name. `kept` is the new name of the database that has it now.
-/// `prepare` runs when that one accepts no more connections.
+/// Renames the restored database to its final name, and the existing database to `kept`. `prepare`
+/// runs once the existing database no longer accepts connections.
 async fn rename<T>(
     server: &mut PgConnection,
     staged: &str,

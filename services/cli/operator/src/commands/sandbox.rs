@@ -27,7 +27,7 @@ const PATIENCE: Duration = Duration::from_secs(120);
 
 const BETWEEN_LOOKS: Duration = Duration::from_millis(250);
 
-/// What can be done with sandboxes.
+/// The subcommands of `devart sandbox`.
 #[derive(Debug, Subcommand)]
 pub enum Sandbox {
     /// List active sandboxes, newest first
@@ -44,7 +44,7 @@ pub enum Sandbox {
     Stop(Stop),
 }
 
-/// What to show.
+/// The arguments of `devart sandbox list`.
 #[derive(Debug, Args)]
 pub struct List {
     /// Include sandboxes that have ended
@@ -54,7 +54,7 @@ pub struct List {
     format: Format,
 }
 
-/// A sandbox to make.
+/// The arguments of `devart sandbox request`.
 #[derive(Debug, Args)]
 pub struct Request {
     /// The agent's name
@@ -71,7 +71,7 @@ pub struct Request {
     seconds: i32,
 }
 
-/// A command.
+/// The arguments of `devart sandbox run`.
 #[derive(Debug, Args)]
 pub struct Run {
     id: GivenId,
@@ -83,7 +83,7 @@ pub struct Run {
     command: Vec<String>,
 }
 
-/// Which log lines to show.
+/// The arguments of `devart sandbox logs`.
 #[derive(Debug, Args)]
 pub struct Logs {
     id: GivenId,

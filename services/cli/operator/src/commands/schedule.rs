@@ -18,7 +18,7 @@ use crate::remote::Remote;
 use crate::table::{self, Format};
 use crate::{names, variables};
 
-/// What can be done with schedules.
+/// The subcommands of `devart schedule`.
 #[derive(Debug, Subcommand)]
 pub enum Schedule {
     /// Start a workflow on a cron schedule
@@ -83,7 +83,7 @@ pub struct Named {
     name: String,
 }
 
-/// A preview.
+/// The arguments of `devart schedule next`.
 #[derive(Debug, Args)]
 pub struct Next {
     name: String,

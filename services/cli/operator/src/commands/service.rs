@@ -34,7 +34,7 @@ const FIELDS: &[Column] = &[
     ("fallback", "substitute_name"),
 ];
 
-/// What can be done with services.
+/// The subcommands of `devart service`.
 #[derive(Debug, Subcommand)]
 pub enum Service {
     /// List services with their budgets and spending

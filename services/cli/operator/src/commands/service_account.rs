@@ -16,7 +16,7 @@ use crate::people::Role;
 use crate::remote::Remote;
 use crate::table::Format;
 
-/// What can be done with service accounts.
+/// The subcommands of `devart service-account`.
 #[derive(Debug, Subcommand)]
 pub enum ServiceAccount {
     /// Create a service account and print its key, which is shown only once
@@ -33,7 +33,7 @@ pub enum ServiceAccount {
     Remove(Named),
 }
 
-/// What an account may change.
+/// An area that a service account may change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Scope {
     Tasks,

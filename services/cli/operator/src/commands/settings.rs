@@ -13,7 +13,7 @@ use crate::lists;
 use crate::remote::Remote;
 use crate::table::Format;
 
-/// What can be done with settings.
+/// The subcommands of `devart settings`.
 #[derive(Debug, Subcommand)]
 pub enum Settings {
     /// Show a setting with its default and allowed values
@@ -128,7 +128,7 @@ impl Set {
 }
 
 impl Setting {
-    /// `lease_seconds = 120 seconds, default 60`
+    /// Formats the setting, as in `lease_seconds = 120 seconds, default 60`.
     fn line(&self) -> String {
         let unit = self.unit.as_ref().map(|unit| format!(" {unit}"));
         let default = self.default_value.as_ref().filter(|it| **it != self.value);

@@ -25,7 +25,8 @@ pub struct Share {
 }
 
 impl Share {
-    /// `prefix` comes before the name in the name of its service.
+    /// Shares the model or tool server. The name of its service is `prefix` followed by its own
+    /// name.
     pub(super) async fn run(&self, remote: &Remote, prefix: &str) -> Result<()> {
         let name = &self.name;
         let path = remote

@@ -1,4 +1,4 @@
-//! `devart slack`: the project's channel, and the link to one's Slack account.
+//! `devart slack`: the project's channel, and the link to the user's Slack account.
 
 use anyhow::Result;
 use clap::Subcommand;
@@ -7,7 +7,7 @@ use serde_json::json;
 use crate::remote::Remote;
 use crate::table::plain;
 
-/// What can be set up for Slack.
+/// The subcommands of `devart slack`.
 #[derive(Debug, Subcommand)]
 pub enum Slack {
     /// Show the project's channel, and whether your account is linked

@@ -33,7 +33,7 @@ pub struct Stop {
     reason: String,
 }
 
-/// What to pause.
+/// The arguments of `devart pause`.
 #[derive(Debug, Args)]
 pub struct Pause {
     kind: Kind,
@@ -45,7 +45,7 @@ pub struct Pause {
     reason: Option<String>,
 }
 
-/// What to resume: everything, or one paused item.
+/// The arguments of `devart resume`. Without any, it lifts the global stop.
 #[derive(Debug, Args)]
 pub struct Resume {
     #[arg(requires = "id")]

@@ -54,7 +54,7 @@ const CONCURRENCY_FIELDS: &[Column] = &[
 
 const CUSTOMER_FIELDS: &[Column] = &[("customer", "customer"), ("conversation", "conversation")];
 
-/// What can be done with tasks.
+/// The subcommands of `devart task`.
 #[derive(Debug, Subcommand)]
 pub enum Task {
     /// Create a task and print its id
@@ -168,7 +168,7 @@ pub struct Create {
     format: Format,
 }
 
-/// Which tasks to list.
+/// The arguments of `devart task list`.
 #[derive(Debug, Args)]
 pub struct List {
     /// Only tasks with this status, such as todo, in_progress, done or failed
@@ -269,7 +269,8 @@ async fn create(it: &Create) -> Result<()> {
     Ok(())
 }
 
-/// The concurrency labels are the longest, and would indent the values of every other task too.
+/// Prints a task. The concurrency fields are included only if they apply, because their long labels
+/// would widen the output for every task.
 fn show(task: &Value, format: Format) {
     let has = |field: &str| !task[field].is_null();
     let mut fields = FIELDS.to_vec();

@@ -28,7 +28,7 @@ pub async fn make(layout: &Layout, role: Role, hours: u32) -> Result<String> {
     sign(installation.connect().await?, secret, role, hours).await
 }
 
-/// The same outside a clone, for the database of `DATABASE_URL`.
+/// As [`make`], but outside a clone, for the database of `DATABASE_URL`.
 pub async fn make_deployed(role: Role, hours: u32) -> Result<String> {
     const SECRET: &str = "SUPABASE_JWT_SECRET";
     let target = Target::find()?;

@@ -20,7 +20,7 @@ const TOOLS: &[Column] = &[
 ];
 const RULES: &[Column] = &[("PATTERN", "pattern"), ("ACTION", "action")];
 
-/// What can be done with tools.
+/// The subcommands of `devart tool`.
 #[derive(Debug, Subcommand)]
 pub enum Tool {
     /// List the tools, each with the action that applies
@@ -45,7 +45,7 @@ pub enum Tool {
     Connections(connection::List),
 }
 
-/// Which tools.
+/// A pattern that selects tools.
 #[derive(Debug, Args)]
 pub struct Pattern {
     /// SERVER/TOOL, in which * matches any text, such as 'github/create_*'

@@ -23,7 +23,7 @@ use crate::table::Format;
 use crate::target::Target;
 use crate::{given_keys, names, project};
 
-/// What can be done with accounts.
+/// The subcommands of `devart user`.
 #[derive(Debug, Subcommand)]
 pub enum User {
     /// Add an account, or change an account's role
@@ -234,7 +234,7 @@ pub(super) fn setting(name: &str) -> Option<String> {
     let chosen = layout.as_ref().and_then(|it| it.settings(|_| true).ok());
     let chosen = chosen.and_then(|mut it| it.remove(name));
     let recorded = || {
-        // The clone's addresses are not those of another database's installation.
+        // The clone's recorded addresses apply only if the command uses the clone's database.
         Target::find().ok().filter(Target::is_of_clone)?;
         let installation = Installation::open(layout.as_ref()?).ok()?;
         installation.get(name).ok().map(str::to_owned)
@@ -264,7 +264,8 @@ async fn set_role(connection: &mut PgConnection, email: &str, role: Permission) 
     Ok(())
 }
 
-/// Returns whether the membership is pending. No role removes it.
+/// Sets a member's role or, without a role, removes the member. Returns whether the membership is
+/// pending.
 async fn set_member(
     connection: &mut PgConnection,
     project: &str,
@@ -280,7 +281,8 @@ async fn set_member(
         .map_err(database::explain)
 }
 
-/// Works without the API, because recovering an admin may need it.
+/// Suspends or unsuspends a user. It works without the API, because it may be needed to restore an
+/// admin's access.
 async fn set_suspended(
     connection: &mut PgConnection,
     email: &str,

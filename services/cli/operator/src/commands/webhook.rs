@@ -32,7 +32,7 @@ const MESSAGES: &[Column] = &[
     ("LAST RESPONSE", "response"),
 ];
 
-/// What can be done with webhooks.
+/// The subcommands of `devart webhook`.
 #[derive(Debug, Subcommand)]
 pub enum Webhook {
     /// Add an endpoint, and print its signing secret once
@@ -93,7 +93,7 @@ pub enum Webhook {
     Remove(Endpoint),
 }
 
-/// Which endpoint.
+/// The argument that identifies an endpoint.
 #[derive(Debug, Args)]
 pub struct Endpoint {
     /// The endpoint's id, or its last 8 characters
@@ -127,7 +127,7 @@ impl Endpoint {
 
 /// Runs the command through the API.
 pub async fn run(command: Webhook) -> Result<()> {
-    // Only admins may read webhooks, too.
+    // Even reading webhooks requires an admin.
     let remote = &Remote::to_change().await?;
     match command {
         Webhook::Add {

@@ -28,7 +28,7 @@ const ERRORS: &str = "
     where task_id = $1 and from_status = 'IN_PROGRESS' and detail ->> 'error' is not null
     order by id";
 
-/// Which task.
+/// The arguments of `devart why`.
 #[derive(Debug, Args)]
 pub struct Why {
     /// Task ID or its last 8 characters; omit it to list stuck tasks and agents at their task limit

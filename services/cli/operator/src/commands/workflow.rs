@@ -24,7 +24,7 @@ use crate::table::Format;
 use crate::variables;
 use crate::yaml::{self, Document};
 
-/// What can be done with workflows.
+/// The subcommands of `devart workflow`.
 #[derive(Debug, Subcommand)]
 pub enum Workflow {
     /// Create a workflow from a file, or a new version of it
@@ -172,7 +172,7 @@ pub(super) fn open(file: &Path) -> Result<Document> {
     Ok(document)
 }
 
-/// Jinja statements stay literal text, because stored workflows may rely on that.
+/// Warns about Jinja statements. They stay literal text, because stored workflows may rely on that.
 fn warn_of_statements(file: &Path, document: &Document) {
     let templates = document.value["templates"].as_array().into_iter().flatten();
     for (number, task_template) in templates.enumerate() {

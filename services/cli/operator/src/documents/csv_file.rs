@@ -10,7 +10,7 @@ const DELIMITERS: [u8; 4] = *b"|,;\t";
 /// The rows from which the delimiter and the header are determined.
 const SAMPLE_ROWS: usize = 20;
 
-/// Rows above the header, such as a title, are kept as plain lines.
+/// Converts CSV to text. Rows above the header, such as a title, are kept as plain lines.
 pub fn read(text: &str) -> Result<String> {
     // Excel's way of naming the delimiter.
     let (text, delimiter) = match text.as_bytes() {

@@ -115,7 +115,7 @@ fn write(node: &Handle, depth: usize, text: &mut String) {
     }
 }
 
-/// A table around headings or other tables arranges the page and holds no data.
+/// Whether a table is used for layout rather than data: it contains headings or other tables.
 fn is_layout(table: &Handle) -> bool {
     descendants(table)
         .skip(1)
@@ -124,7 +124,7 @@ fn is_layout(table: &Handle) -> bool {
 
 fn write_table(node: &Handle, depth: usize, text: &mut String) {
     let mut rows = Vec::new();
-    // For each column: the cell that reaches down into the next rows, and into how many.
+    // For each column: the text of a cell with `rowspan`, and how many more rows it spans.
     let mut spans: Vec<(String, usize)> = Vec::new();
     for part in descendants(node) {
         match name(&part) {
@@ -183,7 +183,7 @@ fn end_lines(count: usize, text: &mut String) {
     text.push_str(&"\n".repeat(count));
 }
 
-/// White space counts as one space, as on the page.
+/// Appends text, collapsing white space as a browser does.
 fn write_words(words: &str, text: &mut String) {
     for character in words.chars() {
         if !character.is_whitespace() {

@@ -118,7 +118,7 @@ fn front_matter(text: &str) -> Option<(&str, &str)> {
     let mut at = 0;
     for line in rest.split_inclusive('\n') {
         if [fence, "..."].contains(&line.trim_end()) {
-            // Otherwise the first line is a horizontal rule.
+            // Front matter must start with a key. Otherwise the opening line is a horizontal rule.
             let mut lines = rest[..at].lines().map(str::trim);
             let first = lines.find(|it| !it.is_empty() && !it.starts_with('#'))?;
             let key = first.split_once([':', '='])?.0.trim();

@@ -2,7 +2,7 @@
 
 use super::one_line;
 
-/// The first row becomes the header.
+/// Formats rows as a Markdown table. The first row becomes the header.
 pub fn markdown(rows: &[Vec<String>]) -> String {
     let columns = rows.iter().map(Vec::len).max().unwrap_or(0);
     let rows = rows

@@ -1,5 +1,5 @@
-//! Which API a command uses: an address in the environment, then this clone, then the stored
-//! session.
+//! Chooses the API that a command uses: an address in the environment, then this clone, then the
+//! stored session.
 
 use anyhow::{Context, Result, bail, ensure};
 use devart_common::installation::Installation;
@@ -14,8 +14,8 @@ use crate::session::Session;
 use crate::target::Target;
 
 const API_URL: &str = "DEVART_API_URL";
-/// In order of precedence. A command started by the runner has a task token, and must not act as
-/// the logged-in user.
+/// The credential variables, in order of precedence. A command started by the runner has a task
+/// token, and must not act as the logged-in user.
 const CREDENTIALS: [&str; 3] = ["DEVART_TASK_TOKEN", "DEVART_TOKEN", "DEVART_SERVICE_KEY"];
 const USER: &str = "DEVART_USER";
 const JWT_SECRET: &str = "SUPABASE_JWT_SECRET";
@@ -26,7 +26,8 @@ impl Remote {
         let remote = match Target::find() {
             Ok(target) if !target.is_of_clone() => None,
             Ok(_) => match given_address() {
-                // A token for the clone's own API is there for agents and sandboxes.
+                // A token for the clone's own API is meant for agents and sandboxes, so use the
+                // database.
                 Ok(Some(url)) if is_of_clone(&url) && given_credential().is_some() => None,
                 Ok(Some(url)) => Self::at(&url)?,
                 _ => None,
@@ -39,7 +40,7 @@ impl Remote {
         Ok(remote)
     }
 
-    /// For a command that changes something, and only through the API.
+    /// The API, for a command that changes something and cannot use the database.
     pub async fn to_change() -> Result<Self> {
         let remote = Self::to_read().await?;
         remote.announce();
@@ -116,7 +117,7 @@ impl Remote {
         Session::load()?.as_ref().map(Self::of_session).transpose()
     }
 
-    /// This address with the credential in the environment, or with a session for that address.
+    /// A client for this address, with the credential from the environment or a matching session.
     fn at(url: &str) -> Result<Option<Self>> {
         if let Some((name, token)) = given_credential() {
             let origin = format!("from {API_URL}, with {name}");

@@ -18,7 +18,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Longer than the lease of a gateway that died during a refresh.
 const LONGEST_WAIT: Duration = Duration::from_secs(45);
 
-/// How often, a second apart, new tokens are saved while the database is unavailable.
+/// How many times saving new tokens is tried, a second apart, while the database is unavailable.
 const SAVE_ATTEMPTS: u32 = 300;
 
 /// Calls in flight may still use earlier tokens, which must be redacted too.

@@ -86,7 +86,8 @@ impl OAuth {
         manager.configure_client(client.clone())?;
         let is_dynamic = self.config.client_id.is_none();
         if is_dynamic {
-            // A client for each consent cannot expire unnoticed, and always shows the consent page.
+            // Register a new client for each consent. It cannot have expired unnoticed, and it
+            // always gets the consent page.
             let registered = manager
                 .register_client("devart", &redirect_uri, &scopes)
                 .await;

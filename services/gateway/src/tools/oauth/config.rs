@@ -5,7 +5,7 @@ use serde_json::Value;
 
 const ACCOUNTS: [&str; 3] = ["shared", "user", "customer"];
 
-/// The last two are those of other clients, and are ignored.
+/// The accepted members. The last two belong to other clients, and are ignored.
 const MEMBERS: [&str; 8] = [
     "account",
     "clientId",
@@ -22,7 +22,7 @@ pub struct OAuthConfig {
     account: &'static str,
     pub client_id: Option<String>,
     pub client_secret: Option<String>,
-    /// Empty: those that the server names.
+    /// If empty, the scopes that the server names are used.
     pub scopes: Vec<String>,
     has_client_credentials: bool,
     /// Replaces the parameter of RFC 8707. If it is empty, none is sent.
@@ -30,8 +30,8 @@ pub struct OAuthConfig {
 }
 
 impl OAuthConfig {
-    /// `None` without `account`, since other clients have a member `oauth` too. No error repeats a
-    /// value.
+    /// Parses the member. Returns `None` without `account`, since other clients have a member
+    /// `oauth` too. Errors never contain a value.
     pub fn of(oauth: &Value) -> Result<Option<Self>> {
         let Some(members) = oauth.as_object().filter(|_| !oauth["account"].is_null()) else {
             return Ok(None);

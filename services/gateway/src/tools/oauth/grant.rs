@@ -60,7 +60,7 @@ impl Token {
         }
     }
 
-    /// Whether it is worth sending. `refused` is a token that the server has just refused.
+    /// Whether the token can still be sent. `refused` is a token that the server has just refused.
     pub fn is_usable(&self, refused: Option<&str>) -> bool {
         let now = SystemTime::now()
             .duration_since(UNIX_EPOCH)

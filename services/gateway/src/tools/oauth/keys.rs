@@ -1,4 +1,5 @@
-//! Encrypts what the database stores for OAuth: a key's id, a nonce, and JSON under AES-256-GCM.
+//! Encrypts OAuth data for the database. A value is a key id, a nonce, and JSON encrypted with
+//! AES-256-GCM.
 
 use anyhow::{Context, Result, anyhow, ensure};
 use devart_kit::config::comma_separated;
@@ -42,7 +43,7 @@ impl Keys {
         self.0.first().map_or(&[], |(id, _)| id)
     }
 
-    /// The result can be opened only with the same `grant_id`.
+    /// Encrypts a value. It can be decrypted only with the same `grant_id`.
     pub fn seal(&self, grant_id: Uuid, value: &impl Serialize) -> Result<Vec<u8>> {
         let (id, key) = self.0.first().context("the gateway has no key")?;
         let (nonce, mut text) = (

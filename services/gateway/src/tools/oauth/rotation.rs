@@ -13,7 +13,7 @@ use super::OAuth;
 const INTERVAL: Duration = Duration::from_secs(300);
 
 impl OAuth {
-    /// Covers the grants of all servers, forever.
+    /// Periodically re-encrypts the grants of all servers. Never returns.
     pub async fn rotate_key(self: Arc<Self>) {
         loop {
             match self.encrypt_again().await {

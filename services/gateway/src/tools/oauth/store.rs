@@ -44,7 +44,7 @@ impl Store {
             .map(drop)
     }
 
-    /// `None` if the grant was rejected, replaced or removed.
+    /// Reads an encrypted grant. Returns `None` if it was rejected, replaced or removed.
     pub async fn read(&self, grant_id: Uuid) -> Result<Option<Vec<u8>>> {
         sqlx::query_scalar("select devart_private.read_tool_grant($1)")
             .bind(grant_id)
@@ -53,7 +53,7 @@ impl Store {
             .map_err(unavailable)
     }
 
-    /// Whether this process may replace the value that it has read.
+    /// Locks a grant. Returns whether this process may replace the value that it has read.
     pub async fn lock(&self, grant_id: Uuid, read: &[u8]) -> Result<bool> {
         sqlx::query_scalar("select devart_private.lock_tool_grant($1, $2)")
             .bind(grant_id)
@@ -63,7 +63,7 @@ impl Store {
             .map_err(unavailable)
     }
 
-    /// Ends the lock. `None` ends the grant. Safe to repeat.
+    /// Saves a grant and releases its lock. With `None`, the grant ends. Safe to repeat.
     pub async fn save(&self, grant_id: Uuid, read: &[u8], sealed: Option<&[u8]>) -> Result<()> {
         sqlx::query("select devart_private.save_tool_grant($1, $2, $3)")
             .bind(grant_id)

@@ -1,5 +1,5 @@
-//! The HTTP client of `rmcp`'s OAuth requests. Their URLs come from the tool server, so any origin
-//! but its own passes the guard.
+//! The HTTP client of `rmcp`'s OAuth requests. Their URLs come from the tool server, so every
+//! origin except the server's own is checked by the guard against private addresses.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -22,7 +22,7 @@ pub struct Clients {
 }
 
 impl Clients {
-    /// Plain HTTP is for a tool server that uses it too.
+    /// Requires HTTPS, unless the tool server itself uses plain HTTP.
     pub fn check_scheme(&self, url: &Url) -> Result<()> {
         let is_allowed = url.scheme() == "https" || url.scheme() == self.origin.scheme();
         ensure!(is_allowed, "the authorization server must use https");
@@ -71,8 +71,8 @@ pub struct Failure {
 }
 
 impl Failure {
-    /// Whether only a new consent helps after a refresh. A configured client that is refused has a
-    /// wrong secret, whereas the server may have forgotten one that devart registered.
+    /// Whether this refresh failure requires a new consent. A configured client that is refused has
+    /// a wrong secret, whereas the server may have forgotten a client that devart registered.
     pub fn ends_grant(&self, is_dynamic: bool) -> bool {
         match self.code.as_str() {
             "invalid_grant" | "interaction_required" | "consent_required" | "login_required" => {
@@ -153,7 +153,8 @@ pub fn with_resource(
     pairs
 }
 
-/// GitHub and Slack refuse with the status 200. A server error never counts as a refusal.
+/// Reads the failure from a response. GitHub and Slack refuse with the status 200. A server error
+/// never counts as a refusal.
 fn failure_of(response: &Response<Vec<u8>>) -> Failure {
     let body: Value = serde_json::from_slice(response.body()).unwrap_or_default();
     let status = response.status().as_u16();

@@ -47,7 +47,7 @@ impl File {
         Ok(config)
     }
 
-    /// Such as `devart.yaml: line 7: models.smart`.
+    /// The location of an entry, such as `devart.yaml: line 7: models.smart`.
     pub fn place(&self, path: &str) -> String {
         match self.document.line_of_key(path) {
             Some(line) => format!("{}: line {line}: {path}", self.name),
@@ -55,7 +55,7 @@ impl File {
         }
     }
 
-    /// Adds the place to an error of the API that is about an entry.
+    /// Adds the file and line to an API error that is about an entry.
     pub fn locate(&self, error: Error) -> Error {
         let refusal = error.downcast_ref::<Refusal>();
         let field = refusal.and_then(|it| it.problem["field"].as_str());

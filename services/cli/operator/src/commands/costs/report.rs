@@ -36,7 +36,7 @@ impl Report {
         let by = self.by.as_deref().unwrap_or("project");
         let mut since = OffsetDateTime::now_utc().date() - Duration::days(i64::from(days) - 1);
         if by.split(',').any(|group| group.trim() == "month") {
-            // A row that names a month must not hold only a part of it.
+            // Start on the first of the month, so that the earliest row covers a whole month.
             since = since.replace_day(1)?;
         }
         let filter = json!({

@@ -11,7 +11,7 @@ use uuid::Uuid;
 use super::refusal;
 use crate::documents;
 
-/// Where the documents of one folder go.
+/// The collection into which one folder is imported.
 pub struct Collection<'a> {
     pub name: &'a str,
     pub folder: &'a Path,

@@ -59,7 +59,8 @@ pub(super) async fn run(db: &mut impl Store, it: &Import) -> Result<()> {
     Ok(())
 }
 
-/// The folder's name, as in `docs`; if another folder has that, `blog-docs`, and so on upwards.
+/// The default collection name: the folder's name, such as `docs`. If another folder uses that
+/// name, parent folders' names are prepended until it is unique, as in `blog-docs`.
 async fn default_name(db: &mut impl Store, folder: &Path) -> Result<String> {
     let mut parts = folder
         .ancestors()
@@ -93,7 +94,8 @@ async fn default_name(db: &mut impl Store, folder: &Path) -> Result<String> {
     Ok(name.clone())
 }
 
-/// Imports before 0.4.0 recorded no folder: there, most of the paths must exist in this one.
+/// Whether the documents were imported from this folder. Imports before 0.4.0 recorded no folder,
+/// so they match if most of their paths exist in it.
 fn came_from(folder: &Path, documents: &[(String, Option<String>)]) -> bool {
     let recorded: Vec<&String> = documents.iter().filter_map(|(_, id)| id.as_ref()).collect();
     let present = documents

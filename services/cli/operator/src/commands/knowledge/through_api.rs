@@ -13,7 +13,7 @@ use crate::remote::Remote;
 use crate::{api, documents};
 
 const DOCUMENTS: &str = "/api/knowledge";
-/// A request has at most 1 MiB, and JSON's escapes can double a text.
+/// A request is limited to 1 MiB, and JSON escaping can double the size of a text.
 const MAX_PART_BYTES: usize = 500 * 1024;
 
 pub(super) async fn run(remote: &Remote, command: Knowledge) -> Result<()> {

@@ -26,7 +26,7 @@ const COLUMNS: &[Column] = &[
     ("HEALTH", "health"),
 ];
 
-/// What can be done with deployments.
+/// The subcommands of `devart model deployment`.
 #[derive(Debug, Subcommand)]
 pub enum Deployment {
     /// Add a deployment to a model, or change one. Omitted options are unchanged
@@ -42,7 +42,7 @@ pub enum Deployment {
     Remove(Target),
 }
 
-/// Which deployment.
+/// The arguments that identify a deployment.
 #[derive(Debug, Args)]
 pub struct Target {
     /// The model's name

@@ -10,12 +10,13 @@ use reqwest::redirect::Policy;
 use serde_json::Value;
 use url::Url;
 
-/// Where genai-prices' own packages get their updates.
+/// The URL from which genai-prices' own packages download updates.
 pub const GENAI_PRICES: &str = "https://genai-prices.pydantic.dev/v1/prices";
 const TIMEOUT: Duration = Duration::from_secs(60);
 const LARGEST_DOWNLOAD: usize = 32 << 20;
 const MOST_REDIRECTS: usize = 5;
-/// The other members of a model are mostly prose, and would exceed the API's limit on a request.
+/// The members of a model that are kept. The others are mostly prose, and would exceed the API's
+/// request size limit.
 const USED: [&str; 4] = ["id", "match", "prices", "deprecated"];
 
 /// The entries or providers in a file.

@@ -23,7 +23,8 @@ pub(super) async fn run(remote: &Remote, command: Option<Settings>) -> Result<()
     Ok(())
 }
 
-/// Only a key that exists becomes part of a URL.
+/// The API path of a setting. The key is looked up first, so that arbitrary text never ends up in a
+/// URL.
 async fn path(remote: &Remote, key: &str) -> Result<String> {
     Ok(format!("/api/settings/{}", find(remote, key).await?.key))
 }

@@ -8,7 +8,7 @@ use super::{Kind, Pause, Resume, print_resumed, print_stop};
 use crate::remote::Remote;
 use crate::table::plain;
 
-/// Pauses, and returns the id of what it paused.
+/// Pauses an agent, service, run or task, and returns its id.
 pub(super) async fn pause(remote: &Remote, it: &Pause) -> Result<Uuid> {
     let id = remote.resolve(&it.id, &[it.kind.as_str()]).await?;
     let path = format!("{}/{id}/pause", collection(it.kind));

@@ -16,10 +16,10 @@ use crate::remote::{Refusal, Remote};
 use crate::table::{Column, Format};
 
 const COLUMNS: &[Column] = &[("KIND", "kind"), ("BYTES", "size"), ("NAME", "name")];
-/// Enough for the API to refuse a file that is too large.
+/// One byte more than the API's limit, so that the API refuses a file that is too large.
 const READ_BYTES: u64 = (25 << 20) + 1;
 
-/// Whose files to list.
+/// The arguments of `devart task files`.
 #[derive(Debug, Args)]
 pub struct Files {
     /// Task ID or its last 8 characters
@@ -28,7 +28,7 @@ pub struct Files {
     format: Format,
 }
 
-/// Which file to save, and where.
+/// The arguments of `devart task download`.
 #[derive(Debug, Args)]
 pub struct Download {
     /// Task ID or its last 8 characters

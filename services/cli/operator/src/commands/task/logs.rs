@@ -13,10 +13,10 @@ use crate::remote::Remote;
 use crate::table::{Format, plain};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// A task that waits only briefly is not worth a message.
+/// How many polls a task may spend waiting before a hint is printed.
 const POLLS_BEFORE_HINT: u32 = 3;
 
-/// Which log to print.
+/// The arguments of `devart task logs`.
 #[derive(Debug, Args)]
 pub struct Logs {
     /// Task ID or its last 8 characters

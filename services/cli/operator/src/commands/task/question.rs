@@ -68,7 +68,8 @@ async fn find(remote: &Remote, id: Uuid) -> Result<Value> {
         _ => remote.get(&format!("/api/tasks/{id}/output")).await?,
     };
     if holder["waits_for"] == "people" {
-        // The output shows only what the customer is asked, not a user's missing connection.
+        // The task's output has only questions for the customer. A request to connect a user's
+        // account is only in the inbox.
         let questions = remote
             .list("/api/inbox", &json!({"kind": "question"}))
             .await?;

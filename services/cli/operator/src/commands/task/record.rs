@@ -12,7 +12,7 @@ use crate::remote::Remote;
 use crate::table::{self, Format};
 use crate::{api, names};
 
-/// Where a fork begins, and who runs it.
+/// The arguments of `devart task fork`.
 #[derive(Debug, Args)]
 pub struct Fork {
     /// Task ID or its last 8 characters
@@ -27,7 +27,7 @@ pub struct Fork {
     format: Format,
 }
 
-/// Which record to export, and where.
+/// The arguments of `devart task export`.
 #[derive(Debug, Args)]
 pub struct Export {
     /// Task ID or its last 8 characters

@@ -49,7 +49,7 @@ pub struct Disconnect {
     all: bool,
 }
 
-/// Which connections to list.
+/// The arguments of `devart tool connections`.
 #[derive(Debug, Args)]
 pub struct List {
     /// Only those at this server
@@ -62,7 +62,8 @@ pub struct List {
 }
 
 impl Connect {
-    /// The console asks for consent, since only it knows who is at the browser.
+    /// Connects an account. Consent goes through the console, because only the console knows which
+    /// user is at the browser.
     pub async fn run(self) -> Result<()> {
         let (remote, name) = (Remote::to_change().await?, &self.name);
         let servers = items(&remote.get("/api/tools").await?, "servers");
@@ -128,7 +129,8 @@ impl Disconnect {
             "There is no such connection to {name}. See `devart tool connections`."
         );
         if !self.all {
-            // After the entry has changed its account there can be two, and yours comes first.
+            // After the server's `account` setting has changed, both a personal and a shared
+            // connection can exist. Remove the personal one first.
             found.sort_by_key(|it| it["account"] == "shared");
             found.truncate(1);
         }
