@@ -6,11 +6,11 @@ use clap::{Parser, value_parser};
 use devart_kit::config::{PoolArgs, TelemetryArgs};
 use secrecy::SecretString;
 
-/// Serves OpenAI's and Anthropic's APIs, and meters each call against budgets.
+/// Serves OpenAI's, Anthropic's and Gemini's APIs, and meters each call against budgets.
 ///
 /// Providers come from the environment: GATEWAY_PROVIDER_<NAME>_URL, _KEY or _KEY_FILE, and _KIND
-/// (openai or anthropic). OPENAI_API_KEY and ANTHROPIC_API_KEY alone give the providers openai and
-/// anthropic.
+/// (openai, anthropic or gemini). OPENAI_API_KEY, ANTHROPIC_API_KEY or GEMINI_API_KEY alone
+/// configures the provider openai, anthropic or gemini.
 #[derive(Debug, Clone, Parser)]
 #[command(name = "devart-gateway", version)]
 #[allow(rustdoc::invalid_html_tags)]
@@ -33,8 +33,8 @@ pub struct Config {
     )]
     pub hold_seconds: u32,
 
-    /// How long a call waits for a rate limit, or when only the holds of other calls keep it from
-    /// its budget.
+    /// How long a call waits for a rate limit, or for budget that only other calls' holds are
+    /// using.
     #[arg(
         long,
         env = "GATEWAY_WAIT_SECONDS",
@@ -52,7 +52,7 @@ pub struct Config {
     )]
     pub timeout_seconds: u64,
 
-    /// Client connections at most; fewer if the process may not open so many files.
+    /// Maximum number of client connections, capped by the open file limit.
     #[arg(long, env = "GATEWAY_MAX_CONNECTIONS", default_value_t = 4096)]
     pub max_clients: usize,
 

@@ -15,7 +15,7 @@ use uuid::Uuid;
 pub struct Person {
     #[serde(skip)]
     pub place: String,
-    /// Of the account or the invitation.
+    /// The id of the account or the invitation.
     pub id: Uuid,
     #[schema(example = "ada@example.org")]
     pub email: String,
@@ -23,7 +23,7 @@ pub struct Person {
     pub role: Option<AppRole>,
     /// Only for admins.
     pub last_sign_in_at: Option<Timestamp>,
-    /// Null: they have an account.
+    /// When the invitation expires; null if the user has an account.
     pub invited_until: Option<Timestamp>,
     /// Linked identities that can act for the account. Only for admins.
     pub known_at: Vec<String>,
@@ -48,7 +48,7 @@ pub struct UserProject {
     pub spent_usd: Usd,
 }
 
-/// Which people to list, by address.
+/// Which users to list, ordered by email address.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -107,7 +107,7 @@ pub struct GivenKey {
     pub key_id: String,
 }
 
-/// Follow-up after a user was demoted or removed.
+/// The keys that a demoted, suspended or removed user issued.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct GivenKeys {
     /// Keys to rotate.

@@ -12,7 +12,7 @@ use super::account::User;
 /// User-defined data of an account. It is included in each access token.
 pub type UserMetadata = GivenJson<4096>;
 
-/// How a session is asked for.
+/// The grant type of a session request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum GrantType {
@@ -22,7 +22,7 @@ pub enum GrantType {
     DeviceCode,
 }
 
-/// Which grant is presented.
+/// Selects the grant type.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct TokenQuery {
@@ -30,7 +30,7 @@ pub struct TokenQuery {
     pub grant_type: GrantType,
 }
 
-/// What is presented: `email` and `password`, or `refresh_token`, or `auth_code` and `code_verifier`,
+/// The credentials: `email` and `password`, or `refresh_token`, or `auth_code` and `code_verifier`,
 /// or `device_code`.
 #[derive(Debug, Deserialize, ToSchema)]
 pub struct SignIn {
@@ -81,7 +81,7 @@ pub struct SessionAnswer {
     pub user: User,
 }
 
-/// Where the person wants to go after a mailed link or GitHub.
+/// The redirect target after an email link or a GitHub sign-in.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct RedirectQuery {
@@ -100,7 +100,7 @@ pub struct SignUpRequest {
     /// User-defined metadata, at most 4 KiB.
     #[schema(value_type = Option<Object>)]
     pub data: Option<UserMetadata>,
-    /// PKCE: the email link brings a code that only this browser can use.
+    /// The PKCE challenge. The email link then returns a code that only this browser can use.
     pub code_challenge: Option<String>,
 }
 
@@ -109,7 +109,7 @@ pub struct SignUpRequest {
 pub struct RecoveryRequest {
     #[schema(example = "ada@example.org")]
     pub email: String,
-    /// PKCE: the email link brings a code that only this browser can use.
+    /// The PKCE challenge. The email link then returns a code that only this browser can use.
     pub code_challenge: Option<String>,
 }
 
@@ -119,8 +119,8 @@ pub struct UserChanges {
     /// 8 to 1,000 characters.
     #[schema(value_type = Option<String>, format = Password)]
     pub password: Option<SecretString>,
-    /// Needed for another password, unless the session began within the last 15 minutes. With it, a
-    /// new address need not be confirmed at the old one.
+    /// Required to change the password, unless the session began within the last 15 minutes. If it
+    /// is given, a new email address need not be confirmed from the old address.
     #[schema(value_type = Option<String>, format = Password)]
     pub current_password: Option<SecretString>,
     pub email: Option<String>,
@@ -152,20 +152,20 @@ pub struct LinkRequest {
     pub email: Option<String>,
 }
 
-/// Which sessions end.
+/// The sessions to end.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum SignOutScope {
-    /// All of the person.
+    /// All of the user's sessions.
     #[default]
     Global,
-    /// This one.
+    /// The current session.
     Local,
-    /// All but this one.
+    /// All sessions except the current one.
     Others,
 }
 
-/// Which sessions end.
+/// Selects the sessions to end.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct SignOutQuery {
@@ -186,7 +186,7 @@ pub struct SignInSettings {
     pub mailer_autoconfirm: bool,
 }
 
-/// Ways to sign in.
+/// The sign-in providers.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Providers {
     pub email: bool,
@@ -195,7 +195,7 @@ pub struct Providers {
 }
 
 impl SignOutScope {
-    /// Its name in the database.
+    /// The value's name in the database.
     pub fn name(self) -> &'static str {
         match self {
             Self::Global => "global",
@@ -206,7 +206,7 @@ impl SignOutScope {
 }
 
 impl LinkType {
-    /// Its name in the database.
+    /// The value's name in the database.
     pub fn name(self) -> &'static str {
         match self {
             Self::Recovery => "recovery",

@@ -20,9 +20,9 @@ pub struct Setting {
     #[schema(example = "seconds")]
     pub unit: Option<String>,
     pub description: String,
-    /// What the value must look like, as JSON Schema.
+    /// The JSON Schema of the value.
     pub schema: Value,
-    /// Who set it; null for an operator, and when it is the default.
+    /// The user who set the value; null if an operator set it, or if it is the default.
     pub updated_by: Option<Uuid>,
     pub updated_at: Option<Timestamp>,
 }

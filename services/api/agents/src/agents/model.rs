@@ -15,7 +15,7 @@ use uuid::Uuid;
 
 use crate::service_accounts::model::AccountKey;
 
-/// A program that takes tasks.
+/// A program that claims and runs tasks.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct Agent {
     pub id: Uuid,
@@ -56,7 +56,7 @@ pub struct AgentActivity {
     pub is_paused: bool,
     /// Since 0:00 UTC.
     pub spent_today_usd: Usd,
-    /// How many of the last 100 tasks that it had are done.
+    /// How many of the agent's last 100 tasks are done.
     pub done: i32,
     /// How many of them failed permanently.
     pub failed: i32,
@@ -65,7 +65,7 @@ pub struct AgentActivity {
     pub attempts: Json<Vec<AgentAttempt>>,
 }
 
-/// The time in which an agent worked on a task.
+/// One attempt of an agent at a task.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct AgentAttempt {
     pub task_id: Uuid,
@@ -78,7 +78,7 @@ pub struct AgentAttempt {
     pub outcome: Option<TaskStatus>,
 }
 
-/// Whose activity to list, newest agent first, and of how long.
+/// Which agents' activity to list, newest agent first, and for what period.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -107,7 +107,7 @@ pub struct NewAgent {
     pub version: Option<String>,
 }
 
-/// A registered agent and its key, shown this once.
+/// A registered agent and its key, which is shown only once.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct RegisteredAgent {
     pub id: Uuid,
@@ -120,7 +120,7 @@ pub struct RegisteredAgent {
     pub detail: Option<Value>,
     pub created_by: Option<Uuid>,
     pub created_at: Timestamp,
-    /// Names the key when it is to be revoked.
+    /// The id with which to revoke the key.
     pub key_id: String,
     /// For the header X-Agent-Key. Only its hash is kept.
     pub api_key: String,
@@ -163,7 +163,7 @@ pub struct NewKey {
     pub expires_at: Option<Timestamp>,
 }
 
-/// A key, shown this once.
+/// A key, which is shown only once.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct IssuedKey {
     pub key_id: String,
@@ -177,7 +177,7 @@ pub struct IssuedKey {
 pub struct TokenRequest {
     /// Limits the token to this task: its lease, holds, children and completion.
     pub task_id: Option<Uuid>,
-    /// With `task_id`: its current lease. The token ends with it.
+    /// With `task_id`: the task's current lease. The token expires when the lease ends.
     pub lease_token: Option<Uuid>,
 }
 

@@ -26,7 +26,8 @@ use super::model::{
     Heartbeat, IssuedKey, NewAgent, NewKey, RegisteredAgent, TokenRequest,
 };
 
-/// About 50 leases. A larger heartbeat would delay the others of its batch.
+/// The size limit for the detail of a batched heartbeat, enough for about 50 leases. A larger
+/// heartbeat would delay the others in its batch.
 const MAX_BATCHED_DETAIL_BYTES: usize = 2048;
 
 pub fn router() -> OpenApiRouter<AppState> {
@@ -142,7 +143,7 @@ async fn activate(Id(id): Id, change: Change<Activation>) -> ApiResult<Response>
 
 /// Create another key
 ///
-/// For rotation: the agent's other key works until it is revoked. Shown this once.
+/// For rotation: the agent's other key works until it is revoked. The new key is shown only once.
 #[utoipa::path(
     post, path = "/api/agents/{id}/keys", tag = "agents", params(("id" = Uuid, Path)),
     request_body = NewKey, responses((status = 201, body = IssuedKey), Problems),

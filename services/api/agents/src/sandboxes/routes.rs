@@ -39,7 +39,8 @@ const BETWEEN_LOOKS: Duration = Duration::from_secs(1);
 /// How often access is checked again while a client follows a log.
 const BETWEEN_QUESTIONS: Duration = Duration::from_secs(15);
 
-/// These mean that the key or session has ended, the role has changed, or the sandbox is deleted.
+/// The statuses which mean that the caller has lost access: the key or session has ended, the role
+/// has changed, or the sandbox is deleted.
 const NOT_FOR_THE_CALLER: [StatusCode; 3] = [
     StatusCode::UNAUTHORIZED,
     StatusCode::FORBIDDEN,
@@ -154,7 +155,7 @@ async fn terminate(Id(id): Id, change: Change<SandboxEnd>) -> ApiResult<Response
 
 /// Extend a sandbox
 ///
-/// Gives it more time before it ends by itself.
+/// Postpones its expiry.
 #[utoipa::path(
     post, path = "/api/sandboxes/{id}/extend", tag = "sandboxes", params(("id" = Uuid, Path)),
     request_body = SandboxExtension, responses((status = 200, body = Sandbox), Problems),
@@ -217,7 +218,7 @@ fn begun_already() -> ApiError {
 
 /// Read the log of a sandbox
 ///
-/// Its last lines, and with `follow` what comes after them.
+/// Returns the last lines. With `follow`, also streams new lines.
 #[utoipa::path(
     get, path = "/api/sandboxes/{id}/logs", tag = "sandboxes",
     params(("id" = Uuid, Path), SandboxLogQuery),

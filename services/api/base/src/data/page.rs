@@ -1,4 +1,4 @@
-//! Keyset paging: one page of a list, and where the next one starts.
+//! Keyset pagination: reads one page of a list and the cursor of the next.
 //!
 //! A page is limited in rows and in bytes, and each row is serialized as it arrives, so memory use
 //! does not depend on the size of the rows.
@@ -25,7 +25,7 @@ const MAX_BYTES: usize = 1024 * 1024;
 /// One page of a list.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Page<T> {
-    /// At most `limit`; fewer where they are large.
+    /// At most `limit` items; fewer if they are large.
     #[schema(value_type = Vec<T>)]
     pub items: Vec<Box<RawValue>>,
     /// Pass it as `cursor` for the next page; null on the last one.

@@ -20,7 +20,7 @@ pub struct SandboxCommand {
     /// The program and its arguments. No shell reads them.
     #[schema(min_items = 1)]
     pub command: Vec<String>,
-    /// What it reads from its standard input; nothing by default.
+    /// The command's standard input; empty by default.
     pub stdin: Option<String>,
     /// The timeout.
     #[serde(default = "usual_seconds")]
@@ -28,7 +28,7 @@ pub struct SandboxCommand {
     pub timeout_seconds: i32,
 }
 
-/// Which part of a sandbox's log.
+/// Selects the part of a sandbox's log to read.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -42,12 +42,12 @@ pub struct SandboxLogQuery {
     pub tail_lines: u32,
 }
 
-/// Which file or folder of a sandbox.
+/// Selects a file or folder in a sandbox.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct SandboxPath {
-    /// Absolute.
+    /// An absolute path.
     pub path: String,
 }
 

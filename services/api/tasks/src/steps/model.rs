@@ -19,7 +19,7 @@ use uuid::Uuid;
 /// The result of a step.
 pub type StepJson = GivenJson<{ MAX_READABLE_BYTES }>;
 
-/// The beginning of a step.
+/// A request to begin a step.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StepBegin {
@@ -41,7 +41,7 @@ pub struct StepPermit {
     pub result: Option<Json<Box<RawValue>>>,
     /// How many times it started.
     pub tries: i32,
-    /// With DONE: what it cost, which is not to be paid again.
+    /// With DONE: the step's cost, which is not charged again.
     pub cost_usd: Option<Usd>,
     /// Present if the replayed original wrote to the task's stream. See `POST /api/streams`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -50,7 +50,7 @@ pub struct StepPermit {
     pub approval_id: Option<Uuid>,
 }
 
-/// The end of a step.
+/// A request to complete a step.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StepCompletion {
@@ -76,7 +76,7 @@ pub struct SavedStep {
     pub key: String,
     pub status: String,
     pub lease_expires_at: Timestamp,
-    /// With a hold: what was charged.
+    /// With a hold: the result of settling it.
     pub settlement: Option<Settlement>,
 }
 
@@ -85,7 +85,7 @@ pub struct SavedStep {
 #[serde(deny_unknown_fields)]
 pub struct StepFailure {
     pub lease_token: Uuid,
-    /// Why. Cut at 10,000 characters.
+    /// The error message. Truncated at 10,000 characters.
     #[schema(value_type = String)]
     pub error: StorableText,
 }
@@ -138,7 +138,7 @@ pub struct StepQuery {
     pub cursor: Option<String>,
 }
 
-/// What a task waits for: exactly one of `event`, `until` and `children`.
+/// The condition that a task waits for: exactly one of `event`, `until` and `children`.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewWait {
@@ -152,18 +152,18 @@ pub struct NewWait {
     /// With `event`: the payload to use on timeout.
     #[schema(value_type = Option<Value>)]
     pub otherwise: Option<TaskJson>,
-    /// A time.
+    /// The time to wait until.
     pub until: Option<Timestamp>,
     /// True: until none of the task's children is open.
     #[serde(default)]
     pub children: bool,
     /// When the wait for an event or for children ends at the latest; 7 days when left out.
     pub expires_at: Option<Timestamp>,
-    /// Instead of `expires_at`: in how many seconds, whatever the agent's clock says.
+    /// Instead of `expires_at`: the timeout in seconds, which does not depend on the agent's clock.
     #[schema(minimum = 0, maximum = 4_294_967_295_u32)]
     pub expires_in_seconds: Option<u32>,
-    /// The wait's name among the task's steps, under which its outcome is kept. A task that waits for
-    /// the same several times gives each wait its own.
+    /// The wait's name among the task's steps, under which its outcome is stored. A task that waits
+    /// for the same thing several times gives each wait its own name.
     #[schema(min_length = 1, max_length = 200)]
     pub step: Option<String>,
 }
@@ -179,7 +179,7 @@ pub struct Wait {
     pub outcome: Option<Value>,
 }
 
-/// Something that happened.
+/// An event to emit.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewEvent {
@@ -196,10 +196,10 @@ pub struct NewEvent {
     pub task_id: Option<Uuid>,
 }
 
-/// What an event did.
+/// The result of emitting an event.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct EmittedEvent {
-    /// False: there was one under this name and key, and this one changes nothing.
+    /// False if an event with this name and key already existed; this one then has no effect.
     pub first: bool,
     /// How many tasks were woken.
     pub woken: i64,
@@ -210,26 +210,26 @@ pub struct EmittedEvent {
 pub struct Why {
     pub task_id: Uuid,
     pub status: TaskStatus,
-    /// In a sentence.
+    /// A one-sentence explanation.
     pub why: String,
     /// Whether the task may contain untrusted input.
     pub trust: Trust,
-    /// Since when (RFC 3339).
+    /// When the wait began (RFC 3339).
     pub since: Option<String>,
-    /// Until when at the latest (RFC 3339).
+    /// When the wait ends at the latest (RFC 3339).
     pub until: Option<String>,
-    /// What the task is waiting on; at most ten of each kind.
+    /// The things that the task is waiting on; at most ten of each kind.
     pub movers: Vec<Mover>,
     /// The stops and pauses that block it.
     pub stops: Vec<StopInForce>,
     /// The pending approval.
     pub approval_id: Option<Uuid>,
-    /// Since when no live agent could take it (RFC 3339).
+    /// The time since which no live agent could claim the task (RFC 3339).
     pub starved_since: Option<String>,
     /// The last five attempts that paid again for model calls of an earlier attempt.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub replay_misses: Vec<ReplayMiss>,
-    /// What differed between attempts, oldest first.
+    /// The differences between attempts, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub replay_changes: Vec<ReplayChange>,
     /// Present for an unfinished task with a concurrency key.
@@ -260,7 +260,7 @@ pub struct SlotHolder {
     pub status: TaskStatus,
 }
 
-/// Where an attempt's model calls stopped being replayed.
+/// The point at which an attempt's model calls stopped being replayed.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct ReplayMiss {
     pub attempt: i32,
@@ -289,12 +289,12 @@ pub struct ReplayChange {
 pub struct Mover {
     /// `agent`, `task`, `event`, `time`, `money` or `people`.
     pub kind: String,
-    /// Of an agent or task.
+    /// The id of the agent or task.
     pub id: Option<Uuid>,
     pub name: Option<String>,
-    /// Of an event.
+    /// The event's key.
     pub key: Option<String>,
-    /// Of a task.
+    /// The task's status.
     pub status: Option<String>,
 }
 

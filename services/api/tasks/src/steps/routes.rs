@@ -138,8 +138,8 @@ async fn wait(Id(id): Id, change: Change<NewWait>) -> ApiResult<Response> {
 
 /// Emit an event
 ///
-/// Wakes the tasks that wait for it, and is kept for 30 days for those that will. The first event
-/// under a name and key counts; later ones change nothing.
+/// Wakes the tasks that wait for it, and is kept for 30 days for tasks that wait later. Only the
+/// first event with a given name and key takes effect.
 #[utoipa::path(
     post, path = "/api/events", tag = "tasks", request_body = NewEvent,
     responses((status = 202, body = EmittedEvent), Problems),
@@ -152,7 +152,8 @@ async fn emit(change: Change<NewEvent>) -> ApiResult<Response> {
 
 /// Explain why a task has not finished
 ///
-/// What it is waiting for, since when, until when, and who can unblock it.
+/// Returns the reason for the wait, its start and deadline, and the things that can unblock the
+/// task.
 #[utoipa::path(
     get, path = "/api/tasks/{id}/why", tag = "tasks", params(("id" = Uuid, Path)),
     responses((status = 200, body = Why), Problems),

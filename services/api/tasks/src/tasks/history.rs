@@ -23,7 +23,7 @@ pub struct TaskEvent {
     pub detail: Option<Value>,
 }
 
-/// What a task has been charged.
+/// A charge to a task.
 #[derive(Debug, Serialize, FromRow, ToSchema)]
 pub struct Charge {
     pub id: Uuid,
@@ -49,7 +49,7 @@ pub struct TaskHistory {
     pub charges: Vec<Charge>,
 }
 
-/// Which part of a history to answer.
+/// A page of a task's history.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

@@ -52,7 +52,7 @@ pub struct KnowledgeText {
 pub struct NewKnowledge {
     /// 1 to 500 characters.
     pub title: String,
-    /// Text or Markdown, at most 1 MiB with all of the request.
+    /// Text or Markdown. The whole request is limited to 1 MiB.
     pub content: String,
     /// An object that searches can filter on, at most 16 KiB.
     #[serde(default = "SmallJson::empty_object")]
@@ -77,14 +77,14 @@ pub struct KnowledgeFilter {
     pub cursor: Option<Uuid>,
 }
 
-/// What to search for.
+/// A search request.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct KnowledgeSearch {
     /// A natural-language query of 1 to 2000 characters.
     #[schema(example = "How do I stop all agents?")]
     pub query: String,
-    /// How many passages to give at most.
+    /// The maximum number of passages to return.
     #[serde(default = "ten")]
     #[schema(minimum = 1, maximum = 200, default = 10)]
     pub max_results: i32,
@@ -107,7 +107,7 @@ pub struct FoundKnowledge {
 pub struct FoundPassage {
     pub id: Uuid,
     pub document_id: Uuid,
-    /// Of its document.
+    /// The title of its document.
     pub title: String,
     /// The headings above it in the document.
     pub headings: String,
@@ -119,7 +119,7 @@ pub struct FoundPassage {
     pub source: Option<String>,
     #[schema(value_type = Trust)]
     pub trust: String,
-    /// 1 / (60 + rank), added for both ranks.
+    /// The sum of 1 / (60 + rank) over the keyword rank and the semantic rank.
     pub score: f64,
     /// Its rank in keyword search; null if no keyword matches.
     pub text_rank: Option<i32>,

@@ -54,7 +54,7 @@ pub struct RunTemplate {
     pub status: TaskStatus,
     /// Why it was skipped or failed.
     pub reason: Option<String>,
-    /// How many elements its list had; null for one task.
+    /// The number of elements in its `for_each` list; null for a template with a single task.
     pub items: Option<i32>,
     /// How many of its tasks are done.
     pub done: i32,
@@ -88,7 +88,7 @@ pub struct RunFilter {
     pub cursor: Option<Uuid>,
 }
 
-/// What a run begins with.
+/// The input of a new run.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewRun {
@@ -101,17 +101,17 @@ pub struct NewRun {
     pub customer: Option<String>,
 }
 
-/// Where a new run begins, with the results of an earlier one.
+/// A request to start a new run that reuses the results of an earlier run.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Fork {
-    /// The key of the template that runs again, with all after it.
+    /// The key of the template that runs again, along with all templates after it.
     pub from_key: String,
-    /// Variables that are different; the others stay.
+    /// Variables to override. The others keep their values.
     #[serde(default = "TaskJson::empty_object")]
     #[schema(value_type = Value, default = json!({}))]
     pub variables: TaskJson,
-    /// Variables of that run that the new one does not have.
+    /// Variables of the original run to omit from the new one.
     #[serde(default)]
     pub without: Vec<String>,
 }

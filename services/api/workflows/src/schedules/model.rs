@@ -9,12 +9,12 @@ use sqlx::FromRow;
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
-/// What to do if the previous run has not finished.
+/// The action to take if the previous run has not finished.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, sqlx::Type, ToSchema)]
 #[serde(rename_all = "snake_case")]
 #[sqlx(type_name = "text", rename_all = "snake_case")]
 pub enum Overlap {
-    /// It is left out.
+    /// Skip this start.
     Skip,
     Allow,
     CancelPrevious,
@@ -25,7 +25,7 @@ pub enum Overlap {
 pub struct Schedule {
     pub id: Uuid,
     pub name: String,
-    /// The workflow's name: at each start its newest active version.
+    /// The workflow's name. Each start uses its newest active version.
     pub workflow: String,
     #[schema(example = "0 8 * * mon-fri")]
     pub cron: String,
@@ -68,7 +68,8 @@ pub struct NewSchedule {
     /// Maximum random delay added to each start.
     #[schema(minimum = 0, maximum = 86400)]
     pub jitter_seconds: Option<i32>,
-    /// It pauses itself after so many failed runs in a row; 5 when left out, 0: never.
+    /// The schedule pauses itself after this many consecutive failed runs. The default is 5, and 0
+    /// means never.
     #[schema(minimum = 0, maximum = 1000)]
     pub pause_after_failures: Option<i32>,
 }
@@ -124,12 +125,12 @@ pub struct Preview {
     pub n: Option<i32>,
 }
 
-/// When something would start.
+/// An unsaved schedule to preview.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct Plan {
-    /// As of a schedule.
+    /// A cron expression, as in a schedule.
     #[param(example = "0 8 * * mon-fri")]
     pub cron: String,
     /// UTC when left out.
@@ -139,7 +140,7 @@ pub struct Plan {
     pub n: Option<i32>,
 }
 
-/// When a schedule will start something, if it is active.
+/// A schedule's next starts, if it is active.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct NextStarts {
     pub items: Vec<Timestamp>,

@@ -18,7 +18,7 @@ use crate::remote::Remote;
 use crate::table::{self, Format};
 use crate::{names, variables};
 
-/// What can be done with schedules.
+/// The subcommands of `devart schedule`.
 #[derive(Debug, Subcommand)]
 pub enum Schedule {
     /// Start a workflow on a cron schedule
@@ -37,7 +37,7 @@ pub enum Schedule {
     Remove(Named),
 }
 
-/// What becomes of a start when the run before it is still open.
+/// What to do if the previous run has not finished.
 #[derive(Debug, Clone, Copy, ValueEnum)]
 pub enum Overlap {
     Skip,
@@ -83,7 +83,7 @@ pub struct Named {
     name: String,
 }
 
-/// A preview.
+/// The arguments of `devart schedule next`.
 #[derive(Debug, Args)]
 pub struct Next {
     name: String,
