@@ -26,7 +26,7 @@ const WRITE_BUFFER: usize = 16 * 1024;
 const MOST_MESSAGE_BYTES: usize = 256 * 1024;
 
 /// The state of the handshake handler.
-pub struct Handlers {
+pub struct Context {
     pub shared: Arc<Shared>,
     /// Other origins that pages may connect from.
     pub origins: Vec<String>,
@@ -43,28 +43,28 @@ struct Parameters {
 }
 
 /// The WebSocket route.
-pub fn routes(handlers: Handlers) -> Router {
+pub fn routes(context: Context) -> Router {
     Router::new()
         .route("/realtime/v1/websocket", get(come_in))
-        .with_state(Arc::new(handlers))
+        .with_state(Arc::new(context))
 }
 
 async fn come_in(
-    State(handlers): State<Arc<Handlers>>,
+    State(context): State<Arc<Context>>,
     ConnectInfo(peer): ConnectInfo<SocketAddr>,
     Query(parameters): Query<Parameters>,
     headers: HeaderMap,
     upgrade: WebSocketUpgrade,
 ) -> Response {
-    if !may_connect(&headers, &handlers.origins) {
+    if !may_connect(&headers, &context.origins) {
         let reason = "pages of this origin may not connect (API_CORS_ORIGINS)";
         return refusal(StatusCode::FORBIDDEN, reason);
     }
     let key = parameters.apikey.unwrap_or_default();
-    if let Err(refusal) = check_key(&key, &handlers.shared).await {
+    if let Err(refusal) = check_key(&key, &context.shared).await {
         return refusal;
     }
-    let place = match &handlers.places {
+    let place = match &context.places {
         Some(places) => match places.take(forwarded_for(&headers).unwrap_or(peer.ip())) {
             None => return too_many(),
             place => place,
@@ -79,7 +79,7 @@ async fn come_in(
             "the parameter project is not a valid name",
         );
     }
-    let client = Client::new(Arc::clone(&handlers.shared), serializer, key, project);
+    let client = Client::new(Arc::clone(&context.shared), serializer, key, project);
     upgrade
         .read_buffer_size(READ_BUFFER)
         .write_buffer_size(WRITE_BUFFER)

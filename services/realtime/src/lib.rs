@@ -169,7 +169,7 @@ async fn listen(
         false => (by_name, None),
     };
     let shutdown = shared.shutdown.clone();
-    let handlers = handshake::Handlers {
+    let context = handshake::Context {
         shared,
         origins: comma_separated(&config.cors_origins),
         places: by_name,
@@ -181,7 +181,7 @@ async fn listen(
     let bind = socket.local_addr()?;
     tracing::info!(%bind, "serving on ws://{bind}/realtime/v1/websocket");
     let handlers = Handlers {
-        router: endpoint::router(metrics, ready).merge(handshake::routes(handlers)),
+        router: endpoint::router(metrics, ready).merge(handshake::routes(context)),
         turned_away: handshake::too_many,
         tls: None,
         unreadable: IntoResponse::into_response,
