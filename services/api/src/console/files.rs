@@ -1,7 +1,7 @@
 //! Serves the console's embedded files.
 
 use std::collections::HashMap;
-use std::sync::LazyLock;
+use std::sync::{LazyLock, OnceLock};
 
 use axum::body::Body;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
@@ -26,17 +26,21 @@ const HASHED: &str = "assets/";
 
 struct File {
     bytes: &'static [u8],
-    tag: HeaderValue,
+    tag: OnceLock<HeaderValue>,
 }
 
 impl File {
     fn new(bytes: &'static [u8]) -> Self {
-        let hash = hex::encode(&Sha256::digest(bytes)[..16]);
-        let tag = HeaderValue::from_str(&format!("\"{hash}\""));
-        Self {
-            bytes,
-            tag: tag.expect("digits and letters"),
-        }
+        let tag = OnceLock::new();
+        Self { bytes, tag }
+    }
+
+    /// The ETag. It is computed at first use, because hashing every file would slow the start.
+    fn tag(&self) -> &HeaderValue {
+        self.tag.get_or_init(|| {
+            let hash = hex::encode(&Sha256::digest(self.bytes)[..16]);
+            HeaderValue::from_str(&format!("\"{hash}\"")).expect("digits and letters")
+        })
     }
 }
 
@@ -67,12 +71,12 @@ pub fn answer(path: &str, asked: &HeaderMap) -> Option<Response> {
         takes(asked, encoding).then_some((file, *encoding))
     });
     let file = smaller.map_or(whole, |(file, _)| file);
-    let mut response = match knows(asked, &file.tag) {
+    let mut response = match knows(asked, file.tag()) {
         true => StatusCode::NOT_MODIFIED.into_response(),
         false => whole_answer(file, media_type, smaller.map(|(_, encoding)| encoding)),
     };
     let headers = response.headers_mut();
-    headers.insert(header::ETAG, file.tag.clone());
+    headers.insert(header::ETAG, file.tag().clone());
     headers.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
     let lifetime = match path.starts_with(HASHED) {
         true => "public, max-age=31536000, immutable",
