@@ -46,8 +46,24 @@ pub fn shared() -> &'static Guarded {
             settings: vec![("max_connections".to_owned(), "400".to_owned())],
             ..ClusterOptions::for_tests()
         };
-        Guarded::migrated(options).expect("the tests' cluster starts")
+        let cluster = Guarded::migrated(options).expect("the tests' cluster starts");
+        create_light_template(&cluster).expect("the template is created");
+        cluster
     })
+}
+
+/// A copy of [`DATABASE`] in the shared cluster, without its rows in `pg_shdepend`. Copying and
+/// deleting those would be half the cost of each test's database. Owners and privileges are intact,
+/// but `drop role`, `drop owned` and `devart backup` do not find them.
+pub const LIGHT_TEMPLATE: &str = "light_template";
+
+fn create_light_template(cluster: &Guarded) -> Result<()> {
+    let copy = format!("create database {LIGHT_TEMPLATE} template {DATABASE} strategy file_copy");
+    cluster.psql("postgres", &copy)?;
+    let forget = "delete from pg_shdepend
+        where dbid = (select oid from pg_database where datname = current_database())";
+    cluster.psql(LIGHT_TEMPLATE, forget)?;
+    cluster.psql(LIGHT_TEMPLATE, "vacuum pg_shdepend").map(drop)
 }
 
 /// The server for wake-ups, with `pg_devart` preloaded and a notifier, which serves [`DATABASE`] and

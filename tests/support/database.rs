@@ -13,7 +13,7 @@ use tokio::task::JoinHandle;
 use uuid::Uuid;
 
 use super::caller::Caller;
-use super::cluster::{self, DATABASE, Guarded};
+use super::cluster::{self, DATABASE, Guarded, LIGHT_TEMPLATE};
 use super::maintenance;
 use super::operator;
 use super::owner::Owner;
@@ -67,6 +67,11 @@ impl Agent {
 impl Database {
     /// A migrated database without rows of its own.
     pub async fn create() -> Result<Self> {
+        Self::copy_of(LIGHT_TEMPLATE).await
+    }
+
+    /// The same for a test that reads `pg_shdepend`: see [`LIGHT_TEMPLATE`].
+    pub async fn with_role_dependencies() -> Result<Self> {
         Self::copy_of(DATABASE).await
     }
 
