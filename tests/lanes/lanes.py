@@ -10,6 +10,8 @@ FILE = Path(__file__).with_name("lanes.txt")
 
 # CI must run every test with one of these in its path.
 _NEVER_NIGHTLY = {"access", "money", "permissions", "projects", "surface", "upgrade"}
+# The full form of a test that `in_two_sizes!` declares is nightly, whatever its module's lane.
+_FULL_SIZE = "::full_size"
 
 
 class LaneError(Exception):
@@ -27,6 +29,7 @@ def assign(tests: Iterable[str], text: str, complete: Container[str] = LANES) ->
     unused = sorted(entries.keys() - chosen.values())
     problems += [f"{path} selects no test" for path in unused if entries[path] in complete]
     lanes = {test: entries[path] for test, path in chosen.items() if path is not None}
+    lanes.update({test: "nightly" for test in lanes if test.endswith(_FULL_SIZE)})
     for test, lane in lanes.items():
         if lane == "nightly" and _NEVER_NIGHTLY.intersection(test.split("::")):
             problems.append(f"{test} cannot be nightly: CI runs money, access and upgrade tests")

@@ -82,6 +82,7 @@ pub mod queue;
 pub mod realtime;
 pub mod sandboxes;
 pub mod secrets;
+mod sizes;
 pub mod snapshot;
 pub mod sources;
 pub mod statements;

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 
 use anyhow::Result;
+use devart_tests::in_two_sizes;
 use futures::future::try_join_all;
 use serde_json::json;
 use sqlx::Connection;
@@ -12,16 +13,15 @@ use crate::support::queue::{claim, claim_batch, complete, create, create_many, s
 use crate::support::{Agent, Database};
 
 const CLAIMERS: usize = 32;
-const TASKS: i32 = 5_000;
 
 /// Claims and completes until the queue is empty; gives what it took.
-async fn work_until_empty(db: &Database, agent: &Agent) -> Result<Vec<Uuid>> {
+async fn work_until_empty(db: &Database, agent: &Agent, tasks: i32) -> Result<Vec<Uuid>> {
     let mut session = db.session().await?;
     let mut taken = Vec::new();
     while let Some(task) = claim(&mut session, agent.id).await? {
         assert_eq!(complete(&mut session, &task).await?, "DONE");
         taken.push(task.task_id);
-        assert!(taken.len() <= TASKS as usize, "more than there is");
+        assert!(taken.len() <= tasks as usize, "more than there is");
     }
     Ok(taken)
 }
@@ -39,19 +39,28 @@ async fn tasks_with_events(db: &Database, to_status: &str, count: i64) -> Result
     .await?)
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn thirty_two_claimers_take_each_of_five_thousand_tasks_exactly_once() -> Result<()> {
+in_two_sizes!(
+    thirty_two_claimers_take_each_task_exactly_once,
+    1_000,
+    5_000
+);
+async fn thirty_two_claimers_take_each_task_exactly_once(tasks: i32) -> Result<()> {
     let db = Database::create().await?;
     let agents = try_join_all((0..CLAIMERS).map(|_| db.agent(&[]))).await?;
-    create_many(&db.owner, TASKS).await?;
+    create_many(&db.owner, tasks).await?;
 
-    let taken = try_join_all(agents.iter().map(|agent| work_until_empty(&db, agent))).await?;
+    let taken = try_join_all(
+        agents
+            .iter()
+            .map(|agent| work_until_empty(&db, agent, tasks)),
+    )
+    .await?;
 
     let mut times: HashMap<Uuid, usize> = HashMap::new();
     for task_id in taken.into_iter().flatten() {
         *times.entry(task_id).or_default() += 1;
     }
-    assert_eq!(times.len(), TASKS as usize, "every task was taken");
+    assert_eq!(times.len(), tasks as usize, "every task was taken");
     assert!(
         times.values().all(|count| *count == 1),
         "no task was taken twice"
@@ -59,7 +68,7 @@ async fn thirty_two_claimers_take_each_of_five_thousand_tasks_exactly_once() -> 
     for status in ["IN_PROGRESS", "DONE"] {
         assert_eq!(
             tasks_with_events(&db, status, 1).await?,
-            i64::from(TASKS),
+            i64::from(tasks),
             "{status}"
         );
     }

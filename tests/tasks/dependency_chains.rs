@@ -1,6 +1,7 @@
 //! Long chains of dependencies: the work for them grows no faster than they do.
 
 use anyhow::Result;
+use devart_tests::in_two_sizes;
 use serde_json::json;
 use uuid::Uuid;
 
@@ -8,28 +9,27 @@ use crate::support::looks::looks;
 use crate::support::queue::{create, create_many};
 use crate::support::{Database, run_sql, sqlstate};
 
-#[tokio::test]
-async fn a_chain_of_ten_thousand_is_made_and_cancelled() -> Result<()> {
+in_two_sizes!(a_long_chain_is_made_and_cancelled, 2_000, 10_000);
+async fn a_long_chain_is_made_and_cancelled(length: i64) -> Result<()> {
     let db = Database::create().await?;
-    sqlx::raw_sql(
+    let chain = format!(
         "do $$
          declare
              v_last uuid;
          begin
-             for i in 1..10000 loop
+             for i in 1..{length} loop
                  v_last := (devart.create_task(
                      'link', depends_on => array_remove(array[v_last], null))).id;
              end loop;
          end $$;
-         select devart.cancel_task((select id from devart.tasks order by id limit 1));",
-    )
-    .execute(&db.owner)
-    .await?;
+         select devart.cancel_task((select id from devart.tasks order by id limit 1));"
+    );
+    run_sql(&mut db.session().await?, chain).await?;
     let cancelled: i64 =
         sqlx::query_scalar("select count(*) from devart.tasks where status = 'CANCELLED'")
             .fetch_one(&db.owner)
             .await?;
-    assert_eq!(cancelled, 10_000);
+    assert_eq!(cancelled, length);
     Ok(())
 }
 

@@ -4,6 +4,7 @@ use std::cell::Cell;
 
 use anyhow::Result;
 use devart_stack::cluster::ClusterOptions;
+use devart_tests::in_two_sizes;
 use futures::future::try_join_all;
 use sqlx::{Connection, PgConnection};
 use uuid::Uuid;
@@ -102,14 +103,14 @@ async fn a_claim_under_way_takes_nothing_of_the_room_of_another_agent() -> Resul
     Ok(())
 }
 
-#[tokio::test]
-async fn heartbeats_hide_no_task_from_the_count() -> Result<()> {
+in_two_sizes!(heartbeats_hide_no_task_from_the_count, 150, 1_000);
+async fn heartbeats_hide_no_task_from_the_count(heartbeats: u32) -> Result<()> {
     let db = Database::create().await?;
     let agent = agent(&db.url()).await?;
     assert_eq!(take(&db.url(), agent, 80).await?, 80);
     let is_beating = Cell::new(true);
     let beat = async {
-        for _ in 0..1_000 {
+        for _ in 0..heartbeats {
             let heartbeat = sqlx::query("select devart.agent_heartbeat($1)").bind(agent);
             heartbeat.execute(&db.owner).await?;
         }

@@ -1,6 +1,7 @@
 //! Lanes (sets of required capabilities): nobody can make thousands, and what nobody needs goes.
 
 use anyhow::{Context, Result};
+use devart_tests::in_two_sizes;
 use serde_json::json;
 use sqlx::Connection;
 use sqlx::postgres::PgDatabaseError;
@@ -42,14 +43,18 @@ async fn no_lane_and_no_task_asks_for_what_no_client_can_read() -> Result<()> {
     Ok(())
 }
 
-#[tokio::test]
-async fn one_statement_cannot_make_lanes_without_end() -> Result<()> {
+in_two_sizes!(one_statement_cannot_make_lanes_without_end, Some(25), None);
+async fn one_statement_cannot_make_lanes_without_end(per_caller: Option<i32>) -> Result<()> {
     let db = Database::create().await?;
+    if let Some(limit) = per_caller {
+        db.set("max_lanes_per_caller", json!(limit)).await?;
+    }
+    let limit = per_caller.unwrap_or(250);
     let (one, other) = (
         db.person("supervisor").await?,
         db.person("supervisor").await?,
     );
-    let refused = fill(&db, one, "a", 1500).await.expect_err("too many");
+    let refused = fill(&db, one, "a", 6 * limit).await.expect_err("too many");
     let refused = refused
         .as_database_error()
         .context("the database's")?
@@ -61,11 +66,11 @@ async fn one_statement_cannot_make_lanes_without_end() -> Result<()> {
     );
     assert_eq!(lanes(&db).await?, 1, "the general one");
 
-    fill(&db, one, "a", 250).await?;
+    fill(&db, one, "a", limit).await?;
     assert_eq!(sqlstate(&fill(&db, one, "b", 1).await), "22023");
-    fill(&db, one, "a", 250).await?;
-    fill(&db, other, "b", 250).await?;
-    db.set("max_lanes", json!(501)).await?;
+    fill(&db, one, "a", limit).await?;
+    fill(&db, other, "b", limit).await?;
+    db.set("max_lanes", json!(2 * limit + 1)).await?;
     let third = db.person("supervisor").await?;
     assert_eq!(sqlstate(&fill(&db, third, "c", 1).await), "22023");
     // Operators set the limits, and are not held up by them.

@@ -1,6 +1,7 @@
 //! How long a task may run, and how many tasks one agent may have.
 
 use anyhow::{Context, Result};
+use devart_tests::in_two_sizes;
 use serde_json::json;
 
 use crate::support::queue::{
@@ -96,17 +97,21 @@ async fn an_agent_gets_no_more_tasks_than_it_may_have_in_hand() -> Result<()> {
     Ok(())
 }
 
-#[tokio::test]
-async fn by_default_one_agent_does_not_take_all() -> Result<()> {
+in_two_sizes!(one_agent_does_not_take_all, Some(100), None);
+async fn one_agent_does_not_take_all(limit: Option<i32>) -> Result<()> {
     let db = Database::create().await?;
+    if let Some(limit) = limit {
+        db.set("max_tasks_in_hand", json!(limit)).await?;
+    }
+    let batch = limit.unwrap_or(10_000) / 10;
     let agent = db.agent(&[]).await?;
     for _ in 0..12 {
-        create_many(&db.owner, 1000).await?;
+        create_many(&db.owner, batch).await?;
     }
     let mut taken = 0;
     for _ in 0..12 {
-        taken += claim_batch(&db.owner, agent.id, 1000).await?.len();
+        taken += claim_batch(&db.owner, agent.id, batch).await?.len();
     }
-    assert_eq!(taken, 10_000);
+    assert_eq!(taken, 10 * batch as usize);
     Ok(())
 }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
+use devart_tests::in_two_sizes;
 use futures::future::{try_join, try_join_all};
 use serde_json::{Value, json};
 use sqlx::Connection;
@@ -15,7 +16,6 @@ use crate::support::wait::eventually;
 use crate::support::{Database, sqlstate};
 
 const WORKERS: usize = 32;
-const SIBLINGS: usize = 10_000;
 /// In so many rows the open tasks of a large fan-out are counted (devart_private.run_slots).
 const SLOTS: usize = 32;
 
@@ -55,9 +55,15 @@ async fn work(url: String, agent: Uuid, in_batches: bool) -> Result<usize> {
     }
 }
 
-#[tokio::test]
-async fn many_workers_finish_siblings_and_their_successor_is_made_once() -> Result<()> {
-    many_siblings(Database::create().await?, SIBLINGS).await
+in_two_sizes!(
+    many_workers_finish_siblings_and_their_successor_is_made_once,
+    1_500,
+    10_000
+);
+async fn many_workers_finish_siblings_and_their_successor_is_made_once(
+    siblings: usize,
+) -> Result<()> {
+    many_siblings(Database::create().await?, siblings).await
 }
 
 /// Half of the workers complete in batches, the others one by one.

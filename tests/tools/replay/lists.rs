@@ -1,6 +1,8 @@
 //! Random runs of a handler that pays a list of invoices, with crashes, timeouts, withdrawals and
 //! renames. The oracle knows the intended payments, and answers each question truthfully.
 
+use devart_tests::in_two_sizes;
+
 use super::*;
 use crate::support::dice::{self, Dice};
 
@@ -240,8 +242,12 @@ async fn play(world: &World, dice: &mut Dice, place: Place) -> Result<()> {
     Ok(())
 }
 
-#[tokio::test]
-async fn each_intended_payment_is_made_once_and_a_withdrawn_one_never() -> Result<()> {
+in_two_sizes!(
+    each_intended_payment_is_made_once_and_a_withdrawn_one_never,
+    2,
+    4
+);
+async fn each_intended_payment_is_made_once_and_a_withdrawn_one_never(rounds: usize) -> Result<()> {
     let world = start().await?;
     world.db.set("max_rescues", json!(100)).await?;
     let mut dice = Dice::new(dice::seed("lists")?);
@@ -252,7 +258,7 @@ async fn each_intended_payment_is_made_once_and_a_withdrawn_one_never() -> Resul
         Place::Closure,
         Place::Child,
     ];
-    for place in places.repeat(4) {
+    for place in places.repeat(rounds) {
         play(&world, &mut dice, place).await?;
     }
     Ok(())

@@ -1,5 +1,7 @@
 //! Random crashes, failures, deploys and decisions.
 
+use devart_tests::in_two_sizes;
+
 use super::*;
 use crate::support::dice::{self, Dice};
 
@@ -72,11 +74,15 @@ async fn play(attempt: &mut Attempt<'_>, dice: &mut Dice) -> Result<HashMap<Stri
     anyhow::bail!("the task did not end in 30 attempts")
 }
 
-#[tokio::test]
-async fn no_effect_repeats_without_a_decision_and_every_task_ends() -> Result<()> {
+in_two_sizes!(
+    no_effect_repeats_without_a_decision_and_every_task_ends,
+    6,
+    12
+);
+async fn no_effect_repeats_without_a_decision_and_every_task_ends(tasks: usize) -> Result<()> {
     let world = start().await?;
     let mut dice = Dice::new(dice::seed("replay")?);
-    for _ in 0..12 {
+    for _ in 0..tasks {
         let mut attempt = Attempt::first(&world, dice.roll(3) == 0).await?;
         attempt.wait = [None, Some(0), Some(600)][dice.roll(3) as usize];
         let allowed = play(&mut attempt, &mut dice).await?;
