@@ -6,7 +6,7 @@
 - Each function pins `search_path` to `pg_catalog, pg_temp` or to nothing; one that cannot afford
   that (it must become part of the query that calls it, or costs too much) says so in the comment
   above it, with the word `search_path`.
-- Functions with the owner's rights (`security definer`) stand in `sql/`, where `privileges/ownership.sql`
+- Functions with the owner's rights (`security definer`) stand in `sql/`, where `ownership.sql`
   finds them, and always pin; native ones have `#[search_path(pg_catalog, pg_temp)]`.
 - Functions that forbid a plan (`enable_... = off`) forbid compiling it too (`jit = off`): where
   there is no other plan, Postgres takes it for a very dear one, and compiles for a second.

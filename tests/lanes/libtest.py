@@ -7,7 +7,7 @@ import re
 import subprocess
 import sys
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
@@ -66,8 +66,13 @@ def build(profile: str, names: Sequence[str] = ()) -> list[Program]:
     ]
 
 
-def run(program: Program, tests: list[str], threads: int, report: Report) -> None:
-    """Run these tests, print a line for each, and add them to the report."""
+def run(
+    program: Program, tests: list[str], threads: int, report: Report, on_idle: Callable[[], None]
+) -> None:
+    """Run these tests, print a line for each, and add them to the report.
+
+    Calls `on_idle` after each test that leaves at least half of the threads without work.
+    """
     if not tests:
         return
     # The harness reports times only on a nightly compiler. It starts tests in alphabetical order,
@@ -89,6 +94,8 @@ def run(program: Program, tests: list[str], threads: int, report: Report) -> Non
             seconds = starts[-1] - starts[min(position.pop(found[1]), len(starts) - 1)]
             report.results.append(Result(prefix + found[1], found[2], seconds))
             print(f"{line.rstrip()} ({seconds:.1f} s)\n", end="", flush=True)
+            if len(position) <= threads // 2:
+                on_idle()
     # A test that ends the process with 0 leaves no totals.
     totals = _TOTALS.search("".join(output))
     if process.returncode or not totals or sum(map(int, totals.groups())) != len(tests):

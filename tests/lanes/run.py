@@ -5,8 +5,9 @@ from __future__ import annotations
 import argparse
 import os
 import sys
+import threading
 import time
-from collections import Counter
+from collections import Counter, defaultdict
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -31,6 +32,8 @@ _EXCLUSIVE_TESTS = (
 
 # The quick lane compiles only these programs.
 _QUICK_PROGRAMS = ("api", "rules", "services")
+# Programs with long tests start first, so that short tests fill the end of the run.
+_LONGEST_FIRST = ("system", "services", "api", "kubernetes", "rules")
 
 Job = tuple[libtest.Program, list[str], int]
 
@@ -52,7 +55,10 @@ def main() -> int:
     side_queue: list[Job] = []
     exclusive_queue: list[Job] = []
     is_quick = arguments.lanes == ["quick"] and not arguments.matching
+    started = time.monotonic()
     programs = libtest.build(arguments.profile, _QUICK_PROGRAMS if is_quick else ())
+    print(f"Compiled the tests in {time.monotonic() - started:.0f} s.", flush=True)
+    programs.sort(key=lambda it: (*_LONGEST_FIRST, it.name).index(it.name))
     lane_of = lanes.assign(
         [test for it in programs if it.is_integration for test in it.tests()],
         lanes.FILE.read_text(),
@@ -87,13 +93,24 @@ def main() -> int:
 
 
 def _run(report: libtest.Report, *queues: list[Job]) -> None:
-    """Run the queues side by side, and the jobs of each in order."""
+    """Run the queues side by side. A job starts when the one before it has threads to spare."""
+
+    def run_job(job: Job, is_idle: threading.Event) -> None:
+        try:
+            libtest.run(*job, report, is_idle.set)
+        finally:
+            is_idle.set()
 
     def work(jobs: list[Job]) -> None:
+        started = []
         while jobs:
-            libtest.run(*jobs.pop(0), report)
+            is_idle = threading.Event()
+            started.append(pool.submit(run_job, jobs.pop(0), is_idle))
+            is_idle.wait()
+        for job in started:
+            job.result()
 
-    with ThreadPoolExecutor() as pool:
+    with ThreadPoolExecutor(sum(len(jobs) + 1 for jobs in queues)) as pool:
         try:
             list(pool.map(work, queues))
         finally:
@@ -110,6 +127,11 @@ def _record(report: libtest.Report, name: str) -> None:
 
 
 def _summarize(report: libtest.Report, seconds: float) -> None:
+    by_module: defaultdict[str, float] = defaultdict(float)
+    for result in report.results:
+        by_module[result.test.partition(":")[0]] += result.seconds
+    slowest = sorted(by_module.items(), key=lambda it: -it[1])[:10]
+    print("\nSeconds by module:", ", ".join(f"{name} {total:.0f}" for name, total in slowest))
     for failure in report.failures:
         print(failure)
     counts = Counter(it.outcome for it in report.results)

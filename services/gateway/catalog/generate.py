@@ -6,7 +6,7 @@
 
 With a file name as its argument, it writes JSON for `devart model update-prices --file` instead.
 
-Prices come from genai-prices. They are converted by `gateway/genai_prices.sql`, as for `devart model
+Prices come from genai-prices. They are converted by `genai_prices.sql`, as for `devart model
 update-prices`, so psql must reach a migrated database as its owner; nothing in it is changed.
 Maximum output lengths, service tiers and retirement dates come from a data file of LiteLLM, which
 is read but not imported.
