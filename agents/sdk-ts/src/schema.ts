@@ -12,7 +12,7 @@ export interface components {
          */
         ActionKind: "sandbox" | "publish" | "command";
         /**
-         * @description What an agent is doing.
+         * @description The status of an agent.
          * @enum {string}
          */
         AgentStatus: "IDLE" | "BUSY" | "OFFLINE" | "DEACTIVATED";
@@ -53,11 +53,11 @@ export interface components {
              *     pending or once withdrawn.
              */
             decision?: string | null;
-            /** @description What exactly is asked: for a budget the service, the amount needed and the reason. */
+            /** @description Details of the request: for a budget, the service, the amount needed and the reason. */
             detail?: unknown;
             /** @description SHA-256 of the exact action, in hexadecimal. Only that action can be carried out. */
             digest: string;
-            /** @description The approvers; null means all supervisors. */
+            /** @description The users who may approve; null if approval is not restricted to specific users. */
             eligible_people?: string[] | null;
             eligible_role?: components["schemas"]["AppRole"] | null;
             expires_at?: components["schemas"]["Timestamp"] | null;
@@ -101,7 +101,7 @@ export interface components {
             usable_until?: components["schemas"]["Timestamp"] | null;
         };
         /**
-         * @description Where an approval stands.
+         * @description The status of an approval request.
          * @enum {string}
          */
         ApprovalStatus: "PENDING" | "APPROVED" | "REJECTED" | "EXPIRED";
@@ -144,7 +144,7 @@ export interface components {
             /** Format: uuid */
             workflow_run_id?: string | null;
         };
-        /** @description The tasks an agent got. */
+        /** @description The tasks that an agent claimed. */
         ClaimedTasks: {
             items: components["schemas"]["ClaimedTask"][];
         };
@@ -177,9 +177,9 @@ export interface components {
         ConnectedTool: {
             server: string;
         };
-        /** @description What an event did. */
+        /** @description The result of emitting an event. */
         EmittedEvent: {
-            /** @description False: there was one under this name and key, and this one changes nothing. */
+            /** @description False if an event with this name and key already existed; this one then has no effect. */
             first: boolean;
             /**
              * Format: int64
@@ -190,8 +190,8 @@ export interface components {
         /** @description A failed attempt. */
         FailureReport: {
             /**
-             * @description Why it failed. What cannot be stored is made visible: U+0000 becomes ␀, half of a surrogate
-             *     pair �. Cut at 10,000 characters.
+             * @description Why it failed. Characters that cannot be stored are replaced: U+0000 with ␀, an unpaired
+             *     surrogate with �. Truncated at 10,000 characters.
              */
             error: string;
             /** Format: uuid */
@@ -222,7 +222,7 @@ export interface components {
              */
             detail?: Record<string, unknown> | null;
         };
-        /** @description What an agent learns from its heartbeat. */
+        /** @description The response to a heartbeat. */
         HeartbeatAnswer: {
             /** Format: int64 */
             active_task_count: number;
@@ -280,7 +280,7 @@ export interface components {
             /** Format: uuid */
             task_id: string;
         };
-        /** @description Something that happened. */
+        /** @description An event to emit. */
         NewEvent: {
             /** @description The event's key. Only the first event with a given name and key takes effect. */
             key?: string;
@@ -314,7 +314,7 @@ export interface components {
             step: string;
             text: string;
         };
-        /** @description What a run begins with. */
+        /** @description The input of a new run. */
         NewRun: {
             /** @description The customer of the run's tasks. */
             customer?: string | null;
@@ -365,9 +365,9 @@ export interface components {
             /** Format: uuid */
             parent_task_id?: string | null;
             /**
-             * @description What the agent needs to know; at most 256 KiB.
-             *     It must be readable everywhere: nested at most 64 levels, no number of more than 400
-             *     characters without its exponent, no character U+0000.
+             * @description Input for the agent; at most 256 KiB. So that every client can read it, it may have at most
+             *     64 levels of nesting, no number of more than 400 characters without its exponent, and no
+             *     character U+0000.
              */
             payload?: unknown;
             priority?: components["schemas"]["TaskPriority"] | null;
@@ -384,8 +384,7 @@ export interface components {
             service_id?: string | null;
             /**
              * Format: int32
-             * @description An attempt that runs for longer is ended and counts as a failure, whatever its heartbeats
-             *     say.
+             * @description An attempt that runs for longer is ended and counts as a failure, regardless of heartbeats.
              */
             timeout_seconds?: number | null;
             title: string;
@@ -397,7 +396,10 @@ export interface components {
         };
         /** @description The account to connect. */
         NewToolAuthorization: {
-            /** @description For a server that uses customers' accounts. From your own sign-in. */
+            /**
+             * @description The customer, for a server that uses customers' accounts. Take it from your application's
+             *     own sign-in.
+             */
             customer?: string | null;
             /**
              * @description With `customer`: your page to which the browser returns, with the parameter `tool_consent`.
@@ -449,7 +451,7 @@ export interface components {
             /** @description The keys of the enclosing steps, and the ids of the enclosing tool calls. */
             within?: string[] | null;
         };
-        /** @description What a task waits for: exactly one of `event`, `until` and `children`. */
+        /** @description The condition that a task waits for: exactly one of `event`, `until` and `children`. */
         NewWait: {
             /** @description True: until none of the task's children is open. */
             children?: boolean;
@@ -458,7 +460,7 @@ export interface components {
             expires_at?: components["schemas"]["Timestamp"] | null;
             /**
              * Format: int32
-             * @description Instead of `expires_at`: in how many seconds, whatever the agent's clock says.
+             * @description Instead of `expires_at`: the timeout in seconds, which does not depend on the agent's clock.
              */
             expires_in_seconds?: number | null;
             /** @description With `event`: the event's key. */
@@ -468,14 +470,14 @@ export interface components {
             /** @description With `event`: the payload to use on timeout. */
             otherwise?: unknown;
             /**
-             * @description The wait's name among the task's steps, under which its outcome is kept. A task that waits for
-             *     the same several times gives each wait its own.
+             * @description The wait's name among the task's steps, under which its outcome is stored. A task that waits
+             *     for the same thing several times gives each wait its own name.
              */
             step?: string | null;
             until?: components["schemas"]["Timestamp"] | null;
         };
         /**
-         * @description What happens if nobody decides in time. An expired request is never approved.
+         * @description The action to take if the request is not decided in time. An expired request is never approved.
          * @enum {string}
          */
         OnExpiry: "reject" | "cancel";
@@ -574,25 +576,25 @@ export interface components {
             workflow_id: string;
         };
         /**
-         * @description How a run stands.
+         * @description The status of a workflow run.
          * @enum {string}
          */
         RunStatus: "RUNNING" | "PAUSED" | "COMPLETED" | "FAILED" | "CANCELLED";
-        /** @description The end of a task. */
+        /** @description A request to finish a task. */
         StatusChange: {
             /**
-             * @description With FAILED: why. What cannot be stored is made visible: U+0000 becomes ␀, half of a
-             *     surrogate pair �. Cut at 10,000 characters.
+             * @description With FAILED: the reason. Characters that cannot be stored are replaced: U+0000 with ␀, an
+             *     unpaired surrogate with �. Truncated at 10,000 characters.
              */
             error?: string | null;
             /** Format: uuid */
             lease_token: string;
-            /** @description With DONE: the result; at most 256 KiB, and readable as a task's payload must be. */
+            /** @description With DONE: the result; at most 256 KiB, with the same JSON restrictions as a task's payload. */
             result?: unknown;
             status: components["schemas"]["Outcome"];
         };
         /**
-         * @description What happens when a step runs twice.
+         * @description The effect of running a step twice.
          * @enum {string}
          */
         StepEffect: "pure" | "idempotent" | "once";
@@ -643,7 +645,7 @@ export interface components {
         Task: {
             /**
              * Format: uuid
-             * @description The agent that has it, or had it last.
+             * @description The agent that holds the task, or held it last.
              */
             agent_id?: string | null;
             /**
@@ -671,7 +673,7 @@ export interface components {
             finished_at?: components["schemas"]["Timestamp"] | null;
             /** Format: uuid */
             id: string;
-            /** @description It cost far more than its peers. */
+            /** @description Whether the task is flagged for costing far more than others of its kind. */
             is_flagged: boolean;
             last_error?: string | null;
             lease_expires_at?: components["schemas"]["Timestamp"] | null;
@@ -686,7 +688,7 @@ export interface components {
              * @description The task that this one repeats.
              */
             replay_of?: string | null;
-            /** @description Of an external task: the one repository that it comes from. */
+            /** @description For an external task: the single repository that it comes from. */
             repository?: string | null;
             required_capabilities: string[];
             result?: unknown;
@@ -700,19 +702,19 @@ export interface components {
             template_id?: string | null;
             /**
              * Format: int32
-             * @description How long an attempt may run, whatever its heartbeats say.
+             * @description How long an attempt may run, regardless of heartbeats.
              */
             timeout_seconds?: number | null;
             title: string;
-            /** @description The trace that the task belongs to, as W3C Trace Context writes it. */
+            /** @description The trace that the task belongs to (W3C Trace Context). */
             traceparent?: string | null;
             trust: components["schemas"]["Trust"];
             /**
-             * @description Of one that is AWAITING_APPROVAL or WAITING: `people`, `money`, `event`, `time`, `children`
-             *     or `question`.
+             * @description What an AWAITING_APPROVAL or WAITING task waits for: `people`, `money`, `event`, `time`,
+             *     `children` or `question`.
              */
             waits_for?: string | null;
-            /** @description Why it came back from its last wait, if it waited. */
+            /** @description The outcome of its last wait, if it waited. */
             wake?: unknown;
             /** Format: uuid */
             workflow_run_id?: string | null;
@@ -728,7 +730,7 @@ export interface components {
         TaskCompletion: {
             /** Format: uuid */
             lease_token: string;
-            /** @description At most 256 KiB, and readable as a task's payload must be. */
+            /** @description At most 256 KiB, with the same JSON restrictions as a task's payload. */
             result?: unknown;
             /** Format: uuid */
             task_id: string;
@@ -739,7 +741,7 @@ export interface components {
         };
         /** @description A file of a task. */
         TaskFile: {
-            /** @description As its uploader declared it, or else from its extension. */
+            /** @description The type that the uploader declared, or else the type for the file's extension. */
             content_type: string;
             created_at: components["schemas"]["Timestamp"];
             /**
@@ -765,7 +767,7 @@ export interface components {
         TaskFiles: {
             items: components["schemas"]["TaskFile"][];
         };
-        /** @description What a customer may see of a task. */
+        /** @description The parts of a task that its customer may see. */
         TaskOutput: {
             /** @description Its output files. */
             files: components["schemas"]["TaskFile"][];
@@ -806,13 +808,13 @@ export interface components {
             lease_token: string;
         };
         /**
-         * @description Where a task is in its life.
+         * @description The status of a task.
          * @enum {string}
          */
         TaskStatus: "BLOCKED" | "AWAITING_APPROVAL" | "SCHEDULED" | "TODO" | "IN_PROGRESS" | "WAITING" | "DONE" | "SKIPPED" | "FAILED" | "CANCELLED";
         /**
          * Format: date-time
-         * @description A point in time, as RFC 3339 with an offset. One that is given must be from 1970-01-01T00:00:00Z
+         * @description A point in time, as RFC 3339 with an offset. In requests, it must be from 1970-01-01T00:00:00Z
          *     to before 3000-01-01T00:00:00Z.
          * @example 2026-01-31T12:00:00Z
          */
@@ -859,9 +861,9 @@ export interface components {
             /** Format: int64 */
             waiting_tasks: number;
         };
-        /** @description What the browser has brought back, and who is at the browser. */
+        /** @description The consent that the browser returned with, and the customer who is using the browser. */
         ToolConsent: {
-            /** @description From your own sign-in. */
+            /** @description The customer, as identified by your application's own sign-in. */
             customer?: string | null;
             /** @description The parameter of that name in the URL to which the browser returned. */
             tool_consent: string;
@@ -931,7 +933,7 @@ export interface components {
          * @example 0.012
          */
         Usd: number;
-        /** @description What is about to be carried out. */
+        /** @description The action that is about to be carried out. */
         Use: {
             /** @description SHA-256, in hexadecimal, of the bytes that are sent or run now. */
             digest: string;

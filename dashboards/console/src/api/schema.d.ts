@@ -727,17 +727,17 @@ export interface paths {
             parameters: {
                 query?: {
                     /**
-                     * @description One or several of `day`, `service`, `agent`, `workflow`, `kind` and `unit`, separated by
-                     *     commas. Services when left out.
+                     * @description One or more of `day`, `service`, `agent`, `workflow`, `kind` and `unit`, separated by
+                     *     commas. Defaults to `service`.
                      * @example day,service
                      */
                     by?: string;
                     /** @description `next_cursor` of the previous page. */
                     cursor?: number;
                     limit?: number;
-                    /** @description The first day, of UTC; from 1970-01-01 to 2999-12-31. */
+                    /** @description The first day, in UTC; from 1970-01-01 to 2999-12-31. */
                     since?: string;
-                    /** @description The last day, of UTC; from 1970-01-01 to 2999-12-31. */
+                    /** @description The last day, in UTC; from 1970-01-01 to 2999-12-31. */
                     until?: string;
                 };
                 header?: never;
@@ -778,17 +778,17 @@ export interface paths {
                     /** @description Begin with a byte order mark, which Excel needs to read the file as UTF-8. */
                     bom?: boolean;
                     /**
-                     * @description One or several of `day`, `service`, `agent`, `workflow`, `kind` and `unit`, separated by
-                     *     commas. Services when left out.
+                     * @description One or more of `day`, `service`, `agent`, `workflow`, `kind` and `unit`, separated by
+                     *     commas. Defaults to `service`.
                      * @example day,service
                      */
                     by?: string;
                     /** @description `next_cursor` of the previous page. */
                     cursor?: number;
                     limit?: number;
-                    /** @description The first day, of UTC; from 1970-01-01 to 2999-12-31. */
+                    /** @description The first day, in UTC; from 1970-01-01 to 2999-12-31. */
                     since?: string;
-                    /** @description The last day, of UTC; from 1970-01-01 to 2999-12-31. */
+                    /** @description The last day, in UTC; from 1970-01-01 to 2999-12-31. */
                     until?: string;
                 };
                 header?: never;
@@ -829,9 +829,9 @@ export interface paths {
                     /** @description `next_cursor` of the previous page. */
                     cursor?: number;
                     limit?: number;
-                    /** @description The first day, of UTC; from 1970-01-01 to 2999-12-31. */
+                    /** @description The first day, in UTC; from 1970-01-01 to 2999-12-31. */
                     since?: string;
-                    /** @description The last day, of UTC; from 1970-01-01 to 2999-12-31. */
+                    /** @description The last day, in UTC; from 1970-01-01 to 2999-12-31. */
                     until?: string;
                 };
                 header?: never;
@@ -872,9 +872,9 @@ export interface paths {
                     /** @description `next_cursor` of the previous page. */
                     cursor?: number;
                     limit?: number;
-                    /** @description The first day, of UTC; from 1970-01-01 to 2999-12-31. */
+                    /** @description The first day, in UTC; from 1970-01-01 to 2999-12-31. */
                     since?: string;
-                    /** @description The last day, of UTC; from 1970-01-01 to 2999-12-31. */
+                    /** @description The last day, in UTC; from 1970-01-01 to 2999-12-31. */
                     until?: string;
                 };
                 header?: never;
@@ -1594,10 +1594,10 @@ export interface paths {
                     limit?: number;
                     /** @description A service's id or name. */
                     service_id?: string;
-                    /** @description The first day, of UTC; from 1970-01-01 to 2999-12-31. */
+                    /** @description The first day, in UTC; from 1970-01-01 to 2999-12-31. */
                     since?: string;
                     task_id?: string;
-                    /** @description The last day, of UTC; from 1970-01-01 to 2999-12-31. */
+                    /** @description The last day, in UTC; from 1970-01-01 to 2999-12-31. */
                     until?: string;
                 };
                 header?: never;
@@ -1847,10 +1847,10 @@ export interface paths {
                     limit?: number;
                     /** @description A service's id or name. */
                     service_id?: string;
-                    /** @description The first day, of UTC; from 1970-01-01 to 2999-12-31. */
+                    /** @description The first day, in UTC; from 1970-01-01 to 2999-12-31. */
                     since?: string;
                     task_id?: string;
-                    /** @description The last day, of UTC; from 1970-01-01 to 2999-12-31. */
+                    /** @description The last day, in UTC; from 1970-01-01 to 2999-12-31. */
                     until?: string;
                 };
                 header?: never;
@@ -3031,7 +3031,7 @@ export interface paths {
                     /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
-                    /** @description Words that are all in name, description or tags. */
+                    /** @description Words that must all occur in the name, description or tags. */
                     q?: string;
                     /** @description Default: by name. */
                     sort?: "name" | "use";
@@ -3344,7 +3344,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Who am I */
+        /** Get the current caller */
         get: {
             parameters: {
                 query?: never;
@@ -4556,7 +4556,7 @@ export interface paths {
                     /** @description `next_cursor` of the previous page. */
                     cursor?: string;
                     limit?: number;
-                    /** @description Whether they have not ended. */
+                    /** @description Filter by whether a sandbox has not ended yet. */
                     live?: boolean;
                     status?: components["schemas"]["SandboxStatus"];
                     task_id?: string;
@@ -4743,7 +4743,7 @@ export interface paths {
         get: {
             parameters: {
                 query: {
-                    /** @description Absolute. */
+                    /** @description An absolute path. */
                     path: string;
                 };
                 header?: never;
@@ -4768,7 +4768,7 @@ export interface paths {
         put: {
             parameters: {
                 query: {
-                    /** @description Absolute. */
+                    /** @description An absolute path. */
                     path: string;
                 };
                 header?: never;
@@ -5116,7 +5116,7 @@ export interface paths {
             parameters: {
                 query: {
                     /**
-                     * @description As of a schedule.
+                     * @description A cron expression, as in a schedule.
                      * @example 0 8 * * mon-fri
                      */
                     cron: string;
@@ -6289,7 +6289,7 @@ export interface paths {
                     cursor?: string;
                     customer?: string;
                     /**
-                     * @description What must have happened to the task in the range: `created` (the default), `finished` or
+                     * @description The event that must have occurred in the range: `created` (the default), `finished` or
                      *     `charged`.
                      */
                     event?: string;
@@ -8895,7 +8895,7 @@ export interface paths {
                     conversation: string;
                     /** @description `next_cursor` of the previous page. */
                     cursor?: string;
-                    /** @description With it, the conversation of another customer is empty. */
+                    /** @description If set, no turns are returned for a conversation that belongs to another customer. */
                     customer?: string;
                 };
                 header?: never;
@@ -11162,7 +11162,7 @@ export interface components {
         AccountKey: {
             created_at: components["schemas"]["Timestamp"];
             expires_at: components["schemas"]["Timestamp"] | null;
-            /** @description Names the key when it is to be revoked. */
+            /** @description The id with which to revoke the key. */
             key_id: string;
         };
         /** @description Bytes in readable form: a string for text, otherwise an object with the bytes in base64. */
@@ -11187,7 +11187,7 @@ export interface components {
             is_pending: boolean;
             role: components["schemas"]["AppRole"];
         };
-        /** @description A program that takes tasks. */
+        /** @description A program that claims and runs tasks. */
         Agent: {
             /**
              * Format: int32
@@ -11218,7 +11218,7 @@ export interface components {
             attempts: components["schemas"]["AgentAttempt"][];
             /**
              * Format: int32
-             * @description How many of the last 100 tasks that it had are done.
+             * @description How many of the agent's last 100 tasks are done.
              */
             done: number;
             /**
@@ -11236,7 +11236,7 @@ export interface components {
             spent_today_usd: components["schemas"]["Usd"];
             status: components["schemas"]["AgentStatus"];
         };
-        /** @description The time in which an agent worked on a task. */
+        /** @description One attempt of an agent at a task. */
         AgentAttempt: {
             /** Format: int32 */
             attempt: number;
@@ -11264,7 +11264,7 @@ export interface components {
             keys: components["schemas"]["AccountKey"][];
         };
         /**
-         * @description What an agent is doing.
+         * @description The status of an agent.
          * @enum {string}
          */
         AgentStatus: "IDLE" | "BUSY" | "OFFLINE" | "DEACTIVATED";
@@ -11303,10 +11303,13 @@ export interface components {
             key?: string | null;
             /** @example budget_threshold */
             kind: string;
-            /** @description What it says, by its kind. */
+            /** @description The alert's data, which depends on its kind. */
             payload: unknown;
         };
-        /** @description Your budget in the project, which all your personal keys share, and who reads their prompts. */
+        /**
+         * @description Your budget in the project, which all your personal keys share, and the project's rules for
+         *     storing and reading their prompts.
+         */
         Allowance: {
             budget_usd: components["schemas"]["Usd"] | null;
             period: components["schemas"]["BudgetPeriod"] | null;
@@ -11361,11 +11364,11 @@ export interface components {
              *     pending or once withdrawn.
              */
             decision: string | null;
-            /** @description What exactly is asked: for a budget the service, the amount needed and the reason. */
+            /** @description Details of the request: for a budget, the service, the amount needed and the reason. */
             detail: unknown;
             /** @description SHA-256 of the exact action, in hexadecimal. Only that action can be carried out. */
             digest: string;
-            /** @description The approvers; null means all supervisors. */
+            /** @description The users who may approve; null if approval is not restricted to specific users. */
             eligible_people: string[] | null;
             eligible_role: components["schemas"]["AppRole"] | null;
             expires_at: components["schemas"]["Timestamp"] | null;
@@ -11435,7 +11438,7 @@ export interface components {
             uses: number;
         };
         /**
-         * @description Where an approval stands.
+         * @description The status of an approval request.
          * @enum {string}
          */
         ApprovalStatus: "PENDING" | "APPROVED" | "REJECTED" | "EXPIRED";
@@ -11452,7 +11455,7 @@ export interface components {
             /** Format: uuid */
             user_id: string | null;
         };
-        /** @description What an attempt of a task cost. */
+        /** @description The cost of one attempt at a task. */
         AttemptCosts: {
             /**
              * Format: int32
@@ -11486,7 +11489,7 @@ export interface components {
                 [key: string]: string;
             };
             project?: string | null;
-            /** @description Of the row: its id, or what else names it. */
+            /** @description The row's id, or another key that identifies it. */
             row_id: string;
             /** @example Changed member grace@example.org */
             summary: string;
@@ -11510,12 +11513,12 @@ export interface components {
         BridgeHealth: {
             /**
              * Format: int64
-             * @description To the database.
+             * @description The number of its database connections.
              */
             connections: number;
             /** @example telegram */
             name: string;
-            /** @description What it is to deliver. */
+            /** @description The outbox topics that it delivers. */
             topics: string[];
         };
         /** @description A limit on an agent, a task, a workflow run, a user, a key, a customer, a project, or all spending. */
@@ -11542,7 +11545,7 @@ export interface components {
             scope: components["schemas"]["BudgetScope"];
             /**
              * Format: uuid
-             * @description The id of what it limits; the nil UUID for the total.
+             * @description The id of the resource that the budget limits; the nil UUID for the total.
              */
             scope_id: string;
             /** @description In the current window, since the budget was created. */
@@ -11578,7 +11581,7 @@ export interface components {
              */
             task_call_limit: number | null;
         };
-        /** @description More budget: by an amount, or to an amount; one of the two. */
+        /** @description A budget increase, either by an amount or to an amount. */
         BudgetIncrease: {
             amount_usd?: components["schemas"]["Usd"] | null;
             budget_usd?: components["schemas"]["Usd"] | null;
@@ -11589,16 +11592,16 @@ export interface components {
          */
         BudgetPeriod: "none" | "day" | "week" | "month";
         /**
-         * @description What a budget limits.
+         * @description The scope of a budget.
          * @enum {string}
          */
         BudgetScope: "agent" | "task" | "run" | "user" | "total" | "project" | "key" | "customer";
         /**
-         * @description What can be done to many tasks at once.
+         * @description An action that can be applied to many tasks at once.
          * @enum {string}
          */
         BulkAction: "cancel" | "retry" | "delete" | "pause" | "resume";
-        /** @description One thing to do to many tasks. */
+        /** @description An action to apply to many tasks. */
         BulkChange: {
             action: components["schemas"]["BulkAction"];
             /** @description With `cancel` and `pause`. */
@@ -11665,7 +11668,7 @@ export interface components {
              */
             status: string;
         };
-        /** @description What a task has been charged. */
+        /** @description A charge to a task. */
         Charge: {
             /** Format: uuid */
             agent_id: string | null;
@@ -11761,7 +11764,7 @@ export interface components {
             /** Format: uuid */
             workflow_run_id: string | null;
         };
-        /** @description The tasks an agent got. */
+        /** @description The tasks that an agent claimed. */
         ClaimedTasks: {
             items: components["schemas"]["ClaimedTask"][];
         };
@@ -11842,7 +11845,7 @@ export interface components {
         Correction: {
             /**
              * Format: uuid
-             * @description The row of the ledger that makes up the difference; null: there was none.
+             * @description The ledger entry that records the difference; null if there was no difference.
              */
             adjustment_id: string | null;
             amount_usd: components["schemas"]["Usd"];
@@ -11858,10 +11861,10 @@ export interface components {
         /** @description The actual amount of a charge. */
         CorrectionRequest: {
             amount_usd: components["schemas"]["Usd"];
-            /** @description Why, for the ledger and the audit log. */
+            /** @description The reason, which is recorded in the ledger and the audit log. */
             reason: string;
         };
-        /** @description A new account and its key, shown this once. */
+        /** @description A new account and its key, which is shown only once. */
         CreatedServiceAccount: {
             /** @description For the header X-Service-Key, or as a bearer token. Only its hash is kept. */
             api_key: string;
@@ -11871,7 +11874,7 @@ export interface components {
             expires_at: components["schemas"]["Timestamp"] | null;
             /** Format: uuid */
             id: string;
-            /** @description Names the key when it is to be revoked. */
+            /** @description The id with which to revoke the key. */
             key_id: string;
             name: string;
             role: components["schemas"]["AppRole"];
@@ -11900,12 +11903,12 @@ export interface components {
             reason?: string | null;
             /**
              * Format: double
-             * @description From now on; 0 ends it.
+             * @description The duration from now; 0 ends the deferral.
              */
             seconds?: number | null;
             until?: components["schemas"]["Timestamp"] | null;
         };
-        /** @description A delivery in GitHub's other content type. */
+        /** @description A form-encoded GitHub delivery. */
         DeliveryForm: {
             /** @description The event as JSON. */
             payload: string;
@@ -12010,9 +12013,9 @@ export interface components {
             /** Format: uuid */
             approval_id: string | null;
             /**
-             * @description The reason for programs: budget_exceeded, service_suspended, service_disabled,
-             *     service_deferred, price_unknown, no_estimate, too_much_held, stopped, paused; of an extension
-             *     also hold_over and reserve_anew.
+             * @description A machine-readable reason: budget_exceeded, service_suspended, service_disabled,
+             *     service_deferred, price_unknown, no_estimate, too_much_held, stopped, paused; for an
+             *     extension also hold_over and reserve_anew.
              */
             code: string | null;
             /** @description With service_deferred: when the deferral ends (RFC 3339). */
@@ -12027,17 +12030,20 @@ export interface components {
             held_usd: components["schemas"]["Usd"] | null;
             /**
              * Format: uuid
-             * @description To settle or release.
+             * @description The hold to settle or release.
              */
             hold_id: string | null;
-            /** @description How much usage that buys: the mix that was asked for or, without usage, each unit alone. */
+            /**
+             * @description How much usage the remaining budget buys, in the requested mix of units or, if no usage was
+             *     given, for each unit alone.
+             */
             max_affordable_units: Record<string, never> | null;
             most_usd: components["schemas"]["Usd"] | null;
             needed_usd: components["schemas"]["Usd"] | null;
             /** @description Why it was refused or sent to a fallback. */
             reason: string | null;
             remaining_usd: components["schemas"]["Usd"] | null;
-            /** @description With a refusal: what limit refused (service, agent, task, run, user). */
+            /** @description With a refusal: the scope of the limit that refused it (service, agent, task, run, user). */
             scope: string | null;
             /**
              * Format: uuid
@@ -12051,9 +12057,9 @@ export interface components {
              */
             task_status: string | null;
         };
-        /** @description What an event did. */
+        /** @description The result of emitting an event. */
         EmittedEvent: {
-            /** @description False: there was one under this name and key, and this one changes nothing. */
+            /** @description False if an event with this name and key already existed; this one then has no effect. */
             first: boolean;
             /**
              * Format: int64
@@ -12074,7 +12080,7 @@ export interface components {
             /** @description Why it is not making progress. */
             waiting_for: string | null;
         };
-        /** @description How much an erasure has found. If all are 0 at its end, nothing matched. */
+        /** @description The number of items that an erasure has found. If all are 0 when it finishes, nothing matched. */
         ErasureCounts: {
             /** Format: int64 */
             approvals: number;
@@ -12094,7 +12100,7 @@ export interface components {
             /** Format: int64 */
             tool_calls: number;
         };
-        /** @description What an erasure would remove. */
+        /** @description The data that an erasure would remove. */
         ErasurePreview: {
             counts: components["schemas"]["ErasureCounts"];
             /** @description False if counting stopped early. The erasure itself finds everything. */
@@ -12117,17 +12123,17 @@ export interface components {
             more_usd?: components["schemas"]["Usd"] | null;
             /**
              * Format: int32
-             * @description For how long from now it lasts at least: 1 second to 30 days, 10 minutes when left out.
+             * @description The hold's minimum remaining lifetime: 1 second to 30 days, 10 minutes by default.
              */
             ttl_seconds?: number | null;
-            /** @description Units and quantities, beside those that are held already. */
+            /** @description Units and quantities, in addition to those already held. */
             usage?: Record<string, never> | null;
         };
         /** @description A failed attempt. */
         FailureReport: {
             /**
-             * @description Why it failed. What cannot be stored is made visible: U+0000 becomes ␀, half of a surrogate
-             *     pair �. Cut at 10,000 characters.
+             * @description Why it failed. Characters that cannot be stored are replaced: U+0000 with ␀, an unpaired
+             *     surrogate with �. Truncated at 10,000 characters.
              */
             error: string;
             /** Format: uuid */
@@ -12144,12 +12150,12 @@ export interface components {
              */
             retryable?: boolean;
         };
-        /** @description The state of a check, as it stands beside the commit. */
+        /** @description The state of a check, as shown beside the commit. */
         FeedbackCheck: {
             conclusion?: components["schemas"]["CheckConclusion"] | null;
             /** @description URL with more details. */
             details_url?: string | null;
-            /** @description The commit; left out: the one that the task is about. */
+            /** @description The commit; default: the task's commit. */
             head_sha?: string | null;
             /**
              * @description The check's name, starting with `devart/`; default: that of the task.
@@ -12166,7 +12172,7 @@ export interface components {
             /** @description Markdown, of at most 200,000 characters. */
             body: string;
             /**
-             * @description Default: that of the task.
+             * @description Defaults to the task's kind of feedback.
              * @example devart/code-review
              */
             kind?: string | null;
@@ -12199,10 +12205,10 @@ export interface components {
              */
             comments?: components["schemas"]["FeedbackLine"][];
             event?: components["schemas"]["ReviewEvent"];
-            /** @description The commit; left out: the one that the task is about. */
+            /** @description The commit; default: the task's commit. */
             head_sha?: string | null;
             /**
-             * @description Default: that of the task.
+             * @description Defaults to the task's kind of feedback.
              * @example devart/code-review
              */
             kind?: string | null;
@@ -12250,13 +12256,13 @@ export interface components {
             status: components["schemas"]["ServiceState"];
             window_end?: components["schemas"]["Timestamp"] | null;
         };
-        /** @description Where a new run begins, with the results of an earlier one. */
+        /** @description A request to start a new run that reuses the results of an earlier run. */
         Fork: {
-            /** @description The key of the template that runs again, with all after it. */
+            /** @description The key of the template that runs again, along with all templates after it. */
             from_key: string;
-            /** @description Variables that are different; the others stay. */
+            /** @description Variables to override. The others keep their values. */
             variables?: unknown;
-            /** @description Variables of that run that the new one does not have. */
+            /** @description Variables of the original run to omit from the new one. */
             without?: string[];
         };
         /** @description The most relevant passages, best first. */
@@ -12281,7 +12287,7 @@ export interface components {
             metadata: Record<string, never>;
             /**
              * Format: double
-             * @description 1 / (60 + rank), added for both ranks.
+             * @description The sum of 1 / (60 + rank) over the keyword rank and the semantic rank.
              */
             score: number;
             /**
@@ -12295,7 +12301,7 @@ export interface components {
              * @description Its rank in keyword search; null if no keyword matches.
              */
             text_rank: number | null;
-            /** @description Of its document. */
+            /** @description The title of its document. */
             title: string;
             trust: components["schemas"]["Trust"];
             /**
@@ -12310,7 +12316,7 @@ export interface components {
             api_key: string;
             base_url: string;
         };
-        /** @description Where the gateway is. */
+        /** @description The gateway's address and status. */
         GatewayAddress: {
             /** @description Whether a gateway has reported in the last 30 seconds. */
             online: boolean;
@@ -12342,7 +12348,7 @@ export interface components {
             expires_at?: components["schemas"]["Timestamp"] | null;
             /** Format: uuid */
             id: string;
-            /** @description It is a personal key of the caller. */
+            /** @description Whether this is one of the caller's personal keys. */
             is_own: boolean;
             last_used_at?: components["schemas"]["Timestamp"] | null;
             /** @description Null: all models of the project. */
@@ -12410,7 +12416,7 @@ export interface components {
         GithubRule: {
             created_at: components["schemas"]["Timestamp"];
             /**
-             * @description As GitHub calls it, with an action where the rule is for that alone: `issues.opened`.
+             * @description GitHub's name for the event, with an action if the rule is limited to one: `issues.opened`.
              * @example pull_request
              */
             event: string;
@@ -12445,7 +12451,7 @@ export interface components {
             is_agents: boolean;
             key_id: string;
         };
-        /** @description Follow-up after a user was demoted or removed. */
+        /** @description The keys that a demoted, suspended or removed user issued. */
         GivenKeys: {
             /** @description Keys to rotate. */
             keys: components["schemas"]["GivenKey"][];
@@ -12486,7 +12492,7 @@ export interface components {
              */
             detail?: Record<string, never> | null;
         };
-        /** @description What an agent learns from its heartbeat. */
+        /** @description The response to a heartbeat. */
         HeartbeatAnswer: {
             /** Format: int64 */
             active_task_count: number;
@@ -12512,7 +12518,7 @@ export interface components {
             decisions: components["schemas"]["Vote"][];
             /**
              * Format: uuid
-             * @description Of the approval, task, run, schedule or stop.
+             * @description The id of the approval, task, run, schedule or stop.
              */
             id: string;
             /**
@@ -12528,7 +12534,7 @@ export interface components {
             question?: components["schemas"]["Question"] | null;
             since?: components["schemas"]["Timestamp"] | null;
             snoozed_until?: components["schemas"]["Timestamp"] | null;
-            /** @description Of the task that it is about; the workflow's or schedule's name. */
+            /** @description The task's title, or the workflow's or schedule's name. */
             title?: string | null;
             trust?: components["schemas"]["Trust"] | null;
             /**
@@ -12539,28 +12545,28 @@ export interface components {
             /** @description The reason, as far as one is known. */
             why?: string | null;
         };
-        /** @description How an agent is installed; nothing for a workflow. */
+        /** @description Options for installing an agent. A workflow takes none. */
         Installation: {
             /** @description The agent's name; default: its name in the marketplace. */
             agent_name?: string | null;
-            /** @description What its `configuration_schema` asks for. It is not stored. */
+            /** @description Values that match the agent's `configuration_schema`. They are not stored. */
             configuration?: unknown;
         };
         /** @description The installed item. */
         Installed: {
             /**
              * Format: uuid
-             * @description Of an agent.
+             * @description For an agent: its id.
              */
             agent_id: string | null;
             agent_name: string | null;
-            /** @description For the header X-Agent-Key, shown this once. */
+            /** @description For the header X-Agent-Key. It is shown only once. */
             api_key: string | null;
-            /** @description With the defaults filled in, for the agent's program. */
+            /** @description The configuration for the agent's program, with the defaults filled in. */
             configuration: unknown;
             /** Format: uuid */
             item_id: string;
-            /** @description Names the key when it is to be revoked. */
+            /** @description The id with which to revoke the key. */
             key_id: string | null;
             name: string;
             status: components["schemas"]["ItemStatus"];
@@ -12569,7 +12575,7 @@ export interface components {
             version: string;
             /**
              * Format: uuid
-             * @description Of a workflow, which is called as the item is.
+             * @description For a workflow: its id. The workflow has the item's name.
              */
             workflow_id: string | null;
             /** Format: int32 */
@@ -12605,7 +12611,7 @@ export interface components {
             name: string;
             prefix: string;
         };
-        /** @description A key, shown this once. */
+        /** @description A key, which is shown only once. */
         IssuedKey: {
             api_key: string;
             expires_at: components["schemas"]["Timestamp"] | null;
@@ -12620,14 +12626,14 @@ export interface components {
             /** Format: uuid */
             id: string;
             /**
-             * @description Of all its versions: owner/name.
+             * @description The name that all its versions share: owner/name.
              * @example acme/review
              */
             name: string;
             observed: components["schemas"]["Figures"];
             /**
              * Format: uuid
-             * @description Who published it.
+             * @description The user who published the version.
              */
             publisher: string | null;
             repository_url: string | null;
@@ -12644,16 +12650,19 @@ export interface components {
          */
         ItemStatus: "proposed" | "active" | "deprecated" | "yanked";
         /**
-         * @description What an item is.
+         * @description The type of an item.
          * @enum {string}
          */
         ItemType: "AGENT" | "WORKFLOW";
-        /** @description What tasks of a kind cost. */
+        /** @description The cost of one kind of task. */
         KindCosts: {
             average_usd: components["schemas"]["Usd"];
             /** @description Percentage that failed permanently. */
             failed_percent: components["schemas"]["Usd"];
-            /** @description Workflow and template, as `release/test`, or the required capabilities; `any` without. */
+            /**
+             * @description Workflow and template, as `release/test`, or the required capabilities; `any` if there are
+             *     none.
+             */
             kind: string;
             /** @description Median cost. */
             p50_usd: components["schemas"]["Usd"];
@@ -12664,7 +12673,7 @@ export interface components {
              * @description How many were charged for the first time on these days.
              */
             tasks: number;
-            /** @description All that these have cost. */
+            /** @description The total cost of these tasks. */
             total_usd: components["schemas"]["Usd"];
             /** @description Spend wasted on failed and recovered attempts. */
             wasted_usd: components["schemas"]["Usd"];
@@ -12698,13 +12707,13 @@ export interface components {
             trust: components["schemas"]["Trust"];
             updated_at: components["schemas"]["Timestamp"];
         };
-        /** @description What to search for. */
+        /** @description A search request. */
         KnowledgeSearch: {
             /** @description Only documents whose metadata contain this. */
             filter?: Record<string, never>;
             /**
              * Format: int32
-             * @description How many passages to give at most.
+             * @description The maximum number of passages to return.
              * @default 10
              */
             max_results?: number;
@@ -12718,14 +12727,14 @@ export interface components {
         KnowledgeText: components["schemas"]["KnowledgeDocument"] & {
             content: string;
         };
-        /** @description How long an agent has a task for. */
+        /** @description An agent's lease on a task. */
         Lease: {
             lease_expires_at: components["schemas"]["Timestamp"] | null;
             status: components["schemas"]["TaskStatus"];
             /** Format: uuid */
             task_id: string;
         };
-        /** @description More time for a task. */
+        /** @description A request to extend a task's lease. */
         LeaseExtension: {
             /** Format: uuid */
             lease_token: string;
@@ -12762,13 +12771,13 @@ export interface components {
             kind: string;
             /** @description The reason for the correction. */
             reason?: string | null;
-            /** @description Its name. */
+            /** @description The service's name. */
             service?: string | null;
             /** Format: uuid */
             service_id: string;
             /** Format: uuid */
             task_id?: string | null;
-            /** @description What was used, by unit. */
+            /** @description The usage, by unit. */
             usage?: unknown;
         };
         /** @description A single-use code. */
@@ -12862,7 +12871,10 @@ export interface components {
              */
             id: string;
             input_price: components["schemas"]["Usd"] | null;
-            /** @description It serves all names that match, each at its catalog price. The prices here are the highest. */
+            /**
+             * @description Whether the model serves all names that match its pattern, each at its catalog price. The
+             *     prices shown here are then the highest of those.
+             */
             is_pattern: boolean;
             /** @description Kept after the model recovers. */
             last_error: string | null;
@@ -12877,7 +12889,7 @@ export interface components {
             output_price: components["schemas"]["Usd"] | null;
             period: components["schemas"]["BudgetPeriod"];
             provider: string;
-            /** @description Says so if the catalog lists it as retired, deprecated, or retiring within 90 days. */
+            /** @description A notice if the catalog lists the model as retired, deprecated, or retiring within 90 days. */
             retirement: string | null;
             spent_usd: components["schemas"]["Usd"];
             status: components["schemas"]["ServiceState"];
@@ -12926,8 +12938,8 @@ export interface components {
             model_used: string;
             /**
              * Format: int32
-             * @description Its number among the task's successful calls; a replay has its original's. A list has it
-             *     only with `task_id`.
+             * @description The call's number among the task's successful calls. A replay has the number of its
+             *     original. Lists include it only when filtered by `task_id`.
              */
             number: number | null;
             outcome: components["schemas"]["ModelCallOutcome"];
@@ -12954,12 +12966,12 @@ export interface components {
             route: string;
             /**
              * Format: uuid
-             * @description Of the model used. Null if the model is unknown.
+             * @description The service of the model that was used. Null if the model is unknown.
              */
             service_id: string | null;
             /**
              * Format: int32
-             * @description The provider's, or the gateway's for a refusal.
+             * @description The provider's HTTP status, or the gateway's if it refused the call.
              */
             status_code: number | null;
             streamed: boolean;
@@ -12987,7 +12999,7 @@ export interface components {
         ModelCallDetail: components["schemas"]["ModelCall"] & {
             /**
              * Format: int32
-             * @description How many of the request's first messages an earlier call had already.
+             * @description The number of leading messages in the request that were already part of an earlier call.
              */
             known_messages: number;
             /** @description As the client sent it. */
@@ -13007,7 +13019,7 @@ export interface components {
             health: components["schemas"]["ModelHealth"];
             /** Format: uuid */
             id: string;
-            /** @description It has the model's own provider and upstream. */
+            /** @description Whether the deployment has the model's own provider and upstream. */
             is_primary: boolean;
             /** @description Kept after the deployment recovers. */
             last_error: string | null;
@@ -13046,15 +13058,15 @@ export interface components {
         Mover: {
             /**
              * Format: uuid
-             * @description Of an agent or task.
+             * @description The id of the agent or task.
              */
             id: string | null;
-            /** @description Of an event. */
+            /** @description The event's key. */
             key: string | null;
             /** @description `agent`, `task`, `event`, `time`, `money` or `people`. */
             kind: string;
             name: string | null;
-            /** @description Of a task. */
+            /** @description The task's status. */
             status: string | null;
         };
         /** @description A service and its limit, in the current window. */
@@ -13140,7 +13152,7 @@ export interface components {
              */
             time_zone?: string;
         };
-        /** @description A cost that has arisen, or is known before. */
+        /** @description A cost that was incurred, or is known in advance. */
         NewCharge: {
             amount_usd: components["schemas"]["Usd"];
             /** @description Idempotency key. */
@@ -13167,7 +13179,7 @@ export interface components {
             /** @description Remove or reset everything that the document omits. */
             prune?: boolean;
         };
-        /** @description What to erase in the current project: exactly one of the first five members. */
+        /** @description The data to erase in the current project. Set exactly one of the first five members. */
         NewErasure: {
             /** @description The id of a model call or a tool call, or its last 8 characters. */
             call?: string | null;
@@ -13182,7 +13194,7 @@ export interface components {
             /** @description A user's email address, or the id of a removed account. */
             user_email?: string | null;
         };
-        /** @description Something that happened. */
+        /** @description An event to emit. */
         NewEvent: {
             /** @description The event's key. Only the first event with a given name and key takes effect. */
             key?: string;
@@ -13215,8 +13227,8 @@ export interface components {
         /** @description A rule. Replaces any rule for the same repositories and event. */
         NewGithubRule: {
             /**
-             * @description `pull_request`, or another event that devart does not read itself, as GitHub calls it: `push`;
-             *     with an action for that alone: `issues.opened`.
+             * @description `pull_request`, or GitHub's name for another event that devart does not handle itself, such
+             *     as `push`. Add an action to match only that action: `issues.opened`.
              * @default pull_request
              */
             event?: string;
@@ -13238,7 +13250,7 @@ export interface components {
              * @default external
              */
             trust?: components["schemas"]["Trust"];
-            /** @description By its name. Either this or `required_capabilities`. */
+            /** @description The workflow's name. Set either this or `required_capabilities`. */
             workflow?: string | null;
         };
         /** @description A grant to ask for. */
@@ -13297,7 +13309,7 @@ export interface components {
         };
         /** @description A document to add. */
         NewKnowledge: {
-            /** @description Text or Markdown, at most 1 MiB with all of the request. */
+            /** @description Text or Markdown. The whole request is limited to 1 MiB. */
             content: string;
             /** @description An object that searches can filter on, at most 16 KiB. */
             metadata?: Record<string, never>;
@@ -13344,7 +13356,10 @@ export interface components {
         NewModelDeployment: {
             /** @description The name of one of the gateway's providers. */
             provider: string;
-            /** @description Default: that of the provider's only deployment of the model, or else the model's. */
+            /**
+             * @description The provider's name for the model. Defaults to the upstream of the provider's only
+             *     deployment of the model, or else to the model's upstream.
+             */
             upstream?: string | null;
             /**
              * Format: int32
@@ -13397,7 +13412,7 @@ export interface components {
              */
             tokens_per_minute?: number | null;
         };
-        /** @description What a run begins with. */
+        /** @description The input of a new run. */
         NewRun: {
             /** @description The customer of the run's tasks. */
             customer?: string | null;
@@ -13412,7 +13427,7 @@ export interface components {
             image?: string | null;
             /**
              * Format: uuid
-             * @description With `task_id`: its current lease. The sandbox ends with it.
+             * @description With `task_id`: the task's current lease. The sandbox ends when the lease does.
              */
             lease_token?: string | null;
             resources?: components["schemas"]["SandboxResources"] | null;
@@ -13448,7 +13463,8 @@ export interface components {
             overlap?: components["schemas"]["Overlap"] | null;
             /**
              * Format: int32
-             * @description It pauses itself after so many failed runs in a row; 5 when left out, 0: never.
+             * @description The schedule pauses itself after this many consecutive failed runs. The default is 5, and 0
+             *     means never.
              */
             pause_after_failures?: number | null;
             /** @description UTC when left out. */
@@ -13482,9 +13498,9 @@ export interface components {
         NewServiceAccount: {
             expires_at?: components["schemas"]["Timestamp"] | null;
             name: string;
-            /** @description Not above your own. */
+            /** @description The account's role, which cannot be higher than your own. */
             role: components["schemas"]["AppRole"];
-            /** @description A viewer has none. */
+            /** @description The account's scopes. A viewer cannot have any. */
             scopes?: components["schemas"]["Scope"][];
         };
         /** @description A price to set; it ends the one before it. */
@@ -13497,7 +13513,7 @@ export interface components {
             usd_per_unit: components["schemas"]["Usd"];
             usd_per_unit_above?: components["schemas"]["Usd"] | null;
         };
-        /** @description A stop of everything. */
+        /** @description A request to stop all work. */
         NewStop: {
             /** @description Shown to users and agents, and included in each refusal. */
             reason: string;
@@ -13546,9 +13562,9 @@ export interface components {
             /** Format: uuid */
             parent_task_id?: string | null;
             /**
-             * @description What the agent needs to know; at most 256 KiB.
-             *     It must be readable everywhere: nested at most 64 levels, no number of more than 400
-             *     characters without its exponent, no character U+0000.
+             * @description Input for the agent; at most 256 KiB. So that every client can read it, it may have at most
+             *     64 levels of nesting, no number of more than 400 characters without its exponent, and no
+             *     character U+0000.
              */
             payload?: unknown;
             priority?: components["schemas"]["TaskPriority"] | null;
@@ -13565,8 +13581,7 @@ export interface components {
             service_id?: string | null;
             /**
              * Format: int32
-             * @description An attempt that runs for longer is ended and counts as a failure, whatever its heartbeats
-             *     say.
+             * @description An attempt that runs for longer is ended and counts as a failure, regardless of heartbeats.
              */
             timeout_seconds?: number | null;
             title: string;
@@ -13578,7 +13593,10 @@ export interface components {
         };
         /** @description The account to connect. */
         NewToolAuthorization: {
-            /** @description For a server that uses customers' accounts. From your own sign-in. */
+            /**
+             * @description The customer, for a server that uses customers' accounts. Take it from your application's
+             *     own sign-in.
+             */
             customer?: string | null;
             /**
              * @description With `customer`: your page to which the browser returns, with the parameter `tool_consent`.
@@ -13645,7 +13663,7 @@ export interface components {
             page: string;
             query: string;
         };
-        /** @description What a task waits for: exactly one of `event`, `until` and `children`. */
+        /** @description The condition that a task waits for: exactly one of `event`, `until` and `children`. */
         NewWait: {
             /** @description True: until none of the task's children is open. */
             children?: boolean;
@@ -13654,7 +13672,7 @@ export interface components {
             expires_at?: components["schemas"]["Timestamp"] | null;
             /**
              * Format: int32
-             * @description Instead of `expires_at`: in how many seconds, whatever the agent's clock says.
+             * @description Instead of `expires_at`: the timeout in seconds, which does not depend on the agent's clock.
              */
             expires_in_seconds?: number | null;
             /** @description With `event`: the event's key. */
@@ -13664,8 +13682,8 @@ export interface components {
             /** @description With `event`: the payload to use on timeout. */
             otherwise?: unknown;
             /**
-             * @description The wait's name among the task's steps, under which its outcome is kept. A task that waits for
-             *     the same several times gives each wait its own.
+             * @description The wait's name among the task's steps, under which its outcome is stored. A task that waits
+             *     for the same thing several times gives each wait its own name.
              */
             step?: string | null;
             until?: components["schemas"]["Timestamp"] | null;
@@ -13756,12 +13774,12 @@ export interface components {
             /** @description The next one when left out. */
             version?: number;
         };
-        /** @description When a schedule will start something, if it is active. */
+        /** @description A schedule's next starts, if it is active. */
         NextStarts: {
             items: components["schemas"]["Timestamp"][];
         };
         /**
-         * @description What happens if nobody decides in time. An expired request is never approved.
+         * @description The action to take if the request is not decided in time. An expired request is never approved.
          * @enum {string}
          */
         OnExpiry: "reject" | "cancel";
@@ -13769,7 +13787,7 @@ export interface components {
         OutboxRow: {
             /**
              * Format: int32
-             * @description How often it was tried.
+             * @description The number of delivery attempts.
              */
             attempt: number;
             created_at: components["schemas"]["Timestamp"];
@@ -13792,7 +13810,7 @@ export interface components {
              * @description Dead letters, which wait for an admin.
              */
             buried: number;
-            /** @description Of the newest failure; only for admins. */
+            /** @description The error of the latest failure. Only for admins. */
             last_error: string | null;
             /** Format: int64 */
             leased: number;
@@ -13825,7 +13843,7 @@ export interface components {
         Outlier: {
             cost_usd: components["schemas"]["Usd"];
             ended_at?: components["schemas"]["Timestamp"] | null;
-            /** @description Who unflagged it; null if its cost was corrected. */
+            /** @description The caller that unflagged the task; null if its cost was corrected. */
             ended_by?: string | null;
             flagged_at: components["schemas"]["Timestamp"];
             kind: string;
@@ -13836,7 +13854,7 @@ export interface components {
             task_id: string;
             /**
              * Format: int32
-             * @description How many of its kind it was compared with.
+             * @description The number of tasks of the same kind that it was compared with.
              */
             tasks: number;
             /** @description Null if the task was deleted. */
@@ -13854,32 +13872,32 @@ export interface components {
             need_approval: components["schemas"]["OutsideAct"][];
         };
         /**
-         * @description What to do if the previous run has not finished.
+         * @description The action to take if the previous run has not finished.
          * @enum {string}
          */
         Overlap: "skip" | "allow" | "cancel_previous";
         /** @description The system overview. */
         Overview: {
-            /** @description Each status once. */
+            /** @description One entry per agent status. */
             agents: components["schemas"]["AgentCount"][];
             /** @description Currently reserved, across all services. */
             held_usd: components["schemas"]["Usd"];
-            /** @description The last 24 hours, this one included, the oldest first. */
+            /** @description The last 24 hours, including the current hour, oldest first. */
             hours: components["schemas"]["WorkHour"][];
             /** @description The ten services that are nearest to their limits, suspended ones first. */
             limits: components["schemas"]["NearLimit"][];
-            /** @description Each status once. */
+            /** @description One entry per task status. */
             queue: components["schemas"]["TaskCount"][];
             /** @description Since 0:00 UTC, over all services. */
             spent_today_usd: components["schemas"]["Usd"];
             /** @description Whether everything is stopped. */
             stopped: boolean;
-            /** @description What `GET /api/inbox` has for you. */
+            /** @description Counts of your items in `GET /api/inbox`. */
             waiting: components["schemas"]["WaitingCount"][];
         };
         /** @description One page of a list. */
         Page_Agent: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 /**
                  * Format: int32
@@ -13905,7 +13923,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_AgentActivity: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 /**
                  * Format: int32
@@ -13916,7 +13934,7 @@ export interface components {
                 attempts: components["schemas"]["AgentAttempt"][];
                 /**
                  * Format: int32
-                 * @description How many of the last 100 tasks that it had are done.
+                 * @description How many of the agent's last 100 tasks are done.
                  */
                 done: number;
                 /**
@@ -13940,7 +13958,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_Alert: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 created_at: components["schemas"]["Timestamp"];
                 /** Format: uuid */
@@ -13949,7 +13967,7 @@ export interface components {
                 key: string | null;
                 /** @example budget_threshold */
                 kind: string;
-                /** @description What it says, by its kind. */
+                /** @description The alert's data, which depends on its kind. */
                 payload: unknown;
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
@@ -13958,7 +13976,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_Approval: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 action: components["schemas"]["Action"] | null;
                 consumed_at: components["schemas"]["Timestamp"] | null;
@@ -13970,11 +13988,11 @@ export interface components {
                  *     pending or once withdrawn.
                  */
                 decision: string | null;
-                /** @description What exactly is asked: for a budget the service, the amount needed and the reason. */
+                /** @description Details of the request: for a budget, the service, the amount needed and the reason. */
                 detail: unknown;
                 /** @description SHA-256 of the exact action, in hexadecimal. Only that action can be carried out. */
                 digest: string;
-                /** @description The approvers; null means all supervisors. */
+                /** @description The users who may approve; null if approval is not restricted to specific users. */
                 eligible_people: string[] | null;
                 eligible_role: components["schemas"]["AppRole"] | null;
                 expires_at: components["schemas"]["Timestamp"] | null;
@@ -14023,7 +14041,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_ApprovalGrant: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 /**
                  * Format: uuid
@@ -14055,7 +14073,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_AuditEntry: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 /** @description `insert`, `update` or `delete`. */
                 action: string;
@@ -14077,7 +14095,7 @@ export interface components {
                     [key: string]: string;
                 };
                 project: string | null;
-                /** @description Of the row: its id, or what else names it. */
+                /** @description The row's id, or another key that identifies it. */
                 row_id: string;
                 /** @example Changed member grace@example.org */
                 summary: string;
@@ -14090,7 +14108,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_Budget: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 /** @description Percentages of the budget at which an alert goes out. */
                 alert_thresholds: number[];
@@ -14114,7 +14132,7 @@ export interface components {
                 scope: components["schemas"]["BudgetScope"];
                 /**
                  * Format: uuid
-                 * @description The id of what it limits; the nil UUID for the total.
+                 * @description The id of the resource that the budget limits; the nil UUID for the total.
                  */
                 scope_id: string;
                 /** @description In the current window, since the budget was created. */
@@ -14129,7 +14147,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_Erasure: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 counts: components["schemas"]["ErasureCounts"];
                 created_at: components["schemas"]["Timestamp"];
@@ -14148,7 +14166,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_Forecast: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 budget_usd: components["schemas"]["Usd"] | null;
                 /** @description How many of the last seven days the forecast is based on. */
@@ -14171,7 +14189,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_GatewayKey: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 budget_usd: components["schemas"]["Usd"] | null;
                 created_at: components["schemas"]["Timestamp"];
@@ -14180,7 +14198,7 @@ export interface components {
                 expires_at: components["schemas"]["Timestamp"] | null;
                 /** Format: uuid */
                 id: string;
-                /** @description It is a personal key of the caller. */
+                /** @description Whether this is one of the caller's personal keys. */
                 is_own: boolean;
                 last_used_at: components["schemas"]["Timestamp"] | null;
                 /** @description Null: all models of the project. */
@@ -14209,11 +14227,11 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_GithubRule: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 created_at: components["schemas"]["Timestamp"];
                 /**
-                 * @description As GitHub calls it, with an action where the rule is for that alone: `issues.opened`.
+                 * @description GitHub's name for the event, with an action if the rule is limited to one: `issues.opened`.
                  * @example pull_request
                  */
                 event: string;
@@ -14243,7 +14261,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_InboxItem: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 approval: components["schemas"]["Approval"] | null;
                 cost_usd: components["schemas"]["Usd"] | null;
@@ -14251,7 +14269,7 @@ export interface components {
                 decisions: components["schemas"]["Vote"][];
                 /**
                  * Format: uuid
-                 * @description Of the approval, task, run, schedule or stop.
+                 * @description The id of the approval, task, run, schedule or stop.
                  */
                 id: string;
                 /**
@@ -14267,7 +14285,7 @@ export interface components {
                 question: components["schemas"]["Question"] | null;
                 since: components["schemas"]["Timestamp"] | null;
                 snoozed_until: components["schemas"]["Timestamp"] | null;
-                /** @description Of the task that it is about; the workflow's or schedule's name. */
+                /** @description The task's title, or the workflow's or schedule's name. */
                 title: string | null;
                 trust: components["schemas"]["Trust"] | null;
                 /**
@@ -14284,7 +14302,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_Item: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 created_at: components["schemas"]["Timestamp"];
                 description: string | null;
@@ -14293,14 +14311,14 @@ export interface components {
                 /** Format: uuid */
                 id: string;
                 /**
-                 * @description Of all its versions: owner/name.
+                 * @description The name that all its versions share: owner/name.
                  * @example acme/review
                  */
                 name: string;
                 observed: components["schemas"]["Figures"];
                 /**
                  * Format: uuid
-                 * @description Who published it.
+                 * @description The user who published the version.
                  */
                 publisher: string | null;
                 repository_url: string | null;
@@ -14317,12 +14335,15 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_KindCosts: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 average_usd: components["schemas"]["Usd"];
                 /** @description Percentage that failed permanently. */
                 failed_percent: components["schemas"]["Usd"];
-                /** @description Workflow and template, as `release/test`, or the required capabilities; `any` without. */
+                /**
+                 * @description Workflow and template, as `release/test`, or the required capabilities; `any` if there are
+                 *     none.
+                 */
                 kind: string;
                 /** @description Median cost. */
                 p50_usd: components["schemas"]["Usd"];
@@ -14333,7 +14354,7 @@ export interface components {
                  * @description How many were charged for the first time on these days.
                  */
                 tasks: number;
-                /** @description All that these have cost. */
+                /** @description The total cost of these tasks. */
                 total_usd: components["schemas"]["Usd"];
                 /** @description Spend wasted on failed and recovered attempts. */
                 wasted_usd: components["schemas"]["Usd"];
@@ -14344,7 +14365,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_KnowledgeDocument: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 created_at: components["schemas"]["Timestamp"];
                 /** Format: uuid */
@@ -14379,7 +14400,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_LedgerEntry: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 /** Format: uuid */
                 agent_id: string | null;
@@ -14406,13 +14427,13 @@ export interface components {
                 kind: string;
                 /** @description The reason for the correction. */
                 reason: string | null;
-                /** @description Its name. */
+                /** @description The service's name. */
                 service: string | null;
                 /** Format: uuid */
                 service_id: string;
                 /** Format: uuid */
                 task_id: string | null;
-                /** @description What was used, by unit. */
+                /** @description The usage, by unit. */
                 usage: unknown;
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
@@ -14421,7 +14442,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_Model: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 budget_usd: components["schemas"]["Usd"] | null;
                 cache_write_price: components["schemas"]["Usd"] | null;
@@ -14437,7 +14458,10 @@ export interface components {
                  */
                 id: string;
                 input_price: components["schemas"]["Usd"] | null;
-                /** @description It serves all names that match, each at its catalog price. The prices here are the highest. */
+                /**
+                 * @description Whether the model serves all names that match its pattern, each at its catalog price. The
+                 *     prices shown here are then the highest of those.
+                 */
                 is_pattern: boolean;
                 /** @description Kept after the model recovers. */
                 last_error: string | null;
@@ -14452,7 +14476,7 @@ export interface components {
                 output_price: components["schemas"]["Usd"] | null;
                 period: components["schemas"]["BudgetPeriod"];
                 provider: string;
-                /** @description Says so if the catalog lists it as retired, deprecated, or retiring within 90 days. */
+                /** @description A notice if the catalog lists the model as retired, deprecated, or retiring within 90 days. */
                 retirement: string | null;
                 spent_usd: components["schemas"]["Usd"];
                 status: components["schemas"]["ServiceState"];
@@ -14465,7 +14489,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_ModelCall: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 /** @description The agent's name. */
                 agent: string | null;
@@ -14507,8 +14531,8 @@ export interface components {
                 model_used: string;
                 /**
                  * Format: int32
-                 * @description Its number among the task's successful calls; a replay has its original's. A list has it
-                 *     only with `task_id`.
+                 * @description The call's number among the task's successful calls. A replay has the number of its
+                 *     original. Lists include it only when filtered by `task_id`.
                  */
                 number: number | null;
                 outcome: components["schemas"]["ModelCallOutcome"];
@@ -14535,12 +14559,12 @@ export interface components {
                 route: string;
                 /**
                  * Format: uuid
-                 * @description Of the model used. Null if the model is unknown.
+                 * @description The service of the model that was used. Null if the model is unknown.
                  */
                 service_id: string | null;
                 /**
                  * Format: int32
-                 * @description The provider's, or the gateway's for a refusal.
+                 * @description The provider's HTTP status, or the gateway's if it refused the call.
                  */
                 status_code: number | null;
                 streamed: boolean;
@@ -14567,14 +14591,14 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_ModelDeployment: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 cooling_until: components["schemas"]["Timestamp"] | null;
                 created_at: components["schemas"]["Timestamp"];
                 health: components["schemas"]["ModelHealth"];
                 /** Format: uuid */
                 id: string;
-                /** @description It has the model's own provider and upstream. */
+                /** @description Whether the deployment has the model's own provider and upstream. */
                 is_primary: boolean;
                 /** @description Kept after the deployment recovers. */
                 last_error: string | null;
@@ -14597,11 +14621,11 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_OutboxRow: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 /**
                  * Format: int32
-                 * @description How often it was tried.
+                 * @description The number of delivery attempts.
                  */
                 attempt: number;
                 created_at: components["schemas"]["Timestamp"];
@@ -14623,11 +14647,11 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_Outlier: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 cost_usd: components["schemas"]["Usd"];
                 ended_at: components["schemas"]["Timestamp"] | null;
-                /** @description Who unflagged it; null if its cost was corrected. */
+                /** @description The caller that unflagged the task; null if its cost was corrected. */
                 ended_by: string | null;
                 flagged_at: components["schemas"]["Timestamp"];
                 kind: string;
@@ -14638,7 +14662,7 @@ export interface components {
                 task_id: string;
                 /**
                  * Format: int32
-                 * @description How many of its kind it was compared with.
+                 * @description The number of tasks of the same kind that it was compared with.
                  */
                 tasks: number;
                 /** @description Null if the task was deleted. */
@@ -14651,13 +14675,13 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_Person: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 /** @example ada@example.org */
                 email: string;
                 /**
                  * Format: uuid
-                 * @description Of the account or the invitation.
+                 * @description The id of the account or the invitation.
                  */
                 id: string;
                 invited_until: components["schemas"]["Timestamp"] | null;
@@ -14686,7 +14710,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_Run: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 cost_usd: components["schemas"]["Usd"] | null;
                 finished_at: components["schemas"]["Timestamp"] | null;
@@ -14733,7 +14757,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_Sandbox: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 /** @description Its agent's name. */
                 agent: string | null;
@@ -14743,11 +14767,11 @@ export interface components {
                 /** @description Allowed network destinations, as `host:port` or CIDR; empty means none. */
                 egress: string[];
                 ended_at: components["schemas"]["Timestamp"] | null;
-                /** @description How it isolates, and what of it is not enforced, in words. */
+                /** @description A description of its isolation, including any restrictions that are not enforced. */
                 enforced: string | null;
                 /**
                  * Format: int32
-                 * @description Of its main process, once that has ended.
+                 * @description The exit code of its main process, once that has ended.
                  */
                 exit_code: number | null;
                 expires_at: components["schemas"]["Timestamp"] | null;
@@ -14772,7 +14796,7 @@ export interface components {
                 status: components["schemas"]["SandboxStatus"];
                 /**
                  * Format: uuid
-                 * @description The task that it is for: it ends with the task's lease.
+                 * @description The task that it belongs to. The sandbox ends with the task's lease.
                  */
                 task_id: string | null;
                 /** Format: int32 */
@@ -14784,7 +14808,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_Schedule: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 /** Format: int32 */
                 catch_up_seconds: number;
@@ -14808,7 +14832,7 @@ export interface components {
                 /** @example Europe/Berlin */
                 time_zone: string;
                 variables: unknown;
-                /** @description The workflow's name: at each start its newest active version. */
+                /** @description The workflow's name. Each start uses its newest active version. */
                 workflow: string;
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
@@ -14817,7 +14841,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_Service: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 /** @description Percentages of the budget at which an alert goes out. */
                 alert_thresholds: number[];
@@ -14851,7 +14875,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_ServiceAccount: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 created_at: components["schemas"]["Timestamp"];
                 /** Format: uuid */
@@ -14873,7 +14897,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_ServicePrice: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 above_units: components["schemas"]["Usd"] | null;
                 created_at: components["schemas"]["Timestamp"];
@@ -14896,7 +14920,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_ServiceStatus: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 alert_thresholds: number[];
                 budget_usd: components["schemas"]["Usd"] | null;
@@ -14933,13 +14957,13 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_Setting: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 /** @description The default; null for a setting of an older version. */
                 default_value: unknown;
                 description: string;
                 key: string;
-                /** @description What the value must look like, as JSON Schema. */
+                /** @description The JSON Schema of the value. */
                 schema: unknown;
                 /**
                  * @description The unit of a numeric value.
@@ -14949,7 +14973,7 @@ export interface components {
                 updated_at: components["schemas"]["Timestamp"] | null;
                 /**
                  * Format: uuid
-                 * @description Who set it; null for an operator, and when it is the default.
+                 * @description The user who set the value; null if an operator set it, or if it is the default.
                  */
                 updated_by: string | null;
                 value: unknown;
@@ -14960,7 +14984,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_Start: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 at: components["schemas"]["Timestamp"];
                 planned_at: components["schemas"]["Timestamp"];
@@ -14975,7 +14999,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_Step: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 /**
                  * Format: int32
@@ -15006,11 +15030,11 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_Task: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 /**
                  * Format: uuid
-                 * @description The agent that has it, or had it last.
+                 * @description The agent that holds the task, or held it last.
                  */
                 agent_id: string | null;
                 /**
@@ -15038,7 +15062,7 @@ export interface components {
                 finished_at: components["schemas"]["Timestamp"] | null;
                 /** Format: uuid */
                 id: string;
-                /** @description It cost far more than its peers. */
+                /** @description Whether the task is flagged for costing far more than others of its kind. */
                 is_flagged: boolean;
                 last_error: string | null;
                 lease_expires_at: components["schemas"]["Timestamp"] | null;
@@ -15053,7 +15077,7 @@ export interface components {
                  * @description The task that this one repeats.
                  */
                 replay_of: string | null;
-                /** @description Of an external task: the one repository that it comes from. */
+                /** @description For an external task: the single repository that it comes from. */
                 repository: string | null;
                 required_capabilities: string[];
                 result: unknown;
@@ -15067,19 +15091,19 @@ export interface components {
                 template_id: string | null;
                 /**
                  * Format: int32
-                 * @description How long an attempt may run, whatever its heartbeats say.
+                 * @description How long an attempt may run, regardless of heartbeats.
                  */
                 timeout_seconds: number | null;
                 title: string;
-                /** @description The trace that the task belongs to, as W3C Trace Context writes it. */
+                /** @description The trace that the task belongs to (W3C Trace Context). */
                 traceparent: string | null;
                 trust: components["schemas"]["Trust"];
                 /**
-                 * @description Of one that is AWAITING_APPROVAL or WAITING: `people`, `money`, `event`, `time`, `children`
-                 *     or `question`.
+                 * @description What an AWAITING_APPROVAL or WAITING task waits for: `people`, `money`, `event`, `time`,
+                 *     `children` or `question`.
                  */
                 waits_for: string | null;
-                /** @description Why it came back from its last wait, if it waited. */
+                /** @description The outcome of its last wait, if it waited. */
                 wake: unknown;
                 /** Format: uuid */
                 workflow_run_id: string | null;
@@ -15090,7 +15114,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_Template: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 compensate_with: string | null;
                 /** @description The concurrency key of its tasks, which may contain placeholders. */
@@ -15101,7 +15125,7 @@ export interface components {
                 depends_on: string[];
                 description_template: string | null;
                 estimated_cost_usd: components["schemas"]["Usd"] | null;
-                /** @description An expression that gives a list: one task for each element. */
+                /** @description An expression that returns a list. One task is created for each element. */
                 for_each: string | null;
                 /** Format: uuid */
                 id: string;
@@ -15133,9 +15157,12 @@ export interface components {
                 /** Format: int32 */
                 timeout_seconds: number | null;
                 title_template: string;
-                /** @description What to do when its task fails permanently: fail_run, skip, skip_cascade or compensate. */
+                /**
+                 * @description The action to take when its task fails permanently: fail_run, skip, skip_cascade or
+                 *     compensate.
+                 */
                 when_exhausted: string;
-                /** @description What to do when the condition is not met: skip, skip_cascade or fail. */
+                /** @description The action to take when the condition is not met: skip, skip_cascade or fail. */
                 when_unmet: string;
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
@@ -15144,7 +15171,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_ToolCall: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 /** Format: uuid */
                 agent_id: string | null;
@@ -15158,7 +15185,7 @@ export interface components {
                 attempt: number | null;
                 cost_usd: components["schemas"]["Usd"] | null;
                 created_at: components["schemas"]["Timestamp"];
-                /** @description Who answered that confirmation: `customer`, `service:ID` or `user:ID`. */
+                /** @description The caller that answered the confirmation: `customer`, `service:ID` or `user:ID`. */
                 decided_by: string | null;
                 effect: components["schemas"]["StepEffect"];
                 error: string | null;
@@ -15191,7 +15218,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_ToolConnection: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 /** @description `shared`, `user` or `customer`. */
                 account: string;
@@ -15214,7 +15241,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_Usage: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 agent: string | null;
                 /** Format: uuid */
@@ -15226,7 +15253,7 @@ export interface components {
                 calls: number;
                 /**
                  * Format: date
-                 * @description Of UTC.
+                 * @description The day, in UTC.
                  * @example 2026-01-31
                  */
                 day: string | null;
@@ -15249,7 +15276,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_Waste: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 kind: string;
                 /** Format: int64 */
@@ -15264,14 +15291,14 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_WebhookDelivery: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 /**
-                 * @description What happened to what the event is about.
+                 * @description The action that the event reports.
                  * @example opened
                  */
                 action: string | null;
-                /** @description The sender's ID for it. */
+                /** @description The sender's ID for the delivery. */
                 delivery_id: string;
                 /** @example pull_request */
                 event: string;
@@ -15279,7 +15306,7 @@ export interface components {
                 id: string;
                 /** Format: int32 */
                 pull_number: number | null;
-                /** @description Why it was ignored, or not taken as its repository's rule says. */
+                /** @description Why it was ignored, or not handled according to its repository's rule. */
                 reason: string | null;
                 received_at: components["schemas"]["Timestamp"];
                 redelivery_asked_at: components["schemas"]["Timestamp"] | null;
@@ -15289,11 +15316,11 @@ export interface components {
                 source: string;
                 /** @description `accepted` or `ignored`. */
                 status: string;
-                /** @description What it is about, if a task can be made of it. */
+                /** @description The event's subject, if a task can be created from it. */
                 subject: string | null;
                 /**
                  * Format: uuid
-                 * @description The task that was made of it.
+                 * @description The task that was created from it.
                  */
                 task_id: string | null;
             }[];
@@ -15303,7 +15330,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_WebhookMessage: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 created_at: components["schemas"]["Timestamp"];
                 /** @description The event's data, without the project, link and alert sentence that are added when sending. */
@@ -15325,7 +15352,7 @@ export interface components {
         };
         /** @description One page of a list. */
         Page_Workflow: {
-            /** @description At most `limit`; fewer where they are large. */
+            /** @description At most `limit` items; fewer if they are large. */
             items: {
                 created_at: components["schemas"]["Timestamp"];
                 /** Format: uuid */
@@ -15343,7 +15370,7 @@ export interface components {
                  * @description Timeout of a run, excluding time spent waiting for approval.
                  */
                 timeout_seconds: number | null;
-                /** @description What variables a run takes, as JSON Schema. */
+                /** @description The JSON Schema of a run's variables. */
                 variables_schema: unknown;
                 /** Format: int32 */
                 version: number;
@@ -15371,7 +15398,7 @@ export interface components {
             email: string;
             /**
              * Format: uuid
-             * @description Of the account or the invitation.
+             * @description The id of the account or the invitation.
              */
             id: string;
             invited_until: components["schemas"]["Timestamp"] | null;
@@ -15390,9 +15417,9 @@ export interface components {
         PersonRole: {
             role: components["schemas"]["AppRole"] | null;
         };
-        /** @description The time in which a task had a status: an attempt while it was IN_PROGRESS, else a wait. */
+        /** @description A period in which a task had one status: an attempt if it was IN_PROGRESS, otherwise a wait. */
         Phase: {
-            /** @description Its name. */
+            /** @description The agent's name. */
             agent: string | null;
             /** Format: uuid */
             agent_id: string | null;
@@ -15403,7 +15430,7 @@ export interface components {
             held_usd: components["schemas"]["Usd"] | null;
             /**
              * Format: int64
-             * @description Of the event that began it.
+             * @description The id of the event that began the phase.
              */
             id: number;
             since: components["schemas"]["Timestamp"];
@@ -15431,7 +15458,7 @@ export interface components {
             usd_per_unit?: components["schemas"]["Usd"] | null;
             usd_per_unit_above?: components["schemas"]["Usd"] | null;
         };
-        /** @description When a price ends. */
+        /** @description A request to end a price. */
         PriceEnd: {
             effective_to?: components["schemas"]["Timestamp"] | null;
         };
@@ -15512,13 +15539,13 @@ export interface components {
         Projects: {
             items: components["schemas"]["Project"][];
         };
-        /** @description Ways to sign in. */
+        /** @description The sign-in providers. */
         Providers: {
             email: boolean;
             github: boolean;
             oidc: boolean;
         };
-        /** @description A key of the curve P-256. */
+        /** @description A public key on the P-256 curve. */
         PublishedKey: {
             /** @example ES256 */
             alg: string;
@@ -15535,7 +15562,7 @@ export interface components {
         };
         /** @description The keys that verify this API's tokens. */
         PublishedKeys: {
-            /** @description The first one signs. Empty when tokens are signed with a secret. */
+            /** @description The first key signs new tokens. Empty when tokens are signed with a secret. */
             keys: components["schemas"]["PublishedKey"][];
         };
         /** @description The pull request that a task is about. */
@@ -15575,16 +15602,16 @@ export interface components {
             comment?: components["schemas"]["FeedbackComment"] | null;
             /**
              * Format: uuid
-             * @description With `task_id`, of an agent.
+             * @description Required with `task_id` if the caller is an agent.
              */
             lease_token?: string | null;
             /**
              * Format: int32
-             * @description Default: that of the task.
+             * @description Defaults to the task's pull request.
              */
             pull_number?: number | null;
             /**
-             * @description Default: that of the task.
+             * @description Defaults to the task's repository.
              * @example octocat/hello-world
              */
             repository?: string | null;
@@ -15661,7 +15688,7 @@ export interface components {
         RateLimitScope: "agent" | "key" | "project" | "deployment" | "tool_server";
         /** @description A password reset request. */
         RecoveryRequest: {
-            /** @description PKCE: the email link brings a code that only this browser can use. */
+            /** @description The PKCE challenge. The email link then returns a code that only this browser can use. */
             code_challenge?: string | null;
             /** @example ada@example.org */
             email: string;
@@ -15671,7 +15698,7 @@ export interface components {
             /** @description GitHub's delivery ID. */
             delivery_id: string;
         };
-        /** @description A registered agent and its key, shown this once. */
+        /** @description A registered agent and its key, which is shown only once. */
         RegisteredAgent: {
             /** Format: int32 */
             active_task_count: number;
@@ -15684,7 +15711,7 @@ export interface components {
             detail: unknown;
             /** Format: uuid */
             id: string;
-            /** @description Names the key when it is to be revoked. */
+            /** @description The id with which to revoke the key. */
             key_id: string;
             last_heartbeat_at: components["schemas"]["Timestamp"] | null;
             name: string;
@@ -15708,7 +15735,7 @@ export interface components {
              */
             unused?: boolean;
         };
-        /** @description A budget as an agent that it limits sees it. */
+        /** @description A budget that applies to the calling agent. */
         RemainingBudget: {
             budget_usd: components["schemas"]["Usd"];
             /** @description A hard limit refuses; a soft one only alerts. */
@@ -15721,12 +15748,12 @@ export interface components {
         };
         /** @description The budgets that apply to an agent. */
         RemainingBudgets: {
-            /** @description The one with the least remaining first. */
+            /** @description Ordered by remaining budget, lowest first. */
             items: components["schemas"]["RemainingBudget"][];
         };
         /** @description Overrides for running a task again. */
         Replay: {
-            /** @description The old one when left out; at most 256 KiB. */
+            /** @description Defaults to the original payload; at most 256 KiB. */
             payload?: unknown;
         };
         /** @description A replay of a changed request, or a question about an attempt that differed from the record. */
@@ -15749,7 +15776,7 @@ export interface components {
             /** @description Passages that only the recorded request had. Null unless the caller may read prompts. */
             removed: string[] | null;
         };
-        /** @description Where an attempt's model calls stopped being replayed. */
+        /** @description The point at which an attempt's model calls stopped being replayed. */
         ReplayMiss: {
             /** Format: int32 */
             attempt: number;
@@ -15800,9 +15827,9 @@ export interface components {
             /** Format: uuid */
             approval_id: string;
         };
-        /** @description The end of a stop or pause. */
+        /** @description The result of ending a stop or pause. */
         Resumption: {
-            /** @description False: there was none. */
+            /** @description False if there was no stop or pause to end. */
             resumed: boolean;
         };
         /** @description A project's retention periods. */
@@ -15883,7 +15910,7 @@ export interface components {
             problem: string | null;
         };
         /**
-         * @description How a run stands.
+         * @description The status of a workflow run.
          * @enum {string}
          */
         RunStatus: "RUNNING" | "PAUSED" | "COMPLETED" | "FAILED" | "CANCELLED";
@@ -15902,7 +15929,7 @@ export interface components {
             finished_at: components["schemas"]["Timestamp"] | null;
             /**
              * Format: int32
-             * @description How many elements its list had; null for one task.
+             * @description The number of elements in its `for_each` list; null for a template with a single task.
              */
             items: number | null;
             key: string;
@@ -15930,12 +15957,12 @@ export interface components {
             body: string | null;
             /**
              * Format: int32
-             * @description How many comments on lines it has.
+             * @description The number of its line comments.
              */
             comments: number;
             /** @example devart/code-review */
             kind: string;
-            /** @description Of a review its event, of a check its conclusion or status. */
+            /** @description A review's event, or a check's conclusion or status. */
             outcome: string | null;
             /** @description `waiting`, `sent`, or `given_up`. */
             state: string;
@@ -15953,11 +15980,11 @@ export interface components {
             /** @description Allowed network destinations, as `host:port` or CIDR; empty means none. */
             egress: string[];
             ended_at: components["schemas"]["Timestamp"] | null;
-            /** @description How it isolates, and what of it is not enforced, in words. */
+            /** @description A description of its isolation, including any restrictions that are not enforced. */
             enforced: string | null;
             /**
              * Format: int32
-             * @description Of its main process, once that has ended.
+             * @description The exit code of its main process, once that has ended.
              */
             exit_code: number | null;
             expires_at: components["schemas"]["Timestamp"] | null;
@@ -15982,7 +16009,7 @@ export interface components {
             status: components["schemas"]["SandboxStatus"];
             /**
              * Format: uuid
-             * @description The task that it is for: it ends with the task's lease.
+             * @description The task that it belongs to. The sandbox ends with the task's lease.
              */
             task_id: string | null;
             /** Format: int32 */
@@ -15992,7 +16019,7 @@ export interface components {
         SandboxCommand: {
             /** @description The program and its arguments. No shell reads them. */
             command: string[];
-            /** @description What it reads from its standard input; nothing by default. */
+            /** @description The command's standard input; empty by default. */
             stdin?: string | null;
             /**
              * Format: int32
@@ -16001,12 +16028,12 @@ export interface components {
              */
             timeout_seconds?: number;
         };
-        /** @description The end of a sandbox. */
+        /** @description A request to end a sandbox. */
         SandboxEnd: {
             /** @description Shown to users. */
             reason?: string | null;
         };
-        /** @description More time for a sandbox. */
+        /** @description A request to extend a sandbox's lifetime. */
         SandboxExtension: {
             /**
              * Format: int32
@@ -16014,7 +16041,7 @@ export interface components {
              */
             seconds: number;
         };
-        /** @description What a sandbox may use. */
+        /** @description A sandbox's resource limits. */
         SandboxResources: {
             /**
              * Format: double
@@ -16027,11 +16054,11 @@ export interface components {
             memory_mib?: number | null;
         };
         /**
-         * @description What has become of a sandbox.
+         * @description The status of a sandbox.
          * @enum {string}
          */
         SandboxStatus: "REQUESTED" | "PROVISIONING" | "RUNNING" | "SUSPENDED" | "TERMINATING" | "TERMINATED" | "FAILED" | "LOST";
-        /** @description For the program in a sandbox, which acts for its task alone. */
+        /** @description A token for the program in a sandbox, limited to the sandbox's task. */
         SandboxToken: {
             /** @description Valid while the sandbox runs and its task's lease lasts. */
             access_token: string;
@@ -16047,7 +16074,7 @@ export interface components {
             /** @example bearer */
             token_type: string;
         };
-        /** @description What the program in a sandbox was given when it began. */
+        /** @description The token that the program in a sandbox received when it started. */
         SandboxTokenRequest: {
             /**
              * @description Valid for one exchange. A retry with the same `Idempotency-Key` returns the same response
@@ -16107,7 +16134,7 @@ export interface components {
             /** @example Europe/Berlin */
             time_zone: string;
             variables: unknown;
-            /** @description The workflow's name: at each start its newest active version. */
+            /** @description The workflow's name. Each start uses its newest active version. */
             workflow: string;
         };
         /** @description Changes to a schedule. Omitted fields are unchanged. */
@@ -16128,8 +16155,8 @@ export interface components {
             workflow?: string | null;
         };
         /**
-         * @description What a service account may change, within its role. No scope covers votes, trust or user
-         *     accounts.
+         * @description An area in which a service account may make changes, within its role. No scope covers votes,
+         *     trust or user accounts.
          * @enum {string}
          */
         Scope: "tasks" | "agents" | "money" | "settings" | "stops" | "knowledge" | "config";
@@ -16203,7 +16230,7 @@ export interface components {
             substitute_service_id?: string | null;
             time_zone?: string | null;
         };
-        /** @description What a unit of a service costs. */
+        /** @description The price of one unit of a service. */
         ServicePrice: {
             above_units: components["schemas"]["Usd"] | null;
             created_at: components["schemas"]["Timestamp"];
@@ -16281,7 +16308,7 @@ export interface components {
             default_value: unknown;
             description: string;
             key: string;
-            /** @description What the value must look like, as JSON Schema. */
+            /** @description The JSON Schema of the value. */
             schema: unknown;
             /**
              * @description The unit of a numeric value.
@@ -16291,7 +16318,7 @@ export interface components {
             updated_at: components["schemas"]["Timestamp"] | null;
             /**
              * Format: uuid
-             * @description Who set it; null for an operator, and when it is the default.
+             * @description The user who set the value; null if an operator set it, or if it is the default.
              */
             updated_by: string | null;
             value: unknown;
@@ -16301,7 +16328,7 @@ export interface components {
             /** @description At most 16 KiB. */
             value: unknown;
         };
-        /** @description What was charged. */
+        /** @description The result of settling a hold. */
         Settlement: {
             charged_usd: components["schemas"]["Usd"];
             /** @description The hold had expired or was released. */
@@ -16319,7 +16346,7 @@ export interface components {
             amount_usd?: components["schemas"]["Usd"] | null;
             usage?: Record<string, never> | null;
         };
-        /** @description Which projects can use a service. */
+        /** @description The projects that can use a service. */
         Sharing: {
             /** @description Project names. Omit it for all projects. */
             projects?: string[] | null;
@@ -16329,7 +16356,7 @@ export interface components {
              */
             shared?: boolean;
         };
-        /** @description Something that has a short id. */
+        /** @description A resource that matches a short id. */
         ShortIdMatch: {
             /** Format: uuid */
             id: string;
@@ -16341,7 +16368,7 @@ export interface components {
             items: components["schemas"]["ShortIdMatch"][];
         };
         /**
-         * @description What is presented: `email` and `password`, or `refresh_token`, or `auth_code` and `code_verifier`,
+         * @description The credentials: `email` and `password`, or `refresh_token`, or `auth_code` and `code_verifier`,
          *     or `device_code`.
          */
         SignIn: {
@@ -16365,7 +16392,7 @@ export interface components {
         };
         /** @description A new account. */
         SignUpRequest: {
-            /** @description PKCE: the email link brings a code that only this browser can use. */
+            /** @description The PKCE challenge. The email link then returns a code that only this browser can use. */
             code_challenge?: string | null;
             /** @description User-defined metadata, at most 4 KiB. */
             data?: Record<string, never> | null;
@@ -16385,7 +16412,7 @@ export interface components {
              */
             channel: string;
         };
-        /** @description How Slack is set up for the caller and the current project. */
+        /** @description The Slack configuration of the caller and the current project. */
         SlackStatus: {
             /** @description The ID of the project's channel. */
             channel: string | null;
@@ -16421,16 +16448,16 @@ export interface components {
             /** Format: uuid */
             run_id?: string | null;
         };
-        /** @description The end of a task. */
+        /** @description A request to finish a task. */
         StatusChange: {
             /**
-             * @description With FAILED: why. What cannot be stored is made visible: U+0000 becomes ␀, half of a
-             *     surrogate pair �. Cut at 10,000 characters.
+             * @description With FAILED: the reason. Characters that cannot be stored are replaced: U+0000 with ␀, an
+             *     unpaired surrogate with �. Truncated at 10,000 characters.
              */
             error?: string | null;
             /** Format: uuid */
             lease_token: string;
-            /** @description With DONE: the result; at most 256 KiB, and readable as a task's payload must be. */
+            /** @description With DONE: the result; at most 256 KiB, with the same JSON restrictions as a task's payload. */
             result?: unknown;
             status: components["schemas"]["Outcome"];
         };
@@ -16459,13 +16486,13 @@ export interface components {
              */
             tries: number;
         };
-        /** @description The beginning of a step. */
+        /** @description A request to begin a step. */
         StepBegin: {
             effect?: components["schemas"]["StepEffect"];
             /** Format: uuid */
             lease_token: string;
         };
-        /** @description The end of a step. */
+        /** @description A request to complete a step. */
         StepCompletion: {
             amount_usd?: components["schemas"]["Usd"] | null;
             /**
@@ -16485,13 +16512,13 @@ export interface components {
             result?: unknown;
         };
         /**
-         * @description What happens when a step runs twice.
+         * @description The effect of running a step twice.
          * @enum {string}
          */
         StepEffect: "pure" | "idempotent" | "once";
         /** @description A failed step. */
         StepFailure: {
-            /** @description Why. Cut at 10,000 characters. */
+            /** @description The error message. Truncated at 10,000 characters. */
             error: string;
             /** Format: uuid */
             lease_token: string;
@@ -16522,7 +16549,7 @@ export interface components {
              */
             tries: number;
         };
-        /** @description The time that a step took, or a wait. */
+        /** @description The time span of a step or a wait. */
         StepSpan: {
             /** Format: int32 */
             attempt: number;
@@ -16562,7 +16589,7 @@ export interface components {
             scope: components["schemas"]["StopScope"];
             /**
              * Format: uuid
-             * @description Of the agent, service, run or task; null for everything.
+             * @description The id of the agent, service, run or task; null if everything is stopped.
              */
             scope_id: string | null;
             stopped_at: components["schemas"]["Timestamp"];
@@ -16574,7 +16601,7 @@ export interface components {
             reason: string | null;
             scope: string;
         };
-        /** @description What is stopped at this moment. */
+        /** @description The stops and pauses in force. */
         Stops: {
             /** @description Whether everything in the current project is stopped. */
             stopped: boolean;
@@ -16653,7 +16680,7 @@ export interface components {
         Task: {
             /**
              * Format: uuid
-             * @description The agent that has it, or had it last.
+             * @description The agent that holds the task, or held it last.
              */
             agent_id: string | null;
             /**
@@ -16681,7 +16708,7 @@ export interface components {
             finished_at: components["schemas"]["Timestamp"] | null;
             /** Format: uuid */
             id: string;
-            /** @description It cost far more than its peers. */
+            /** @description Whether the task is flagged for costing far more than others of its kind. */
             is_flagged: boolean;
             last_error: string | null;
             lease_expires_at: components["schemas"]["Timestamp"] | null;
@@ -16696,7 +16723,7 @@ export interface components {
              * @description The task that this one repeats.
              */
             replay_of: string | null;
-            /** @description Of an external task: the one repository that it comes from. */
+            /** @description For an external task: the single repository that it comes from. */
             repository: string | null;
             required_capabilities: string[];
             result: unknown;
@@ -16710,19 +16737,19 @@ export interface components {
             template_id: string | null;
             /**
              * Format: int32
-             * @description How long an attempt may run, whatever its heartbeats say.
+             * @description How long an attempt may run, regardless of heartbeats.
              */
             timeout_seconds: number | null;
             title: string;
-            /** @description The trace that the task belongs to, as W3C Trace Context writes it. */
+            /** @description The trace that the task belongs to (W3C Trace Context). */
             traceparent: string | null;
             trust: components["schemas"]["Trust"];
             /**
-             * @description Of one that is AWAITING_APPROVAL or WAITING: `people`, `money`, `event`, `time`, `children`
-             *     or `question`.
+             * @description What an AWAITING_APPROVAL or WAITING task waits for: `people`, `money`, `event`, `time`,
+             *     `children` or `question`.
              */
             waits_for: string | null;
-            /** @description Why it came back from its last wait, if it waited. */
+            /** @description The outcome of its last wait, if it waited. */
             wake: unknown;
             /** Format: uuid */
             workflow_run_id: string | null;
@@ -16754,7 +16781,7 @@ export interface components {
         TaskCompletion: {
             /** Format: uuid */
             lease_token: string;
-            /** @description At most 256 KiB, and readable as a task's payload must be. */
+            /** @description At most 256 KiB, with the same JSON restrictions as a task's payload. */
             result?: unknown;
             /** Format: uuid */
             task_id: string;
@@ -16763,9 +16790,9 @@ export interface components {
         TaskCompletions: {
             items: components["schemas"]["TaskCompletion"][];
         };
-        /** @description What a task has cost. */
+        /** @description A task's costs. */
         TaskCosts: {
-            /** @description Its own. */
+            /** @description The task's own attempts. */
             attempts: components["schemas"]["AttemptCosts"][];
             /** @description The cost of its descendants, each counted once. */
             children_usd: components["schemas"]["Usd"];
@@ -16789,7 +16816,7 @@ export interface components {
         };
         /** @description How many tasks there are in each status. */
         TaskCounts: {
-            /** @description Each status once. */
+            /** @description One entry per status. */
             items: components["schemas"]["TaskCount"][];
         };
         /** @description One change of a task's status. */
@@ -16809,7 +16836,7 @@ export interface components {
         };
         /** @description A file of a task. */
         TaskFile: {
-            /** @description As its uploader declared it, or else from its extension. */
+            /** @description The type that the uploader declared, or else the type for the file's extension. */
             content_type: string;
             created_at: components["schemas"]["Timestamp"];
             /**
@@ -16835,13 +16862,13 @@ export interface components {
         TaskFiles: {
             items: components["schemas"]["TaskFile"][];
         };
-        /** @description Why a task is flagged: what it cost, and what others of its kind did then. */
+        /** @description Why a task is flagged: its cost, and the cost of others of its kind at that time. */
         TaskFlag: {
             cost_usd: components["schemas"]["Usd"];
             /** @description How many deviations above the typical cost are still normal. */
             deviations: components["schemas"]["Usd"];
             ended_at: components["schemas"]["Timestamp"] | null;
-            /** @description Who unflagged it; null if its cost was corrected. */
+            /** @description The caller that unflagged the task; null if its cost was corrected. */
             ended_by: string | null;
             flagged_at: components["schemas"]["Timestamp"];
             /** @description `mean` and standard deviation, or `mad`: median and median absolute deviation. */
@@ -16852,12 +16879,12 @@ export interface components {
             spread_usd: components["schemas"]["Usd"];
             /**
              * Format: int32
-             * @description How many of its kind it was compared with.
+             * @description The number of tasks of the same kind that it was compared with.
              */
             tasks: number;
             usual_usd: components["schemas"]["Usd"];
         };
-        /** @description Where a fork begins, and who runs it. */
+        /** @description The starting point and required capabilities of a fork. */
         TaskFork: {
             /** @description The fork's required capabilities; by default the original's. */
             capabilities?: string[] | null;
@@ -16887,8 +16914,8 @@ export interface components {
             /** @description The channel: `github`, `rabbitmq`, `telegram`, ... Null if it appears only in the console. */
             bridge: string | null;
             /**
-             * @description Of an alert as in `GET /api/alerts`; at GitHub `comment`, `review` or `check`; to agents
-             *     `invite`, `delay` or `dead`.
+             * @description For an alert, its kind as in `GET /api/alerts`; for GitHub, `comment`, `review` or `check`;
+             *     for agents, `invite`, `delay` or `dead`.
              */
             kind: string;
             payload: unknown;
@@ -16900,7 +16927,7 @@ export interface components {
             /** @description The newest 100, the newest first. */
             items: components["schemas"]["TaskMessage"][];
         };
-        /** @description What a customer may see of a task. */
+        /** @description The parts of a task that its customer may see. */
         TaskOutput: {
             /** @description Its output files. */
             files: components["schemas"]["TaskFile"][];
@@ -16945,7 +16972,7 @@ export interface components {
             /** Format: uuid */
             lease_token: string;
         };
-        /** @description Where a task stands after its agent reported. */
+        /** @description A task's status after its agent's report. */
         TaskStanding: {
             run_at: components["schemas"]["Timestamp"] | null;
             status: components["schemas"]["TaskStatus"];
@@ -16957,7 +16984,7 @@ export interface components {
             task_id: string;
         };
         /**
-         * @description Where a task is in its life.
+         * @description The status of a task.
          * @enum {string}
          */
         TaskStatus: "BLOCKED" | "AWAITING_APPROVAL" | "SCHEDULED" | "TODO" | "IN_PROGRESS" | "WAITING" | "DONE" | "SKIPPED" | "FAILED" | "CANCELLED";
@@ -16982,7 +17009,7 @@ export interface components {
             depends_on: string[];
             description_template?: string | null;
             estimated_cost_usd?: components["schemas"]["Usd"] | null;
-            /** @description An expression that gives a list: one task for each element. */
+            /** @description An expression that returns a list. One task is created for each element. */
             for_each?: string | null;
             /** Format: uuid */
             id: string;
@@ -17014,27 +17041,30 @@ export interface components {
             /** Format: int32 */
             timeout_seconds?: number | null;
             title_template: string;
-            /** @description What to do when its task fails permanently: fail_run, skip, skip_cascade or compensate. */
+            /**
+             * @description The action to take when its task fails permanently: fail_run, skip, skip_cascade or
+             *     compensate.
+             */
             when_exhausted: string;
-            /** @description What to do when the condition is not met: skip, skip_cascade or fail. */
+            /** @description The action to take when the condition is not met: skip, skip_cascade or fail. */
             when_unmet: string;
         };
         /** @description A task as a waterfall. */
         Timeline: {
             /** @description The first 200. */
             children: components["schemas"]["ChildSpan"][];
-            /** @description There are more before them: `GET /api/tasks/{id}/events` has all. */
+            /** @description Whether there are earlier phases. `GET /api/tasks/{id}/events` lists all of them. */
             has_earlier: boolean;
-            /** @description `GET /api/tasks/{id}/children` has all. */
+            /** @description Whether there are more children. `GET /api/tasks/{id}/children` lists all of them. */
             has_more_children: boolean;
-            /** @description Each status that it was in, in their order; the latest 500. */
+            /** @description The statuses that the task has had, in order; the latest 500. */
             phases: components["schemas"]["Phase"][];
-            /** @description What its agents saved, in their order; the latest 500. */
+            /** @description The steps that its agents saved, in order; the latest 500. */
             steps: components["schemas"]["StepSpan"][];
         };
         /**
          * Format: date-time
-         * @description A point in time, as RFC 3339 with an offset. One that is given must be from 1970-01-01T00:00:00Z
+         * @description A point in time, as RFC 3339 with an offset. In requests, it must be from 1970-01-01T00:00:00Z
          *     to before 3000-01-01T00:00:00Z.
          * @example 2026-01-31T12:00:00Z
          */
@@ -17043,7 +17073,7 @@ export interface components {
         TokenRequest: {
             /**
              * Format: uuid
-             * @description With `task_id`: its current lease. The token ends with it.
+             * @description With `task_id`: the task's current lease. The token expires when the lease ends.
              */
             lease_token?: string | null;
             /**
@@ -17064,7 +17094,7 @@ export interface components {
             server: string;
         };
         /**
-         * @description What the gateway does with a call of a tool.
+         * @description The gateway's action when a tool is called.
          * @enum {string}
          */
         ToolAction: "allow" | "ask" | "deny";
@@ -17082,7 +17112,7 @@ export interface components {
             attempt: number | null;
             cost_usd: components["schemas"]["Usd"] | null;
             created_at: components["schemas"]["Timestamp"];
-            /** @description Who answered that confirmation: `customer`, `service:ID` or `user:ID`. */
+            /** @description The caller that answered the confirmation: `customer`, `service:ID` or `user:ID`. */
             decided_by: string | null;
             effect: components["schemas"]["StepEffect"];
             error: string | null;
@@ -17119,7 +17149,7 @@ export interface components {
             error?: string | null;
             /** @description JSON text for the SDK's own use, at most 8 MiB. A replay returns it unchanged. */
             extra?: string | null;
-            /** @description With `error`: the tool did nothing, so calling it again needs no user. */
+            /** @description With `error`: the tool had no effect, so calling it again needs no user's approval. */
             had_no_effect?: boolean | null;
             /** Format: uuid */
             lease_token: string;
@@ -17184,9 +17214,9 @@ export interface components {
             /** Format: int64 */
             waiting_tasks: number;
         };
-        /** @description What the browser has brought back, and who is at the browser. */
+        /** @description The consent that the browser returned with, and the customer who is using the browser. */
         ToolConsent: {
-            /** @description From your own sign-in. */
+            /** @description The customer, as identified by your application's own sign-in. */
             customer?: string | null;
             /** @description The parameter of that name in the URL to which the browser returned. */
             tool_consent: string;
@@ -17206,7 +17236,10 @@ export interface components {
         };
         /** @description An MCP server behind the gateway. */
         ToolServer: {
-            /** @description Whose connection its calls need: `shared`, `user` or `customer`. Null: none. */
+            /**
+             * @description The kind of account that its calls need: `shared`, `user` or `customer`. Null if they need
+             *     none.
+             */
             account: string | null;
             /**
              * Format: uuid
@@ -17310,7 +17343,7 @@ export interface components {
             calls: number;
             /**
              * Format: date
-             * @description Of UTC.
+             * @description The day, in UTC.
              * @example 2026-01-31
              */
             day?: string | null;
@@ -17333,7 +17366,7 @@ export interface components {
          * @example 0.012
          */
         Usd: number;
-        /** @description What is about to be carried out. */
+        /** @description The action that is about to be carried out. */
         Use: {
             /** @description SHA-256, in hexadecimal, of the bytes that are sent or run now. */
             digest: string;
@@ -17373,8 +17406,8 @@ export interface components {
         UserChanges: {
             /**
              * Format: password
-             * @description Needed for another password, unless the session began within the last 15 minutes. With it, a
-             *     new address need not be confirmed at the old one.
+             * @description Required to change the password, unless the session began within the last 15 minutes. If it
+             *     is given, a new email address need not be confirmed from the old address.
              */
             current_password?: string | null;
             /** @description Members to add or replace; null removes one. At most 4 KiB in all. */
@@ -17440,11 +17473,11 @@ export interface components {
         /** @description An incoming webhook delivery. */
         WebhookDelivery: {
             /**
-             * @description What happened to what the event is about.
+             * @description The action that the event reports.
              * @example opened
              */
             action?: string | null;
-            /** @description The sender's ID for it. */
+            /** @description The sender's ID for the delivery. */
             delivery_id: string;
             /** @example pull_request */
             event: string;
@@ -17452,7 +17485,7 @@ export interface components {
             id: string;
             /** Format: int32 */
             pull_number?: number | null;
-            /** @description Why it was ignored, or not taken as its repository's rule says. */
+            /** @description Why it was ignored, or not handled according to its repository's rule. */
             reason?: string | null;
             received_at: components["schemas"]["Timestamp"];
             redelivery_asked_at?: components["schemas"]["Timestamp"] | null;
@@ -17462,11 +17495,11 @@ export interface components {
             source: string;
             /** @description `accepted` or `ignored`. */
             status: string;
-            /** @description What it is about, if a task can be made of it. */
+            /** @description The event's subject, if a task can be created from it. */
             subject?: string | null;
             /**
              * Format: uuid
-             * @description The task that was made of it.
+             * @description The task that was created from it.
              */
             task_id?: string | null;
         };
@@ -17531,11 +17564,11 @@ export interface components {
          * @enum {string}
          */
         WebhookMessageStatus: "pending" | "delivered" | "failed";
-        /** @description The same with its manifest. */
+        /** @description An item with its manifest. */
         WholeItem: components["schemas"]["Item"] & {
             /**
-             * @description The workflow itself; or what the agent can do, needs and is configured with, and where its
-             *     program is.
+             * @description The workflow's definition, or the agent's capabilities, requirements, configuration and
+             *     program location.
              */
             manifest: unknown;
         };
@@ -17547,15 +17580,15 @@ export interface components {
              */
             approval_id: string | null;
             concurrency: components["schemas"]["Concurrency"] | null;
-            /** @description What the task is waiting on; at most ten of each kind. */
+            /** @description The things that the task is waiting on; at most ten of each kind. */
             movers: components["schemas"]["Mover"][];
-            /** @description What differed between attempts, oldest first. */
+            /** @description The differences between attempts, oldest first. */
             replay_changes: components["schemas"]["ReplayChange"][];
             /** @description The last five attempts that paid again for model calls of an earlier attempt. */
             replay_misses: components["schemas"]["ReplayMiss"][];
-            /** @description Since when (RFC 3339). */
+            /** @description When the wait began (RFC 3339). */
             since: string | null;
-            /** @description Since when no live agent could take it (RFC 3339). */
+            /** @description The time since which no live agent could claim the task (RFC 3339). */
             starved_since: string | null;
             status: components["schemas"]["TaskStatus"];
             /** @description The stops and pauses that block it. */
@@ -17564,9 +17597,9 @@ export interface components {
             task_id: string;
             /** @description Whether the task may contain untrusted input. */
             trust: components["schemas"]["Trust"];
-            /** @description Until when at the latest (RFC 3339). */
+            /** @description When the wait ends at the latest (RFC 3339). */
             until: string | null;
-            /** @description In a sentence. */
+            /** @description A one-sentence explanation. */
             why: string;
         };
         /** @description A version of a workflow. */
@@ -17587,7 +17620,7 @@ export interface components {
              * @description Timeout of a run, excluding time spent waiting for approval.
              */
             timeout_seconds: number | null;
-            /** @description What variables a run takes, as JSON Schema. */
+            /** @description The JSON Schema of a run's variables. */
             variables_schema: unknown;
             /** Format: int32 */
             version: number;
@@ -17596,7 +17629,7 @@ export interface components {
         WorkflowActivation: {
             active: boolean;
         };
-        /** @description What happened in an hour. */
+        /** @description Task outcomes and spending in one hour. */
         WorkHour: {
             /**
              * Format: int64
@@ -17608,17 +17641,17 @@ export interface components {
              * @description How many failed permanently.
              */
             failed: number;
-            /** @description Its beginning. */
+            /** @description The start of the hour. */
             hour: components["schemas"]["Timestamp"];
             spent_usd: components["schemas"]["Usd"];
         };
         /** @description The JSON representation. */
         Written: string | components["schemas"]["InBase64"];
-        /** @description Where files were written. */
+        /** @description The location of the written files. */
         WrittenFiles: {
             path: string;
         };
-        /** @description Why it is yanked. */
+        /** @description The reason for yanking a version. */
         Yank: {
             /** @description Shown to users. */
             reason?: string | null;
