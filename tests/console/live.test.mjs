@@ -39,12 +39,12 @@ test("a task that somebody creates appears in another window, and moves as an ag
 test("a changed setting appears without a reload", async () => {
   const page = await signedIn("viewer", "/settings?q=max_rescues");
   const row = page.getByRole("listitem").filter({ hasText: "max_rescues" });
-  await row.getByText("10", { exact: true }).waitFor();
+  await row.getByText("10 times", { exact: true }).waitFor();
   await isLive(page);
   // The second change cannot arrive by the fetch that follows a subscription.
   for (const value of ["7", "8"]) {
     sql(`select devart.set_setting('max_rescues', '${value}')`);
-    await row.getByText(value, { exact: true }).waitFor();
+    await row.getByText(`${value} times`, { exact: true }).waitFor();
   }
   await page.context().close();
 });

@@ -43,11 +43,14 @@ async fn only_callers_who_may_read_settings_receive_their_changes() -> Result<()
     for (caller, changes) in [
         (world.db.person("viewer").await?, 1),
         (world.db.newcomer().await?, 0),
-        (world.db.agent(&[]).await?.caller(), 0),
     ] {
         let tables = ["tasks", "system_settings"];
         pages.push((world.follows(caller, &tables).await?, changes));
     }
+    let agent = world.db.agent(&[]).await?.caller();
+    let refused = world.follows(agent, &["system_settings"]).await.err();
+    let refused = refused.context("an agent cannot subscribe")?.to_string();
+    assert!(refused.contains("you may not read it"), "{refused}");
     world.db.set("max_rescues", json!(7)).await?;
     for (page, changes) in &mut pages {
         let received = world.told(page).await?;

@@ -10,6 +10,7 @@ use uuid::Uuid;
 use super::{keeps_each_value, status, value};
 use crate::support::Database;
 use crate::support::api::Api;
+use crate::support::cli::Folder;
 use crate::support::gateway::{Gateway, MockProvider};
 use crate::support::notes_server::OAUTH_KEY;
 use crate::support::queue::{Claim, claim, complete};
@@ -19,9 +20,8 @@ use crate::support::wait::eventually;
 const NEW_OAUTH_KEY: &str = "e2b74d09a6c1f8537b0d9e4a2c6f1b85";
 
 /// The titles of the tasks whose question is about other work, or about a repeated effect.
-const QUESTIONS: [&str; 9] = [
+const QUESTIONS: [&str; 8] = [
     "request",
-    "claimed",
     "field",
     "message",
     "reworded",
@@ -48,9 +48,18 @@ async fn requests_of_replay_a_conversation_a_connection_and_a_pause_survive() ->
     sql(&db, RENEW_REQUESTS).await?;
     let provider = MockProvider::start(0).await?;
     let keys = format!("{NEW_OAUTH_KEY},{OAUTH_KEY}");
+    let folder = Folder::new()?;
+    let notes = json!({"url": provider.url, "oauth": {"account": "customer"}});
+    let servers = json!({"mcpServers": {"notes": notes}});
+    let servers = folder.write("mcp.json", servers.to_string())?;
+    let variables = [
+        ("GATEWAY_OAUTH_KEY", keys.as_str()),
+        ("GATEWAY_MCP_CONFIG", &servers),
+        ("API_PUBLIC_URL", "http://127.0.0.1"),
+    ];
     let agent = value(&db, "select id from devart.agents where name = 'shop'").await?;
     let it = Upgraded {
-        gateway: Gateway::start_with(&db, &provider.url, &[("GATEWAY_OAUTH_KEY", &keys)]).await?,
+        gateway: Gateway::start_with(&db, &provider.url, &variables).await?,
         agent: serde_json::from_value(agent)?,
         db,
     };
@@ -58,7 +67,7 @@ async fn requests_of_replay_a_conversation_a_connection_and_a_pause_survive() ->
         .await?;
     it.each_request_can_be_answered().await?;
     it.the_restored_task_stays_paused_and_then_asks().await?;
-    assert_eq!(provider.served().calls, 0);
+    assert_eq!(provider.served().calls, 1, "only for the task `claimed`");
     Ok(())
 }
 
@@ -94,6 +103,9 @@ impl Upgraded {
             assert_eq!(verdict, "replay", "{title}");
             assert_eq!(complete(&self.db.owner, &task).await?, "DONE", "{title}");
         }
+        // The changed request keeps the response, so the original one goes to the model.
+        self.decide("claimed", "reject").await?;
+        assert_eq!(self.repeat_last_attempt().await?.1, "run");
         self.decide("unmade", "reject").await?;
         assert_eq!(status(&self.db, "unmade").await?, "DONE");
         self.decide("interrupted", "approve").await?;
@@ -115,7 +127,7 @@ impl Upgraded {
 
     async fn decide(&self, title: &str, decision: &str) -> Result<()> {
         let decide = format!(
-            "select (devart.decide_approval(a.id, '{decision}')).decision
+            "select (devart.decide_approval(a.id, '{decision}', 'Decided.')).decision
              from devart.approvals a join devart.tasks t on t.id = a.subject_id
              where t.title = '{title}' and a.status = 'PENDING'"
         );
@@ -136,8 +148,9 @@ impl Upgraded {
         for call in value(db, &calls).await?.as_array().context("calls")? {
             if let Some(request) = call.get("request") {
                 let response = client.post("/v1/chat/completions", request.clone()).await?;
-                assert_eq!(response.header("x-devart-replayed"), "true", "{request}");
-                verdict = json!("replay");
+                let is_replayed = response.header("x-devart-replayed") == "true";
+                response.expect(200);
+                verdict = json!(if is_replayed { "replay" } else { "run" });
                 continue;
             }
             let begin = format!(
