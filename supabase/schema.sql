@@ -34134,10 +34134,10 @@ commit;
 begin;
 -- Approvals of a task that needs a human before it runs (subject task; see approvals.sql).
 
--- The digest of the approved content, so that an approval does not cover a later edit. An old
--- unreadable payload, which is never claimed and which no edit can restore, is represented by the
--- reason why it is unreadable. Its text could be a gigabyte, and an error here would abort a batch
--- that also promotes, rescues or unblocks other tasks.
+-- The digest of the approved content, so that an approval does not cover a later edit. If an older
+-- version stored an unreadable payload, the reason is hashed instead: its text could be a gigabyte,
+-- and an error here would abort a batch that also promotes, rescues or unblocks other tasks. This
+-- is safe, because such a task is never claimed and no edit can store that payload again.
 create or replace function devart_private.content_digest(
     p_title text, p_description text, p_payload jsonb, p_service_id uuid,
     p_estimated_cost_usd numeric, p_required_capabilities text[]
@@ -40334,7 +40334,8 @@ set search_path = pg_catalog, pg_temp as $$
            or devart_private.offered_tool(r.id, p_call.server, p_call.tool))
 $$;
 
--- Runs that this attempt has not replayed, of a tool that this one seems to replace.
+-- Returns earlier attempts' calls of a `once` tool that seems to have been renamed to p_call's
+-- tool, if this attempt has not replayed them.
 create or replace function devart_private.runs_under_other_names(
     p_call devart.tool_calls, p_options jsonb
 )

@@ -37,7 +37,7 @@ jobs:
       # The SQL of the extension is in the repository; it must be what the library declares.
       - run: make extension-sql
       - run: git config --global --add safe.directory "$PWD"
-      - run: git diff --exit-code -- pg_devart/sql
+      - run: git diff --text --exit-code -- pg_devart/sql
 
   crates:
     runs-on: ubuntu-latest

@@ -459,12 +459,12 @@ mod tests {
 
     #[tokio::test]
     async fn at_the_side_door_the_eldest_gives_way() {
-        let handlers = SideDoor::default();
+        let door = SideDoor::default();
         let eldest = tokio::spawn(std::future::pending::<()>());
-        handlers.let_in(eldest.abort_handle());
+        door.let_in(eldest.abort_handle());
         for _ in 0..SIDE_DOOR {
             assert!(!eldest.is_finished());
-            handlers.let_in(tokio::spawn(std::future::pending::<()>()).abort_handle());
+            door.let_in(tokio::spawn(std::future::pending::<()>()).abort_handle());
         }
         assert!(eldest.await.expect_err("aborted").is_cancelled());
     }

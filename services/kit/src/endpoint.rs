@@ -88,7 +88,7 @@ mod tests {
 
     use super::*;
 
-    /// How many of one address are held: those with a place, and those at the side handlers.
+    /// How many of one address are held: those with a place, and those at the side door.
     const HELD: usize = PLACES.1 + 32;
 
     async fn serving() -> (AbortOnDropHandle<()>, SocketAddr) {
@@ -122,7 +122,7 @@ mod tests {
         let mut probe = send(address, head).await;
         probe.read_to_string(&mut answer).await.expect("an answer");
         assert!(answer.starts_with("HTTP/1.1 200"), "{answer}");
-        // Those between the first, who have places, and the last, who are at the side handlers.
+        // Those between the first, who have places, and the last, who are at the side door.
         for connection in &mut half_sent[PLACES.1..HELD] {
             let mut rest = Vec::new();
             let cut = timeout(Duration::from_secs(30), connection.read_to_end(&mut rest));

@@ -1,9 +1,9 @@
 -- Approvals of a task that needs a human before it runs (subject task; see approvals.sql).
 
--- The digest of the approved content, so that an approval does not cover a later edit. An old
--- unreadable payload, which is never claimed and which no edit can restore, is represented by the
--- reason why it is unreadable. Its text could be a gigabyte, and an error here would abort a batch
--- that also promotes, rescues or unblocks other tasks.
+-- The digest of the approved content, so that an approval does not cover a later edit. If an older
+-- version stored an unreadable payload, the reason is hashed instead: its text could be a gigabyte,
+-- and an error here would abort a batch that also promotes, rescues or unblocks other tasks. This
+-- is safe, because such a task is never claimed and no edit can store that payload again.
 create or replace function devart_private.content_digest(
     p_title text, p_description text, p_payload jsonb, p_service_id uuid,
     p_estimated_cost_usd numeric, p_required_capabilities text[]

@@ -25,7 +25,8 @@ set search_path = pg_catalog, pg_temp as $$
            or devart_private.offered_tool(r.id, p_call.server, p_call.tool))
 $$;
 
--- Runs that this attempt has not replayed, of a tool that this one seems to replace.
+-- Returns earlier attempts' calls of a `once` tool that seems to have been renamed to p_call's
+-- tool, if this attempt has not replayed them.
 create or replace function devart_private.runs_under_other_names(
     p_call devart.tool_calls, p_options jsonb
 )

@@ -122,8 +122,9 @@ fn conversation(mut messages: Vec<Part>) -> Vec<Part> {
     messages
 }
 
-/// Digests decide where a group ends, so the same messages form the same groups at any position.
-/// The last run is still growing, and stays outside of groups.
+/// Groups a long list of parts. Boundaries depend on the parts' digests, so the same messages form
+/// the same groups at any position. Parts after the last boundary stay ungrouped, because later
+/// calls append to them.
 fn grouped(parts: Vec<Part>) -> Vec<Part> {
     if parts.len() <= LONGEST_LIST {
         return parts;

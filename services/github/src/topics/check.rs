@@ -133,7 +133,8 @@ impl Check {
         {
             return Ok(());
         }
-        // No check run exists, or GitHub rejected every update. Users see the newest of several.
+        // Create a check run, because none exists or GitHub rejected every update. If several have
+        // the same name, GitHub shows the newest.
         let mut body = self.check_run();
         body["head_sha"] = json!(self.head_sha);
         let path = format!("/repos/{}/check-runs", self.repository);

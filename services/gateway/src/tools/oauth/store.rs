@@ -53,7 +53,8 @@ impl Store {
             .map_err(unavailable)
     }
 
-    /// Locks a grant. Returns whether this process may replace the value that it has read.
+    /// Locks a grant so that this process can replace it. Returns false if it is already locked or
+    /// its stored value is no longer `read`.
     pub async fn lock(&self, grant_id: Uuid, read: &[u8]) -> Result<bool> {
         sqlx::query_scalar("select devart_private.lock_tool_grant($1, $2)")
             .bind(grant_id)
