@@ -40,6 +40,8 @@ impl World {
         let settings = [
             ("API_SANDBOX_URL", url.as_str()),
             ("API_SANDBOX_SECRET", SECRET),
+            // A report skips a sandbox that maintenance has locked, and this runner reports once.
+            ("API_MAINTAIN_INTERVAL_MS", "0"),
         ];
         let api = Api::start_with(&db.authenticator_url(), &settings).await?;
         let agent = db.agent(&[]).await?;
