@@ -27,7 +27,7 @@ impl NotesServer {
             port
         };
         let mut child = Command::new(format!("{folder}/../.devart/venv/bin/python"))
-            .args(["-B", &format!("{folder}/tools/oauth/server.py")])
+            .arg(format!("{folder}/tools/oauth/server.py"))
             .args([port.to_string(), other.to_string()])
             .env("FASTMCP_CHECK_FOR_UPDATES", "off")
             .env("FASTMCP_LOG_LEVEL", "ERROR")
