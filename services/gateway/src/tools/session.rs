@@ -32,6 +32,10 @@ const INHERITED: [&str; 4] = ["PATH", "HOME", "LANG", "TMPDIR"];
 /// How long a server may take to accept a cancellation.
 const CANCEL_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// How long a server may take to replace a session that it has ended. With the library's five
+/// seconds, a busy server's calls failed with an unknown outcome.
+const RECOVERY_TIMEOUT: Duration = Duration::from_secs(30);
+
 const LONGEST_LOG_LINE: u64 = 64 * 1024;
 
 /// A session with a tool server. Dropping it closes the connection and ends the process.
@@ -144,7 +148,9 @@ fn over_http(config: &ServerConfig) -> Result<StreamableHttpClientTransportConfi
         headers.extend([header.with_context(|| format!("its header {name} is not valid"))?]);
     }
     let url = config.url.as_deref().unwrap_or_default();
-    Ok(StreamableHttpClientTransportConfig::with_uri(url).custom_headers(headers))
+    Ok(StreamableHttpClientTransportConfig::with_uri(url)
+        .custom_headers(headers)
+        .session_recovery_timeout(RECOVERY_TIMEOUT))
 }
 
 /// A child and its descendants, since launchers such as `npx` start the server as a child.
