@@ -52,13 +52,19 @@ async fn no_published_table_reveals_another_project() -> Result<()> {
         .await?;
     let other = Project::create(db, "other").await?;
     other.member(db, "admin").await?;
-    let changes = world.told(&mut control).await?;
+    let mut changes = world.told(&mut control).await?;
+    for page in &mut pages {
+        assert_eq!(world.told(page).await?, Vec::<Value>::new());
+    }
+    // Settings belong to the installation, so the users of every project may read them.
+    db.set("max_rescues", json!(7)).await?;
+    changes.extend(world.told(&mut control).await?);
+    for (page, expected) in pages.iter_mut().zip([0, 1, 1, 1]) {
+        assert_eq!(world.told(page).await?.len(), expected);
+    }
     for table in published {
         let has_changed = changes.iter().any(|it| it["table"] == table);
         assert!(has_changed, "this test changes no row of {table}");
-    }
-    for page in &mut pages {
-        assert_eq!(world.told(page).await?, Vec::<Value>::new());
     }
     Ok(())
 }
