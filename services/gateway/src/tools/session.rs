@@ -32,8 +32,8 @@ const INHERITED: [&str; 4] = ["PATH", "HOME", "LANG", "TMPDIR"];
 /// How long a server may take to accept a cancellation.
 const CANCEL_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How long a server may take to replace a session that it has ended. With the library's five
-/// seconds, a busy server's calls failed with an unknown outcome.
+/// How long a server may take to replace a session that it has ended. The library's five seconds
+/// are too short for a busy server, and a timeout leaves a call's outcome unknown.
 const RECOVERY_TIMEOUT: Duration = Duration::from_secs(30);
 
 const LONGEST_LOG_LINE: u64 = 64 * 1024;
