@@ -235,19 +235,27 @@ begin
     perform sweep.maintain();
     v_baseline := sweep.counts();
     foreach statement in array statements loop
-        begin
-            execute statement;
+        loop
+            begin
+                execute statement;
+                perform sweep.maintain();
+                select string_agg(split_part(c, ' ', 1), ' ') into changed
+                from unnest(sweep.counts()) c
+                -- Retention keeps its own position there, which belongs to no project.
+                where c <> all (v_baseline) and not c ^@ 'devart_private.retention_rounds ';
+                raise sqlstate 'UNDO0';
+            exception when sqlstate 'UNDO0' then
+                exit when changed is null;
+            end;
+            -- Work may have become due since the baseline: charges are summed after a minute, for
+            -- example. The statement is then repeated against a new baseline.
             perform sweep.maintain();
-            select string_agg(split_part(c, ' ', 1), ' ') into changed
-            from unnest(sweep.counts()) c
-            -- Retention keeps its own position there, which belongs to no project.
-            where c <> all (v_baseline) and not c ^@ 'devart_private.retention_rounds ';
-            raise sqlstate 'UNDO0';
-        exception when sqlstate 'UNDO0' then
-            if changed is not null then
+            if sweep.counts() = v_baseline then
                 return next;
+                exit;
             end if;
-        end;
+            v_baseline := sweep.counts();
+        end loop;
     end loop;
 end
 $$;
