@@ -415,6 +415,13 @@ IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'check_json_wrapper';
 
+CREATE  FUNCTION devart_private."check_policy"(
+	"definition" jsonb /* RawJsonb */
+) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'check_policy_wrapper';
+
 CREATE  FUNCTION devart_private."check_precondition"(
 	"condition" TEXT /* & str */
 ) RETURNS void
@@ -428,6 +435,17 @@ CREATE  FUNCTION devart_private."check_workflow"(
 IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'check_workflow_wrapper';
+
+CREATE  FUNCTION devart_private."evaluate_policies"(
+	"definitions" jsonb, /* RawJsonb */
+	"facts" jsonb, /* RawJsonb */
+	"arguments" TEXT, /* & str */
+	"result_tools" TEXT[], /* Vec < Option < String > > */
+	"results" TEXT[] /* Vec < Option < String > > */
+) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'evaluate_policies_wrapper';
 
 CREATE  FUNCTION devart_private."fill_configuration"(
 	"schema" jsonb, /* RawJsonb */
@@ -553,6 +571,14 @@ CREATE  FUNCTION devart_private."reserve_model_call"(
 VOLATILE PARALLEL UNSAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'reserve_model_call_wrapper';
+
+CREATE  FUNCTION devart_private."result_for_policies"(
+	"tool" TEXT, /* & str */
+	"result" TEXT /* & str */
+) RETURNS TEXT /* Option < String > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'result_for_policies_wrapper';
 
 CREATE  FUNCTION devart_private."seal_lease_token"(
 	"token" uuid /* Uuid */

@@ -12,8 +12,8 @@
 //! - `money`: holds, settlements and the ledger, `devart.charges`.
 //! - `stops`: enforces `devart.stops` wherever work starts.
 //! - `wake`: batches notifications to waiting processes.
-//! - `workflows`, `approvals`, `knowledge`, `marketplace`: parsing and evaluation for SQL
-//!   functions.
+//! - `workflows`, `approvals`, `policies`, `knowledge`, `marketplace`: parsing and evaluation for
+//!   SQL functions.
 //!
 //! Invariants:
 //!
@@ -39,6 +39,7 @@ mod marketplace;
 mod money;
 mod outliers;
 mod pg;
+mod policies;
 mod projects;
 mod retired;
 mod row_reader;

@@ -15,6 +15,7 @@
 //!   and `settlement` splits the real cost into ledger rows. See also `usd`, `output_cap` and
 //!   `outlier`.
 //! - Workflows: `workflow`, `template` and `cron`.
+//! - Tool calls: `policy`, which uses the expressions of `workflow`.
 //! - Input limits: `json`, `jsonb`, `moment` and `schema_references`. Invalid arguments are
 //!   reported as `argument_error`.
 //! - Knowledge and the marketplace: `passages`, `feature_hashing` and `marketplace`.
@@ -45,6 +46,7 @@ pub mod outlier;
 pub mod output_cap;
 pub mod passages;
 pub mod passed_over;
+pub mod policy;
 pub mod price;
 #[cfg(any(test, fuzzing))]
 pub mod properties;

@@ -7,14 +7,15 @@
 //!
 //! 1. `syntax.rs` parses the text and rejects unsupported constructs.
 //! 2. `kinds.rs` infers the result types when a workflow is validated.
-//! 3. `evaluation.rs` evaluates at run time. It calls `filter.rs`, `test.rs` and `number.rs` on the
-//!    values of `operand.rs`.
+//! 3. `evaluation.rs` evaluates at run time. It calls `filter.rs`, `test.rs`, `number.rs` and
+//!    `date.rs` on the values of `operand.rs`.
 //!
 //! Invariants:
 //!
 //! - Every operation is charged to the `Work` budget, and no value is lazy.
 //! - A new filter must be added to `filter::NAMES`, and to `kinds.rs` unless it returns a list.
 
+mod date;
 mod evaluation;
 mod filter;
 mod kinds;
@@ -71,6 +72,15 @@ impl From<TooMuchWork> for ExpressionError {
 /// # Errors
 /// When the expression is invalid or too long.
 pub fn paths(text: &str) -> Result<BTreeSet<String>, ExpressionError> {
+    let paths = path_segments(text)?.into_iter();
+    Ok(paths.map(|segments| segments.join(".")).collect())
+}
+
+/// As [`paths`], with each path split into its segments, which may contain dots.
+///
+/// # Errors
+/// When the expression is invalid or too long.
+pub fn path_segments(text: &str) -> Result<BTreeSet<Vec<String>>, ExpressionError> {
     let mut paths = BTreeSet::new();
     syntax::paths(&syntax::parse(text)?, &mut paths);
     Ok(paths)
@@ -171,6 +181,14 @@ pub fn list<'c>(
 pub fn value<'c>(text: &str, scope: Scope<'c>, work: &'c Work) -> Result<Value, ExpressionError> {
     let value = Evaluation { scope, work }.evaluate(&syntax::parse(text)?)?;
     Ok(value.into_json(work)?)
+}
+
+/// As [`value`], outside a fan-out.
+///
+/// # Errors
+/// When it cannot be evaluated.
+pub fn value_in(text: &str, context: &Value, work: &Work) -> Result<Value, ExpressionError> {
+    Ok(evaluate(text, context, work)?.into_json(work)?)
 }
 
 fn evaluate<'c>(
@@ -355,6 +373,23 @@ mod tests {
             "1 < 2 <= 2 and not 1 > 2 and (5 if true else 6) == 5",
         ] {
             assert_eq!(condition(text, &context), Ok(true), "{text}");
+        }
+    }
+
+    #[test]
+    fn days_until_reads_dates_and_times_with_any_offset() {
+        for text in [
+            "'2026-12-01' | days_until('2026-12-31T12:00:00Z') == 30.5",
+            "'2026-12-31T01:00:00+01:00' | days_until('2026-12-30') == -1",
+            "'2024-02-28 06:00:00' | days_until('2024-03-01T06:00:00.250') == 2",
+            "none | days_until('2026-12-31') is none",
+        ] {
+            assert_eq!(condition(text, &context()), Ok(true), "{text}");
+        }
+        for date in ["'12/01/2026'", "'2026-02-30'", "1798675200"] {
+            let text = format!("{date} | days_until('2026-12-31') < 30");
+            let error = refusal(condition(&text, &context()));
+            assert!(error.contains("ISO 8601"), "{error}");
         }
     }
 

@@ -10,7 +10,7 @@ use serde_json::{Number, Value};
 use super::super::work::VISIT;
 use super::evaluation::{Arguments, Evaluation, Given};
 use super::operand::{Operand, text};
-use super::{ExpressionError, number, test};
+use super::{ExpressionError, date, number, test};
 
 pub const NAMES: &[&str] = &[
     "default",
@@ -48,6 +48,7 @@ pub const NAMES: &[&str] = &[
     "round",
     "attr",
     "chain",
+    "days_until",
 ];
 
 type List<'c> = Vec<Operand<'c>>;
@@ -86,6 +87,7 @@ pub fn apply<'c>(
         }
         "bool" => Value::from(value.is_true()).into(),
         "int" | "float" | "abs" | "round" => of_number(scope, name, value, arguments)?,
+        "days_until" => date::days_between(&value, &arguments.require(0, "date")?)?,
         _ => of_list(scope, name, value, arguments)?,
     })
 }

@@ -132,7 +132,7 @@ fn filtered(filter: &Filter, sample: &Value) -> Kinds {
             value.or(otherwise.map_or(Kinds::TEXT, |it| given(it, sample)))
         }
         "length" | "count" => Kinds::NUMBER,
-        "int" | "float" | "abs" | "round" => Kinds::NUMBER.or(Kinds::NULL),
+        "int" | "float" | "abs" | "round" | "days_until" => Kinds::NUMBER.or(Kinds::NULL),
         "lower" | "upper" | "trim" | "replace" | "string" | "join" => Kinds::TEXT,
         "bool" => Kinds::FLAG,
         "first" | "last" | "sum" | "min" | "max" | "attr" => Kinds::ANY,

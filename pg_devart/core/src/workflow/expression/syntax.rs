@@ -48,11 +48,11 @@ fn check(expression: &Expr, depth: usize) -> Result<(), ExpressionError> {
     parts.try_for_each(|part| check(part, depth - 1))
 }
 
-/// Collects the paths that an expression reads, such as `variables.name` or `tasks.review.result`.
-pub fn paths(expression: &Expr, found: &mut BTreeSet<String>) {
+/// Collects the segments of each path that an expression reads, such as `tasks.review.result`.
+pub fn paths(expression: &Expr, found: &mut BTreeSet<Vec<String>>) {
     match path(expression) {
         Some(steps) => {
-            found.insert(steps.join("."));
+            found.insert(steps.into_iter().map(Cow::into_owned).collect());
         }
         None => parts(expression)
             .into_iter()
