@@ -12,6 +12,9 @@ set search_path = pg_catalog, pg_temp as $$
         "stops delete": "Ended stop or pause", "erasures insert": "Erased the data of",
         "recovery pause": "Paused restored work:", "recovery resume": "Resumed restored work:",
         "recovery release": "Released restored work:",
+        "policy_counts reset": "Reset counts of policy",
+        "tool_calls approve": "Approved a call of", "tool_calls reject": "Rejected a call of",
+        "tool_calls revise": "Sent back a call of", "tool_calls confirm": "Confirmed a call of",
         "project_retention update": "Changed the retention of project"
     }'::jsonb ->> (p_table || ' ' || p_action), coalesce('{
         "insert": "Added", "update": "Changed", "delete": "Deleted", "request": "Requested",
@@ -21,7 +24,7 @@ set search_path = pg_catalog, pg_temp as $$
     }'::jsonb ->> p_action, initcap(p_action)) || ' ' || coalesce('{
         "agent_api_keys": "key", "agent_sandboxes": "sandbox", "github_rules": "GitHub rule",
         "group_roles": "group mapping", "knowledge_base": "document",
-        "model_deployments": "deployment", "project_members": "member",
+        "model_deployments": "deployment", "policies": "policy", "project_members": "member",
         "service_account_keys": "key", "service_prices": "price", "service_registry": "service",
         "slack_channels": "Slack channel", "slack_links": "Slack link of",
         "stops": "stop or pause", "system_settings": "setting",
@@ -59,7 +62,7 @@ set search_path = pg_catalog, pg_temp as $$
             then f.value not in ('null', '[]', '"none"') and (f.key in (
                 'role', 'scopes', 'budget_usd', 'period', 'action', 'reason', 'cron', 'events',
                 'requests_per_minute', 'tokens_per_minute', 'calls_in_flight', 'version',
-                'usd_per_unit', 'account')
+                'usd_per_unit', 'account', 'tools', 'else', 'policies', 'counts')
                 or p_entry.table_name = 'tasks' and f.key in ('status', 'created_by'))
         else p_entry.before ->> f.key is distinct from p_entry.after ->> f.key and f.key not in (
             'created_at', 'updated_at', 'updated_by', 'alerted_percent', 'next_alert_usd',

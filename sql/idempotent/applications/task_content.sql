@@ -1,10 +1,11 @@
 -- Hooks for creating, copying and deleting a task that handle its files, turn and stream.
 
 -- The part of create_task that needs the owner's rights. Errors: 22023, 55000, 42501.
-drop function if exists devart.equip_new_task(uuid, numeric, uuid[]);
+drop function if exists devart.equip_new_task(uuid, numeric, uuid[]),
+    devart.equip_new_task(uuid, numeric, uuid[], uuid, text, int);
 create or replace function devart.equip_new_task(
     task_id uuid, budget_usd numeric, files uuid[], replaces uuid default null,
-    on_question text default null, lease_seconds int default null
+    on_question text default null, lease_seconds int default null, untrusted boolean default false
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -16,6 +17,9 @@ begin
     ) then
         raise exception 'only the transaction that creates a task may do this'
             using errcode = '42501';
+    end if;
+    if untrusted then
+        perform devart_private.mark_external(array[task_id], null);
     end if;
     if num_nonnulls(replaces, on_question, lease_seconds) > 0 then
         perform devart_private.equip_new_turn(task_id, replaces, on_question, lease_seconds);

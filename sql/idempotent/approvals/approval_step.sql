@@ -211,6 +211,8 @@ begin
     set status = 'DONE', result = confirm_step.result, finished_at = clock_timestamp()
     where s.task_id = v_step.task_id and s.key = v_step.key
     returning s.* into v_step;
+    perform devart_private.audit_tool_decision(w.approval_id, 'confirm')
+    from devart.task_waits w where w.task_id = v_step.task_id;
     perform devart_private.wake_task(v_step.task_id, jsonb_build_object(
         'reason', 'approval', 'decision', 'confirm'));
     return v_step;

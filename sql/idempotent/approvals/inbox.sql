@@ -139,6 +139,7 @@ drop function if exists devart.inbox(uuid, int, boolean, text);
 -- - trust: whether the item may contain untrusted input. Null if it is not about a task or a run.
 -- - cost_usd: the requested amount, or the cost of the task or run.
 -- - lacks_approvers: it is the caller's own request, and too few other users can approve it.
+-- - call: for an approval of a tool call, its tool, arguments and customer in one line.
 --
 -- Errors: 22023 max_rows out of range.
 create function devart.inbox(
@@ -148,7 +149,7 @@ create function devart.inbox(
 returns table (
     id uuid, kind text, title text, why text, since timestamptz, votes int, decisions text[],
     objection text, trust devart.task_trust, cost_usd numeric, snoozed_until timestamptz,
-    lacks_approvers boolean, question json
+    lacks_approvers boolean, question json, call text
 )
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -176,7 +177,8 @@ begin
         (select s.until from devart_private.snoozes s
          where s.user_id = v_person and s.item_id = w.id and s.until > now()),
         case when o.is_own then not devart_private.can_be_approved(a) else false end,
-        case when w.kind = 'question' then devart_private.open_question(q.task_id) end
+        case when w.kind = 'question' then devart_private.open_question(q.task_id) end,
+        devart_private.call_in_words(a)
     from (
         select l.* from devart_private.what_waits(
             v_after, inbox.max_rows, coalesce(inbox.snoozed, false)) l

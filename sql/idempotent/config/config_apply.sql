@@ -21,8 +21,10 @@ begin
                 || (new - array(select u.field from devart_private.config_unset_variables(new) u));
         end if;
         continue when kind = 'shared_with' and old @> new and new @> old;
-        -- A model with another provider or upstream does not inherit the prices.
-        if not p_prune and jsonb_typeof(old) = 'object' and (old -> 'provider', old -> 'upstream')
+        -- A model with another provider or upstream does not inherit the prices. A policy is
+        -- replaced whole.
+        if not p_prune and jsonb_typeof(old) = 'object' and kind <> 'policies'
+           and (old -> 'provider', old -> 'upstream')
            is not distinct from (new -> 'provider', new -> 'upstream') then
             new := old || new;
         end if;
@@ -67,6 +69,10 @@ begin
         where r.project_id = devart.current_project() and r.pattern = v_name;
     when v_kind = 'tool_rules' then
         perform devart.set_tool_rule(v_name, v_text);
+    when v_kind = 'policies' and p_new is null then
+        perform devart.delete_policy(v_name);
+    when v_kind = 'policies' then
+        perform devart.set_policy(v_name, p_new);
     when v_kind = 'webhooks' then
         perform devart_private.put_config_webhook(v_name, p_old, p_new);
     when v_kind = 'budget_defaults' then
@@ -139,7 +145,8 @@ exception when data_exception or integrity_constraint_violation or no_data_found
         raise;
     end if;
     v_field := substring(v_detail from '^[{]"field": ?"([^"]*)');
-    perform devart_private.refuse_config(v_path || case when v_new ? v_field then v_field end, case
+    v_path := v_path || case when v_new ? split_part(v_field, '.', 1) then v_field end;
+    perform devart_private.refuse_config(v_path, case
         when v_field = 'substitute_service_id' then replace(sqlerrm, v_field || ' ', '')
         when v_field is not null then sqlerrm
         when sqlstate = '23505' then 'the name is already taken'
@@ -167,7 +174,7 @@ declare
 begin
     perform devart_private.put_config_entries(p_entries, p_prune, '{projects,settings}');
     perform devart_private.put_config_entries(
-        p_entries, p_prune, '{archived,prompt_role,retention,groups,tool_rules,webhooks}');
+        p_entries, p_prune, '{archived,prompt_role,retention,groups,tool_rules,policies,webhooks}');
     perform devart_private.lock_config_money(
         array_agg(c.path[2]) filter (where c.kind = 'budget_defaults'))
     from devart_private.config_plan(v_before, p_entries, p_prune,

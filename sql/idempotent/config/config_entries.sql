@@ -28,7 +28,8 @@ set search_path = pg_catalog, pg_temp as $$
         else m.value end), '{}')
     from devart_private.config_members(p_config) m, devart_private.config_kind(m.path) k (kind)
     where k.kind = any (case cardinality(m.path) % 2
-        when 0 then '{settings,projects,models,deployments,groups,tool_rules,webhooks}'::text[]
+        when 0
+        then '{settings,projects,models,deployments,groups,tool_rules,policies,webhooks}'::text[]
         else '{prompt_role,archived,budget,budget_defaults,limits,retention,fallback,shared_with}'
     end)
 $$;

@@ -72,6 +72,9 @@ set search_path = pg_catalog, pg_temp as $$
         select array['tool_rules', r.pattern], to_jsonb(r.action)
         from devart.tool_rules r where r.project_id = p.id
         union all
+        select array['policies', o.name], o.definition
+        from devart.policies o where o.project_id = p.id
+        union all
         select array['webhooks', w.name], jsonb_build_object(
             'url', w.url, 'events', w.events, 'format', w.format,
             'secret', 'whsec_' || replace(encode(w.secret, 'base64'), chr(10), ''),

@@ -84,6 +84,18 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
                        where devart_private.config_kind(e.path) = 'models'
                          and not p_before ? e.key))
         union
+        select k.path, 'removing a policy lets the calls that it asked about or denied run. Its '
+            'counts are kept, and a policy with another name does not take them over'
+        from jsonb_object_keys(p_before) b (key), cast(b.key as text[]) k (path)
+        where k.path[3] = 'policies' and not p_after ? b.key
+        union
+        select array['projects', d.name, 'policies', o.policy], o.message
+        from (
+            select p.id, p.name, jsonb_object_agg(e.path[4], e.value) as policies
+            from entry e join devart.projects p on p.name = e.path[2]
+            where e.path[3] = 'policies' group by p.id) d,
+            devart_private.warnings_of_policies(d.id, d.policies) o
+        union
         select e.path[:2], format('The gateway has no provider named %s (it has: %s). Correct the '
             'name, or configure it and restart the gateway', split_part(e.path[4], '/', 1),
             coalesce(nullif(array_to_string(g.names, ', '), ''), 'none'))

@@ -61,6 +61,22 @@ select jsonb '{
           "additionalProperties": {"type": "object", "additionalProperties": false, "properties": {
             "weight": {"$ref": "#/definitions/count"},
             "limits": {"$ref": "#/definitions/limits"}}}}}},
+    "expression": {"type": ["string", "number", "boolean"]},
+    "policy": {"type": "object", "additionalProperties": false, "required": ["tools", "else"],
+      "properties": {
+        "tools": {"type": "array", "items": {"type": "string"},
+          "description": "Function tools as NAME and those of servers as SERVER/TOOL, with *."},
+        "require": {"$ref": "#/definitions/expression"},
+        "with": {"type": "object", "additionalProperties": {"$ref": "#/definitions/expression"}},
+        "total": {"type": "object", "additionalProperties": false, "required": ["max"],
+          "properties": {
+            "sum": {"$ref": "#/definitions/expression"},
+            "per": {"$ref": "#/definitions/expression"},
+            "max": {"$ref": "#/definitions/expression"},
+            "period": {"$ref": "#/definitions/period"}, "time_zone": {"type": "string"}}},
+        "else": {"enum": ["ask", "deny"]},
+        "message": {"type": "string", "description": "What the model is told of a denial."},
+        "quorum": {"$ref": "#/definitions/count"}}},
     "project": {"type": "object", "additionalProperties": false, "properties": {
       "prompt_role": {"$ref": "#/definitions/role"},
       "archived": {"type": "boolean"},
@@ -80,6 +96,7 @@ select jsonb '{
       "groups": {"type": "object", "additionalProperties": {"$ref": "#/definitions/role"}},
       "tool_rules": {"type": "object", "description": "Each key is SERVER/TOOL, and may contain *.",
         "additionalProperties": {"enum": ["allow", "ask", "deny"]}},
+      "policies": {"type": "object", "additionalProperties": {"$ref": "#/definitions/policy"}},
       "agents": {"$ref": "#/definitions/callers"},
       "keys": {"$ref": "#/definitions/callers"},
       "services": {"type": "object", "additionalProperties": {
@@ -165,6 +182,8 @@ begin
                         || case when v_problem like '%"object"' then ' such as {}' else '' end
                 -- These messages omit the value, which can contain secrets.
                 when v_misfit ->> 'path' like '%.webhooks.%.secret' then 'must be a string'
+                when v_misfit ->> 'path' like '%.policies.%' and v_problem ~ '^[[{].*"boolean"'
+                    then 'must be an expression. In YAML, quote one that begins with [ or {'
                 when v_problem like '[%' then 'must not be a list. Write entries as NAME: VALUE'
                 when v_problem like '{%' then 'must not be a mapping'
                 when v_problem like '% is not of type "object"' then 'must be a mapping'

@@ -24,6 +24,8 @@ declare
     v_connections constant text := v_project || case v_kind
         when 'customer' then $sql$ and r.customer = ($1).tag ->> 'devart:customer'$sql$
         else ' and r.user_id = ($1).subject_id' end;
+    v_counts constant text :=
+        v_project || $sql$ and r.customer = ($1).tag ->> 'devart:customer'$sql$;
     v_alias constant text := 'devart_private.aliased_tags(($1).id, r.tags)';
     v_erased constant text := 'devart_private.is_erased_call($1, %s, r.task_id, r.user_id, r.tags)';
     v_erased_charge constant text := format(v_erased, 'coalesce(r.hold_id, r.id)');
@@ -50,6 +52,9 @@ begin
         from {source} r where {batch}$sql$),
     ('connections', v_kind in ('customer', 'user'), 'devart_private.tool_connections', 'id',
      v_connections, 'delete from {source} r where {batch}'),
+    ('find policy counts', v_kind = 'customer', 'devart_private.policy_counts', 'id', v_counts, $sql$
+        select devart_private.note_erased(($1).id, 'records', array_agg(r.id), 'erased')
+        from {source} r where {batch}$sql$),
     ('find deleted tasks', v_kind in ('customer', 'user'), 'devart.audit_log', 'id',
      $sql$r.table_name = 'tasks'$sql$, $sql$
         select devart_private.note_erased(($1).id, 'tasks', array_agg(r.row_id::uuid))
@@ -91,6 +96,8 @@ begin
     ('erase', true, null, null, null, 'select devart_private.erase_work($1)'),
     ('budgets', v_kind in ('customer', 'user'), null, null, null,
      'select devart_private.erase_budget_records($1)'),
+    ('policy counts', v_kind = 'customer', 'devart_private.policy_counts', 'id', v_counts,
+     'delete from {source} r where {batch}'),
     ('await writers', v_has_messages, null, null, null,
      'select devart_private.await_message_writers()'),
     ('shared messages', v_has_messages, 'devart.model_calls', 'id', v_project || $sql$

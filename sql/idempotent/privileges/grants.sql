@@ -94,7 +94,8 @@ grant delete on devart.budgets to authenticated;
 grant execute on function
     devart.create_task(
         text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric,
-        uuid[], boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int),
+        uuid[], boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int,
+        boolean),
     devart.create_tasks(jsonb),
     devart.task_request_digest(
         text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric,
@@ -462,6 +463,15 @@ grant execute on function
     devart_private.finish_model_call, devart_private.gateway_models, devart_private.is_ready(),
     devart_private.readiness(text[])
     to devart_gateway;
+
+-- Policies. Only set_policy can validate one and derive its columns.
+revoke insert, update on devart.policies from service_role, devart_operator;
+grant select on devart.policies to authenticated;
+grant execute on function
+    devart.set_policy, devart.delete_policy, devart.reset_policy_counts, devart.policy_totals,
+    devart.approval_policies, devart.tool_activity, devart.policy_warnings, devart.policy_facts,
+    devart.test_policies, devart.continue_policy_test
+    to authenticated;
 
 -- Tools and their calls
 grant select on devart.tool_servers, devart.server_tools, devart.tool_rules, devart.tools

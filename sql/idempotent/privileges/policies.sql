@@ -149,6 +149,8 @@ create policy server_tools_read on devart.server_tools for select to authenticat
            and server_id in (select s.id from devart.tool_servers s));
 create policy tool_rules_read on devart.tool_rules for select to authenticated
     using ((select devart.get_my_role()) is not null);
+create policy policies_read on devart.policies for select to authenticated
+    using ((select devart.get_my_role()) is not null);
 create policy tool_calls_read on devart.tool_calls for select to authenticated
     using ((select devart.get_my_role()) is not null
            and ((select devart.reads_prompts()) or user_id = (select devart.my_user_id())

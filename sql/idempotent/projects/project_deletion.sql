@@ -52,8 +52,8 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_deleted constant name[] := '{
         alerts, budget_windows, budgets, erasures, group_roles, lanes, past_stops, pending_members,
-        project_members, project_retention, rate_limits, slack_channels, stops, tool_connections,
-        tool_rules, webhook_endpoints}';
+        policies, policy_counts, policy_tests, project_members, project_retention, rate_limits,
+        slack_channels, stops, tool_connections, tool_rules, webhook_endpoints}';
     v_id uuid;
     v_table record;
     v_has_rows boolean;

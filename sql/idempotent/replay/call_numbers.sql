@@ -83,7 +83,8 @@ begin
 end
 $$;
 
--- The calls of earlier attempts that this one may correspond to, the likeliest first.
+-- The calls of earlier attempts that this one may correspond to, the likeliest first. A denial
+-- corresponds only to a call of the response that received it.
 create or replace function devart_private.unclaimed_calls(p_call devart.tool_calls, p_steps text[])
 returns setof devart.tool_calls language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -97,6 +98,7 @@ begin
     select c.* from devart.tool_calls c
     where c.task_id = p_call.task_id and c.digest = p_call.digest and c.attempt < p_call.attempt
       and c.outcome <> 'refused' and c.occurrence not in (select unnest(v_taken))
+      and (c.denied is not true or c.asked_by is not distinct from p_call.asked_by)
     order by c.asked_by = p_call.asked_by is true desc, c.occurrence = p_call.occurrence desc,
         c.occurrence, c.created_at desc;
 end

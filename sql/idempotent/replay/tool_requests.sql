@@ -168,7 +168,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     update devart.approvals a set status = 'EXPIRED', decided_at = now()
     where a.subject_id = p_task_id and a.status = 'PENDING' and a.detail ? 'waits_until'
-      and (p_key is null or a.key in (p_key, p_key || ':customer'));
+      and (p_key is null or a.key in (p_key, p_key || ':customer', p_key || ':policy'));
 end
 $$;
 
@@ -211,7 +211,8 @@ declare
 begin
     select a.* into v_request from devart.approvals a
     where a.subject_id = p_task.id and a.status = 'PENDING' and a.detail ? 'waits_until'
-      and (a.key in (p_key, p_key || ':customer') or (a.detail -> 'attempt')::int = p_task.attempt)
+      and (a.key in (p_key, p_key || ':customer', p_key || ':policy')
+           or (a.detail -> 'attempt')::int = p_task.attempt)
       and devart_private.has_not_finished_since(p_task.id, a.created_at);
     if not found then
         return null;
@@ -249,19 +250,25 @@ declare
     v_request devart.approvals;
     v_joined jsonb := devart_private.join_pending_request(v_task, v_key, p_wait is not null);
     v_unused int := 0;
+    v_is_inside_step boolean := false;
     v_until timestamptz;
+    v_expires_in interval :=
+        make_interval(secs => devart_private.setting_number('approval_expiry_seconds')::float8);
 begin
     if v_joined is not null then
         return v_joined;
     end if;
+    p_call.policies := p_decision #> '{policy,objections}';
+    p_call.had_untrusted_input := p_decision #>> '{policy,untrusted}';
     if p_decision ->> 'verdict' = 'ask' then
         v_unused := devart_private.unused_approvals(p_call, p_wait is not null);
+        v_is_inside_step := p_wait is not null
+            and (p_decision ? 'repeats' or p_call.policies is not null)
+            and devart_private.is_inside_step(p_call);
         v_until := devart_private.in_place_until(v_task, case
-            -- A task cannot be suspended inside a step, and its program cannot foresee the guard.
-            when v_unused < 2 and p_wait is not null and p_decision ? 'repeats' and exists (
-                select from devart_private.plain_steps(p_call.task_id) s
-                where s.key = any (p_call.nested_in) and s.status = 'RUNNING'
-            ) then greatest(p_wait, 3600)
+            -- A task cannot be suspended inside a step, and its program cannot foresee the guard
+            -- or a policy.
+            when v_unused < 2 and v_is_inside_step then greatest(p_wait, 3600)
             when v_unused = 0 then p_wait
             when v_unused = 1 and p_wait is not null then greatest(p_wait, 3600) end);
     end if;
@@ -272,7 +279,12 @@ begin
     end if;
     p_call.id := devart.uuid_v7();
     p_call.effect := 'once';
-    v_request := devart_private.described_tool_request(p_call, p_decision);
+    v_request := devart_private.described_tool_request(
+        p_call, p_decision - '{policy,effect}'::text[]);
+    if p_call.policies is not null then
+        v_request := devart_private.for_policies(v_request, p_call.policies);
+        v_expires_in := least(v_expires_in, case when v_is_inside_step then v_until - now() end);
+    end if;
     if p_decision ->> 'verdict' = 'ask_again' then
         p_call.approval_id := devart_private.ask_about_step(p_call.task_id, v_lease_token, v_key);
         update devart.approvals a
@@ -286,9 +298,8 @@ begin
             v_request.detail := v_request.detail
                 || jsonb_build_object('waits_until', v_until, 'attempt', p_call.attempt);
         end if;
-        p_call.approval_id := (devart_private.ask_for_action(
-            v_request, v_lease_token, make_interval(
-                secs => devart_private.setting_number('approval_expiry_seconds')::float8))).id;
+        p_call.approval_id :=
+            (devart_private.ask_for_action(v_request, v_lease_token, v_expires_in)).id;
     end if;
     perform devart_private.name_account(p_call.approval_id, p_call.connection_id);
     return devart_private.record_tool_call(

@@ -284,7 +284,8 @@ begin
     when 'holds_forgotten' then return devart_private.forget_old_holds(3000);
     when 'model_calls_forgotten' then
         return devart_private.forget_old_model_calls(1000)
-            + devart_private.forget_old_tool_calls(1000);
+            + devart_private.forget_old_tool_calls(1000)
+            + devart_private.forget_policy_counts(100);
     when 'erasures_continued' then return devart_private.continue_erasures();
     when 'messages_swept' then return devart_private.sweep_messages(50);
     when 'streams_forgotten' then return devart_private.forget_old_streams(50000);

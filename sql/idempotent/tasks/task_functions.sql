@@ -17,6 +17,9 @@ drop function if exists devart.create_task(
 drop function if exists devart.create_task(
     text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
     boolean, text, text, int, text, int, text, text, numeric, uuid[]);
+drop function if exists devart.create_task(
+    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int);
 
 -- Creates one task. Amounts are in US dollars.
 -- - priority: if null, the parent's, or MEDIUM without a parent.
@@ -24,6 +27,7 @@ drop function if exists devart.create_task(
 -- - timeout_seconds: the limit for each attempt, regardless of heartbeats. Null means no limit.
 -- - concurrency_key: at most concurrency_limit tasks with this key run at once, by default one.
 -- - replaces, on_question, lease_seconds: for a turn of a conversation (equip_new_turn).
+-- - untrusted: the task's content is untrusted input, so its trust is external.
 -- - idempotency_key: the same key from the same caller returns the first task, as long as it
 --   exists. A child that an agent created is also returned to another agent in a later attempt of
 --   its parent. With a task token, keys are scoped to the task and prefixed with its id.
@@ -56,7 +60,8 @@ create or replace function devart.create_task(
     files uuid[] default null,
     replaces uuid default null,
     on_question text default null,
-    lease_seconds int default null
+    lease_seconds int default null,
+    untrusted boolean default false
 )
 returns devart.tasks language plpgsql as $$
 #variable_conflict use_column
@@ -91,6 +96,10 @@ begin
                 pg_catalog.jsonb_build_array(
                     create_task.replaces, create_task.on_question, create_task.lease_seconds)::text,
                 'UTF8'));
+        end if;
+        if create_task.untrusted then
+            v_digest := pg_catalog.sha256(
+                v_digest operator(pg_catalog.||) pg_catalog.convert_to('untrusted', 'UTF8'));
         end if;
         -- Prefix a task token's keys with the task id, so that they cannot collide with its
         -- agent's.
@@ -177,10 +186,14 @@ begin
     end if;
     if create_task.budget_usd is not null or create_task.files is not null
        or create_task.replaces is not null or create_task.on_question is not null
-       or create_task.lease_seconds is not null then
+       or create_task.lease_seconds is not null or create_task.untrusted then
         perform devart.equip_new_task(
             (v_created.task).id, create_task.budget_usd, create_task.files, create_task.replaces,
-            create_task.on_question, create_task.lease_seconds);
+            create_task.on_question, create_task.lease_seconds, create_task.untrusted);
+        if create_task.untrusted then
+            select t as task into v_created from devart.tasks t
+            where t.id operator(pg_catalog.=) (v_created.task).id;
+        end if;
     end if;
     if pg_catalog.cardinality(create_task.depends_on) operator(pg_catalog.>) 0 then
         -- Insert in id order, which is the lock order.

@@ -20,9 +20,10 @@ $$;
 -- nested_in: the keys of the enclosing steps, and the ids of the enclosing tool calls.
 -- replayed_steps: the keys of the steps that this attempt has replayed.
 -- context: a digest of each field of the tool's context, by name (see digests_fit).
--- The verdict is one of:
+-- untrusted: the tool's result is untrusted input.
+-- denied says that a policy has just denied the call. The verdict is one of:
 --   run       run it, then call finish_tool_call
---   replay    an earlier attempt ran it, with this result or error
+--   replay    an earlier attempt ran it, with this result or error; see also raise_for_code
 --   rejected  it must not run; error says why
 --   busy      it needs a user, but other steps are running: call again when they have finished
 --   pending   only with wait: approval_id is not decided yet, so call again soon
@@ -33,15 +34,18 @@ drop function if exists devart.begin_tool_call(
     uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[]);
 drop function if exists devart.begin_tool_call(
     uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text);
+drop function if exists devart.begin_tool_call(
+    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb);
 create or replace function devart.begin_tool_call(
     task_id uuid, lease_token uuid, tool text, arguments text default '{}',
     occurrence int default 1, effect text default 'idempotent', approval boolean default false,
     wait int default null, replay boolean default true, nested_in text[] default null,
-    replayed_steps text[] default null, approver text default null, context jsonb default null
+    replayed_steps text[] default null, approver text default null, context jsonb default null,
+    untrusted boolean default false
 )
 returns table (
     verdict text, call_id uuid, result text, error text, approval_id uuid, extra text,
-    task_occurrence int, streamed boolean
+    task_occurrence int, streamed boolean, denied boolean
 )
 language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -50,6 +54,7 @@ declare
     v_call devart.tool_calls;
     v_changed jsonb;
     v_decision jsonb;
+    v_is_under_policy boolean;
 begin
     v_call.attempt := devart_private.lock_lease(task_id, lease_token);
     perform devart_private.check_length('tool', coalesce(tool, ''), 128);
@@ -81,6 +86,7 @@ begin
     from devart.tasks t where t.id = task_id;
     v_call.tool := tool;
     v_call.arguments := arguments;
+    v_call.untrusted := untrusted;
     v_call.digest := devart_private.tool_digest(v_call);
     v_call.asked_by := devart_private.asking_response(v_call);
     v_call.attempt_occurrence := occurrence;
@@ -101,19 +107,29 @@ begin
     if v_changed is not null then
         v_decision := devart_private.ask_about_changes(task_id, v_changed, wait is not null);
         return query select v_decision ->> 'verdict', null::uuid, null::text, null::text,
-            (v_decision ->> 'approval_id')::uuid, null::text, occurrence, false;
+            (v_decision ->> 'approval_id')::uuid, null::text, occurrence, false, false;
         return;
     end if;
 
-    v_decision := devart_private.decide_tool_call(
-        v_call, approval and approver is null, jsonb_strip_nulls(jsonb_build_object(
-            'replay', replay, 'replayed_steps', coalesce(replayed_steps, '{}'), 'context', context,
-            'approver', approver)));
+    v_is_under_policy := devart_private.is_under_policy(
+        v_call.project_id, null, tool, task_id, v_call.digest);
+    v_decision := coalesce(
+        case when v_is_under_policy then devart_private.replay_denial(v_call) end,
+        devart_private.decide_tool_call(
+            v_call, approval and approver is null, jsonb_strip_nulls(jsonb_build_object(
+                'replay', replay, 'replayed_steps', coalesce(replayed_steps, '{}'),
+                'context', context, 'approver', approver))));
+    if v_is_under_policy then
+        v_decision := devart_private.apply_policies(v_call, v_decision, replay is not false);
+        if v_decision ->> 'verdict' = 'rejected' and not approval then
+            v_decision := devart_private.raise_for_code(v_call, v_decision);
+        end if;
+    end if;
     if approver is not null then
         v_decision := devart_private.require_confirmation(v_call, v_decision);
     end if;
     v_decision := devart_private.doubt_restored_call(v_call, v_decision);
-    if v_decision ->> 'verdict' <> 'ask' and v_call.effect = 'once' then
+    if v_decision ->> 'verdict' <> 'ask' and (v_call.effect = 'once' or v_is_under_policy) then
         perform devart_private.withdraw_tool_request(task_id, devart_private.tool_step_key(v_call));
     end if;
     if v_decision ->> 'verdict' = 'run' and devart_private.has_unused_waits(v_call) then
@@ -131,7 +147,8 @@ begin
         values ((v_decision ->> 'call_id')::uuid, context) on conflict do nothing;
     end if;
     return query select d.*, v_call.occurrence,
-        d.verdict = 'replay' and devart_private.has_streamed(task_id, d.call_id::text)
+        d.verdict = 'replay' and devart_private.has_streamed(task_id, d.call_id::text),
+        v_decision ? 'denied'
     from jsonb_to_record(v_decision)
         as d (verdict text, call_id uuid, result text, error text, approval_id uuid, extra text);
 end
@@ -191,10 +208,16 @@ begin
     perform devart_private.check_context(context);
     if v_call.outcome <> 'running' then
         return;
-    elsif error is null then
+    elsif v_call.untrusted then
+        perform devart_private.mark_external(array[task_id], null);
+    end if;
+    if error is null then
         perform devart.complete_step(task_id, lease_token, devart_private.tool_step_key(v_call));
     else
         perform devart.fail_step(task_id, lease_token, devart_private.tool_step_key(v_call), error);
+        if had_no_effect then
+            perform devart_private.release_counts(call_id);
+        end if;
     end if;
     update devart.tool_calls c
     set outcome = case when error is null then 'succeeded' else 'failed' end, result = result,

@@ -127,6 +127,7 @@ $$;
 --   wait_for_limit   ask again soon; only if may_wait
 --   refused          with error
 --   unauthenticated
+-- The object has the member denied if a policy has just denied the call.
 create or replace function devart_private.begin_server_call(
     p_task_id uuid, p_key_id text, p_secret bytea, p_server text, p_tool text, p_arguments text,
     p_state jsonb
@@ -143,6 +144,7 @@ declare
     v_connect jsonb;
     v_unknown constant text := format('the server %s has no such tool.', p_server);
     v_problem text;
+    v_is_under_policy boolean;
 begin
     if v_caller.project_id is null then
         return '{"verdict": "unauthenticated"}';
@@ -191,8 +193,10 @@ begin
         return devart_private.refuse_server_call(v_call, v_problem);
     end if;
 
+    v_call.digest := case when p_task_id is not null then devart_private.tool_digest(v_call) end;
+    v_is_under_policy := devart_private.is_under_policy(
+        v_call.project_id, p_server, v_call.tool, p_task_id, v_call.digest);
     if p_task_id is not null then
-        v_call.digest := devart_private.tool_digest(v_call);
         if v_call.effect = 'once' then
             perform devart_private.inherit_effects(p_task_id);
         end if;
@@ -213,8 +217,14 @@ begin
         end if;
         v_decision := coalesce(
             devart_private.repeat_tool_call(v_call, v_previous, (p_state ->> 'awaited_id')::uuid),
+            case when v_is_under_policy then devart_private.replay_denial(v_call) end,
             devart_private.decide_tool_call(v_call, v_tool.action = 'ask', jsonb_build_object(
                 'replay', v_tool.replay, 'resumed', p_state -> 'resumed')));
+    end if;
+    if v_is_under_policy then
+        v_decision := devart_private.apply_policies(v_call, v_decision, v_tool.replay);
+    end if;
+    if p_task_id is not null then
         v_decision := devart_private.doubt_restored_call(v_call, v_decision);
     end if;
     if p_state ->> 'account' is not null
@@ -227,7 +237,8 @@ begin
         -- The server's entry may have changed since name_account.
         if exists (
             select from devart.approvals a
-            where a.id = (v_decision ->> 'approval_id')::uuid
+            where a.id in (
+                (v_decision ->> 'approval_id')::uuid, (v_decision #>> '{policy,approval_id}')::uuid)
               and split_part(a.detail ->> 'account', ' ', 1) <> p_state ->> 'account'
         ) then
             return devart_private.refuse_server_call(

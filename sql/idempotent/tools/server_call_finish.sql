@@ -35,6 +35,9 @@ begin
         perform devart_private.mark_external(array[v_call.task_id], null);
     end if;
     perform from devart.tasks t where t.id = v_call.task_id for no key update;
+    if p_had_no_effect and v_call.outcome in ('running', 'unknown') then
+        perform devart_private.release_counts(p_id);
+    end if;
     v_cost_usd := devart_private.settle_model_call(p_id, '{"call": 1}') ->> 'charged_usd';
     perform devart_private.end_limited_calls(array[p_id], array['{}'::jsonb]);
     update devart.tool_calls c
@@ -73,6 +76,7 @@ begin
     end if;
     update devart.approvals a set consumed_at = null, consumed_by = null
     where a.id = v_call.approval_id;
+    perform devart_private.release_counts(p_id);
     delete from devart.task_steps s
     where s.task_id = v_call.task_id and s.key = devart_private.tool_step_key(v_call)
       and s.hold_id = p_id and s.tries = 1;

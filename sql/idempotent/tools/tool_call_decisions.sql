@@ -108,7 +108,7 @@ begin
         p_call.result := devart_private.confirmed_result(p_call.server, v_step.result);
         perform devart_private.write_tool_step(p_call, 'DONE');
         return devart_private.record_tool_call(p_call, 'replay', 'succeeded')
-            || jsonb_build_object('result', p_call.result);
+            || jsonb_build_object('result', p_call.result, 'is_lost_run', true);
     elsif v_run.outcome = 'running' then
         -- The gateway finishes a call after its attempt has ended. An agent cannot.
         if v_run.server is not null or v_run.attempt = p_call.attempt then
@@ -144,6 +144,9 @@ create or replace function devart_private.start_tool_call(
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
+    if p_decision ? 'policy' then
+        return devart_private.start_under_policies(p_call, p_decision);
+    end if;
     p_call.approval_id := p_decision ->> 'approval_id';
     if p_call.approval_id is not null or p_decision ->> 'effect' = 'once' then
         p_call.effect := 'once';

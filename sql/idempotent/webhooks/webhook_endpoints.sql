@@ -106,7 +106,7 @@ declare
     v_known text[] := '{
         task.done, task.failed, task.cancelled, task.skipped, run.completed, run.failed,
         run.cancelled, approval.requested, approval.approved, approval.rejected, approval.expired,
-        budget.threshold, task.*, run.*, approval.*, budget.*, alert.*, *}';
+        budget.threshold, tool.denied, task.*, run.*, approval.*, budget.*, tool.*, alert.*, *}';
     v_event text;
 begin
     if length(p_url) > 2000

@@ -1,0 +1,73 @@
+-- Warnings about policies that are valid but probably do not do what their author expects.
+
+-- The tools of the project's servers, and those among its latest 100,000 calls of the last 30 days.
+-- effect is that of the latest call that no approval made `once`, and null without such a call.
+create or replace function devart_private.known_tools(p_project_id uuid)
+returns table (server text, tool text, effect devart.step_effect) language sql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+    select distinct on (k.server, k.tool) k.server, k.tool, k.effect
+    from (
+        select c.server, c.tool, c.effect, max(c.created_at) as at
+        from (
+            select l.server, l.tool, l.created_at,
+                case when l.approval_id is null and l.replay_of is null then l.effect end as effect
+            from devart.tool_calls l
+            where l.project_id = p_project_id and (l.outcome <> 'refused' or l.denied)
+              and l.id >= (select devart_private.first_id_at(now() - interval '30 days'))
+            order by l.id desc limit 100000) c
+        group by c.server, c.tool, c.effect
+        union all
+        select s.name, t.name, null, null
+        from devart.server_tools t join devart.tool_servers s on s.id = t.server_id
+        where devart_private.service_usable(s.id, p_project_id)) k
+    order by k.server, k.tool, k.effect is null, k.at desc
+$$;
+
+-- p_policies maps names to valid definitions.
+create or replace function devart_private.warnings_of_policies(p_project_id uuid, p_policies jsonb)
+returns table (policy text, message text) language sql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+    with known as materialized (
+        select coalesce(k.server || '/' || k.tool, k.tool) as name, k.effect,
+            devart_private.policy_subject(k.server, k.tool) as subject
+        from devart_private.known_tools(p_project_id) k
+    ), pattern as materialized (
+        select p.key as policy, p.value ? 'total' as has_total, t as written,
+            devart_private.policy_pattern(t) as pattern
+        from jsonb_each(p_policies) p, jsonb_array_elements_text(p.value -> 'tools') t
+    )
+    select p.policy, format(
+        'the pattern %s matches no tool that a server offers or that was called recently. '
+        'Check its spelling', p.written)
+    from pattern p where not exists (select from known k where k.subject like p.pattern)
+    union all
+    select p.key, format(
+        'it reads the results of %s, which no server offers and which was not called recently. '
+        'Check its spelling', r)
+    from jsonb_each(p_policies) p,
+        jsonb_array_elements_text(devart_private.check_policy(p.value) -> 'results') r
+    where not exists (select from known k where k.name = r)
+    union all
+    select p.policy, format(
+        'it has a total over %s, whose effect is not once. After a crash such a call runs and is '
+        'counted again. Give a tool that must not repeat the effect once',
+        left(string_agg(distinct k.name, ', '), 200))
+    from pattern p join known k on k.subject like p.pattern
+    where p.has_total and k.effect <> 'once' group by p.policy
+    order by 1, 2
+$$;
+
+-- The warnings about the current project's policies. Errors: 42501.
+create or replace function devart.policy_warnings()
+returns table (policy text, message text) language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_member();
+    return query
+    select w.policy, w.message
+    from (
+        select p.project_id, jsonb_object_agg(p.name, p.definition) as policies
+        from devart.policies p where p.project_id = devart.current_project() group by p.project_id
+    ) d cross join lateral devart_private.warnings_of_policies(d.project_id, d.policies) w;
+end
+$$;
