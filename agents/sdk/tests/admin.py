@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import contextlib
 import uuid
+from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
 from decimal import Decimal
@@ -112,6 +114,17 @@ class Admin:
     def decide(self, approval_id: str, decision: str) -> None:
         body = {"decision": decision, "comment": "Ada decided."}
         self._send("POST", f"/api/approvals/{approval_id}/decision", body)
+
+    @contextlib.contextmanager
+    def policy(self, require: str, otherwise: str) -> Iterator[str]:
+        """Set a policy during a block. Yield its tool's name, which no other test uses."""
+        tool = f"tool_{uuid.uuid4().hex}"
+        definition = {"tools": [tool], "require": require, "else": otherwise, "message": "No more."}
+        self._send("PUT", f"/api/policies/{tool}", definition)
+        try:
+            yield tool
+        finally:
+            self._send("DELETE", f"/api/policies/{tool}")
 
     def cancel(self, task_id: str) -> None:
         self._send("POST", f"/api/tasks/{task_id}/cancel", {})

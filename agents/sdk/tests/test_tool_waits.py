@@ -8,13 +8,15 @@ import os
 import threading
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import pytest
 from admin import Admin, Agent
 
-from devart import Client, Task, TaskThreads
-from devart.testing import Rehearsal
+from devart import Client, Devart, Task, TaskThreads, ToolRejected
+from devart.testing import Recording, Rehearsal, offline_environment
 
 Eventually = Callable[[Callable[[], bool]], None]
 Finish = Callable[..., tuple[Any, int, int]]
@@ -161,3 +163,72 @@ def test_a_refused_wait_inside_a_tool_cannot_be_swallowed() -> None:
 
     with pytest.raises(ValueError, match="still running"):
         harness.run(lambda _: harness.sdk.step("outer")(wait))
+
+
+def _refunds(client: Client, tool: str) -> Callable[[Task], object]:
+    """Return a handler that refunds $20 and $80, without a model."""
+    refund: Callable[[int], int] = client.tool(lambda dollars: dollars, name=tool, effect="once")
+
+    def handle(_: Task) -> object:
+        try:
+            return [refund(20), refund(80)]
+        except ToolRejected as error:
+            return {"is_subclass": type(error) is not ToolRejected, "error": str(error)}
+
+    return handle
+
+
+def test_a_denial_raises_for_plain_code_and_in_its_recording(
+    admin: Admin, client: Client, task_id: str, finish: Finish, tmp_path: Path
+) -> None:
+    with admin.policy("args.dollars <= 50", "deny") as tool:
+        result, _, approvals = finish(_refunds(client, tool))
+    error = f"The tool {tool} did not run: a policy denies this call. No more."
+    assert (result, approvals) == ({"is_subclass": False, "error": error}, 0)
+    (tmp_path / "task.json").write_bytes(admin.record(task_id))
+    variables = offline_environment()
+    with (
+        mock.patch.dict(os.environ, variables),
+        Client(variables["DEVART_API_URL"], variables["DEVART_API_KEY"]) as offline,
+    ):
+        assert Recording(tmp_path / "task.json").run(_refunds(offline, tool)) == result
+
+
+def test_a_call_that_a_policy_asks_about_waits_and_then_runs(
+    admin: Admin, client: Client, finish: Finish
+) -> None:
+    with admin.policy("args.dollars <= 50", "ask") as tool:
+        assert finish(_refunds(client, tool)) == ([20, 80], 2, 1)
+
+
+def test_a_rejection_of_a_policys_request_raises_for_plain_code(
+    admin: Admin, client: Client, finish: Finish
+) -> None:
+    with admin.policy("args.dollars <= 50", "ask") as tool:
+        result, _, _ = finish(_refunds(client, tool), "reject")
+    assert "Ada decided." in result["error"]
+
+
+def test_an_untrusted_result_makes_later_once_calls_ask(client: Client, finish: Finish) -> None:
+    read: Callable[[], str] = client.tool(lambda: "page", name="read_page", untrusted=True)
+    post: Callable[[str], str] = client.tool(lambda text: text, name="post_text", effect="once")
+    assert finish(lambda _: [post("first"), post(read())]) == (["first", "page"], 2, 1)
+
+
+def test_an_untrusted_task_asks_before_a_once_call(
+    admin: Admin, agent: Agent, client: Client, application: Devart
+) -> None:
+    task = application.tasks.create("An email", capability=agent.capability, untrusted=True)
+    client.run(lambda _: client.tool(len, name="post_reply", effect="once")("a"), 1)
+    assert admin.task(task.id)["status"] == "AWAITING_APPROVAL"
+    admin.cancel(task.id)
+
+
+def test_a_rehearsal_accepts_untrusted_tools_and_children() -> None:
+    harness = Rehearsal()
+    length = harness.sdk.tool(len, untrusted=True)
+
+    def handle(task: Task) -> object:
+        return [length("ab"), harness.sdk.create_task("Part", parent=task, untrusted=True).trust]
+
+    assert harness.run(handle) == [2, "external"]

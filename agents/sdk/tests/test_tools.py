@@ -169,6 +169,17 @@ def test_an_older_api_runs_tools_that_need_nothing_new(api: StandIn) -> None:
     assert api.asked("finish") == [{"result": "2", "lease_token": task.lease_token}]
 
 
+def test_an_older_api_does_not_run_an_untrusted_tool(api: StandIn) -> None:
+    refusal = problem_of(422, "invalid_argument", detail="unknown field `untrusted`")
+    api.script("tool-calls", refusal)
+    api.offer()
+    with Client(api.url, "dva_key") as client:
+        [task] = client.claim()
+        with pytest.raises(StepRefused, match=r"needs devart 0\.8"):
+            client.tool(len, task=task, untrusted=True)("ab")
+    assert [body["untrusted"] for body in api.asked("tool-calls")] == [True]
+
+
 def test_calls_are_matched_by_arguments_and_number(client: Client, twice: Twice) -> None:
     numbers = iter(range(9))
     draw: Callable[..., int] = client.tool(lambda deck, size=1: next(numbers), name="draw")

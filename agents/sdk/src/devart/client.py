@@ -409,6 +409,7 @@ class Client(
         budget_usd: Decimal | int | str | float | None = None,
         files: Uploads = (),
         key: str | None = None,
+        untrusted: bool = False,
     ) -> TaskRecord:
         """Create a task. An agent can create only children of a task that it is running.
 
@@ -437,6 +438,8 @@ class Client(
             key: an idempotency key among the parent's children, so that a retry of the parent finds
                 this task again. Up to 150 printable ASCII characters. Without one, the child is
                 identified by its content and by the enclosing step or tool call.
+            untrusted: whether its content is untrusted input, so that its `once` calls need
+                approval. The child of a task with untrusted input is marked in any case.
 
         Raises:
             Forbidden: there is no parent, or this agent is not running it.
@@ -462,6 +465,8 @@ class Client(
         }
         if arguments.flag("needs_approval", needs_approval):
             body["needs_approval"] = True
+        if arguments.flag("untrusted", untrusted):
+            body["untrusted"] = True
         if timeout_seconds is not None:
             body["timeout_seconds"] = arguments.whole(
                 "timeout_seconds", timeout_seconds, 1, _MAX_TIMEOUT_SECONDS

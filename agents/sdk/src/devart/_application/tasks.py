@@ -141,6 +141,7 @@ class Tasks:
         replaces: str | None = None,
         on_question: str | None = None,
         lease_seconds: int | None = None,
+        untrusted: bool = False,
     ) -> TaskHandle:
         """Create a task. It continues the current OpenTelemetry trace.
 
@@ -166,6 +167,8 @@ class Tasks:
             on_question: `wait` for the answer to an earlier turn's open question, which is the
                 default, or `decline` it.
             lease_seconds: a shorter lease for this turn, so that a crash is noticed sooner.
+            untrusted: whether its content is untrusted input, such as an incoming email. Its `once`
+                calls then need approval.
 
         Raises:
             Conflict: the key was used with other arguments, or a turn cannot be replaced now.
@@ -192,6 +195,7 @@ class Tasks:
             "replaces": replaces,
             "on_question": on_question,
             "lease_seconds": lease_seconds,
+            "untrusted": arguments.flag("untrusted", untrusted) or None,
             "files": list(self._api.files.upload_inputs(files)) or None,
         }
         trace = traceparent_for_child(None)

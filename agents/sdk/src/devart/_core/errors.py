@@ -233,7 +233,10 @@ class ToolError(Exception):
 
 
 class ToolRejected(ToolError):
-    """A tool call was rejected or its request expired. The message has the approver's comment."""
+    """A tool call was rejected, a policy denied it, or its request expired.
+
+    The message has the approver's comment or the policy's message.
+    """
 
 
 class NoEffect(ToolError):

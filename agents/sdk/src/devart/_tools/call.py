@@ -201,6 +201,8 @@ class ToolCall:
             if self._raises:
                 raise ToolRejected(error)
             return self._values.rejection(f"Error: {error}")
+        if error is not None and exceptions.is_rejection(result):
+            raise ToolRejected(error)
         _log.info("replayed tool %s of task %s", self._name, self._task.id)
         if error is not None:
             raise exceptions.rebuild(error, result)

@@ -18,6 +18,8 @@ from devart._tools.objects import package_of
 _MAX_CHARACTERS = 10_000
 # With these, a framework's tool asks the model to correct its call.
 _FRAMEWORK_ERRORS = frozenset({("langchain_core", "ToolException"), ("pydantic_ai", "ModelRetry")})
+# How the API describes a policy's denial or rejection that must be raised.
+_REJECTION_CLASSES = [["devart", "ToolRejected"]]
 
 
 def had_no_effect(error: Exception) -> bool:
@@ -46,6 +48,17 @@ def record(error: Exception) -> tuple[str, str]:
         if len(json.dumps(args, allow_nan=False)) <= _MAX_CHARACTERS:
             description["args"] = args
     return text, json.dumps(description)
+
+
+def is_rejection(described: str | None) -> bool:
+    """Return whether a replayed error is a call that a policy stopped, and not the tool's own."""
+    description = json.loads(described or "null")
+    return isinstance(description, dict) and description.get("classes") == _REJECTION_CLASSES
+
+
+def describe_rejection() -> str:
+    """Return a description for which `is_rejection` holds."""
+    return json.dumps({"classes": _REJECTION_CLASSES})
 
 
 def rebuild(text: str, described: str | None) -> Exception:

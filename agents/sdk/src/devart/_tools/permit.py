@@ -35,7 +35,8 @@ class Permit:
     Args:
         client: the agent's client.
         task: the task that makes the call.
-        request: the call's `tool`, `arguments`, `effect`, `approval` and perhaps `approver`.
+        request: the call's `tool`, `arguments`, `effect`, `approval`, and perhaps `approver` and
+            `untrusted`.
         wait: seconds to wait in place for an approval.
         replay: whether a later attempt replays the call.
 
@@ -166,6 +167,11 @@ class Permit:
         while True:
             try:
                 return self._client._call("POST", path, body)
+            except InvalidArgument as refusal:
+                if "unknown field `untrusted`" not in refusal.detail:
+                    raise
+                problem = f"tool {self.tool} has untrusted=True, which needs devart 0.8.0 or later"
+                raise self._attempt.interrupt(StepRefused(problem)) from refusal
             except Unavailable as error:
                 _log.warning("could not record a call of tool %s, retrying: %s", self.tool, error)
                 if self.task.lease_lost.wait(delay_seconds(4)) or self.task.reported:

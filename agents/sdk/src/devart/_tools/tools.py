@@ -40,6 +40,7 @@ class Tools:
         wait: float = ...,
         replay: bool = ...,
         approver: str | None = ...,
+        untrusted: bool = ...,
     ) -> _F: ...
 
     @overload
@@ -54,6 +55,7 @@ class Tools:
         wait: float = ...,
         replay: bool = ...,
         approver: str | None = ...,
+        untrusted: bool = ...,
     ) -> Callable[[_F], _F]: ...
 
     def tool(  # noqa: PLR0913 - keyword options
@@ -68,6 +70,7 @@ class Tools:
         wait: float = 0,
         replay: bool = True,
         approver: str | None = None,
+        untrusted: bool = False,
     ) -> Any:
         """Wrap a tool so that its calls are recorded, and replayed in later attempts.
 
@@ -87,11 +90,14 @@ class Tools:
             name: up to 128 characters without slashes or spaces; None for the function's name.
             task: None for the task that is current at each call.
             on_reject: `return` makes a rejected call return an error message for the model, since
-                frameworks hide exceptions from it. `raise` raises `ToolRejected` instead.
+                frameworks hide exceptions from it. `raise` raises `ToolRejected` instead. If a
+                policy stops a call that no model asked for and that has no `approval`, it raises.
             wait: seconds, up to a day, for which a call keeps the lease and waits for its approval
                 before the task is suspended.
             replay: False runs the tool in every attempt, for tools that only read or set state.
             approver: `customer` asks the task's customer for the approval; None asks a supervisor.
+            untrusted: whether its results are untrusted input, such as web pages or email. After
+                one, the task's `once` calls need approval.
 
         Raises:
             TypeError, ValueError: an argument is invalid.
@@ -110,6 +116,7 @@ class Tools:
             raise ValueError('approver must be "customer" or None')
         if approver and not approval:
             raise ValueError("approver needs approval=True, or a function as approval")
+        arguments.flag("untrusted", untrusted)
         if function is None:
             return functools.partial(
                 self.tool,
@@ -121,6 +128,7 @@ class Tools:
                 wait=wait,
                 replay=replay,
                 approver=approver,
+                untrusted=untrusted,
             )
         effect = "once" if approval else effect
         return _Tool(
@@ -134,6 +142,7 @@ class Tools:
             wait=math.ceil(wait),
             replay=replay,
             approver=approver,
+            untrusted=untrusted,
         ).wrapper()
 
 
@@ -151,6 +160,7 @@ class _Tool:
         wait: int,
         replay: bool,
         approver: str | None,
+        untrusted: bool,
     ) -> None:
         if not callable(function):
             raise TypeError(
@@ -169,6 +179,7 @@ class _Tool:
         self._effect = effect
         self._approval = approval
         self._approver = approver
+        self._untrusted = untrusted
         self._task = task
         self._raises = raises
         self._permit = functools.partial(Permit, client, wait=wait, replay=replay)
@@ -201,6 +212,8 @@ class _Tool:
             }
             if asks and self._approver:
                 request["approver"] = self._approver
+            if self._untrusted:
+                request["untrusted"] = True
             permit = self._permit(task, request)
             volatile = self._client._volatile
             return ToolCall(permit, self._values, injected, raises=self._raises, volatile=volatile)

@@ -12,6 +12,7 @@ from typing import Any
 from urllib.parse import unquote, urlsplit
 
 from devart._core import exact_json
+from devart._tools.exceptions import describe_rejection
 from devart._transport.transport import BINARY
 from devart.testing._comparison import Comparison
 from devart.testing._loopback import KEY, listener
@@ -34,6 +35,7 @@ _NOT_COMPARED = {
     "cache_control",
     "safety_identifier",
 }
+_DENIAL = re.compile(r"The tool \S+ did not run: a policy ")
 # A record has nothing about these, so they succeed as in a `Rehearsal`.
 _SIMULATED = re.compile(
     r"/api/(events|tasks|tasks/dispatch|charges/.+|approvals/[^/]+/use"
@@ -78,6 +80,7 @@ class Playback:
         self._tools = tools
         self._steps = steps
         self._decision = "approve"
+        self._last_response: _Json = {}
         self._rehearsal = Rehearsal(people=lambda _: self._decision)
         self._lock = threading.Lock()
 
@@ -133,6 +136,7 @@ class Playback:
 
     def _model(self, body: _Json, route: str) -> tuple[str, bytes]:
         entry = self._take(f"a model call ({route})", _compared(body))
+        self._last_response = entry.row["response"]
         if not body.get("stream"):
             return "application/json", json.dumps(entry.row["response"], default=float).encode()
         if (stream := entry.row["stream"]) is None:
@@ -146,6 +150,10 @@ class Playback:
         name = body["tool"]
         call = self._take(f"tool {name}", _arguments(body), body["occurrence"]).row
         if call["outcome"] == "rejected":
+            # As in the API, a denial raises unless a model or an approval expects a rejection.
+            is_asked_for = json.dumps(name) in json.dumps(self._last_response, default=str)
+            if _DENIAL.match(call["error"]) and not (is_asked_for or body["approval"]):
+                return {"verdict": "replay", "error": call["error"], "result": describe_rejection()}
             return {"verdict": "rejected", "error": call["error"]}
         if name in self._tools:
             return {

@@ -295,6 +295,8 @@ class Rehearsal:
     def _create(self, body: Mapping[str, Any]) -> Any:
         child_id = str(uuid.uuid4())
         row = {"id": child_id, "status": "TODO", "attempt": 0, "priority": "MEDIUM"}
+        if body.get("untrusted"):
+            row["trust"] = "external"
         return self._children.setdefault(
             body.get("idempotency_key") or child_id, {**row, **_given(body)}
         )
