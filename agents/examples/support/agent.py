@@ -29,6 +29,13 @@ def send_email(to: str, text: str) -> str:
     return f"Sent {len(text)} characters."
 
 
+@sdk.tool(effect="once")
+def issue_refund(dollars: int) -> str:
+    """Refund an amount to the customer."""
+    log.info("refunded $%d", dollars)
+    return f"Refunded ${dollars}."
+
+
 @sdk.tool
 def close_ticket(ticket: int) -> str:
     """Close a support ticket."""
@@ -44,9 +51,14 @@ def describe(tool: Callable[..., str], **types: str) -> Any:
     return {"type": "function", **function}
 
 
-TOOLS: dict[str, Callable[..., str]] = {"send_email": send_email, "close_ticket": close_ticket}
+TOOLS: dict[str, Callable[..., str]] = {
+    "send_email": send_email,
+    "issue_refund": issue_refund,
+    "close_ticket": close_ticket,
+}
 DEFINITIONS = [
     describe(send_email, to="string", text="string"),
+    describe(issue_refund, dollars="integer"),
     describe(close_ticket, ticket="integer"),
 ]
 

@@ -19,6 +19,7 @@ mod lossy_proxy;
 mod marketplace;
 mod money;
 mod paid_sandbox;
+mod policies;
 mod present;
 mod pull_request;
 mod registered;
@@ -30,6 +31,7 @@ mod run;
 mod sandbox;
 mod services;
 mod steps;
+mod support_task;
 mod tools;
 mod workflow;
 
@@ -55,7 +57,11 @@ pub async fn run(layout: &Layout) -> Result<()> {
     let supervisor = admin.with_token(&token::make(layout, Role::Supervisor, 1).await?);
     knowledge::import(layout, &installation).await?;
     say!("");
-    tools::run(layout, &admin, &supervisor).await?;
+    let mut support = tools::run(layout, &admin, &supervisor).await?;
+    say!("");
+    let refunds = policies::run(&admin, &supervisor, &mut support).await;
+    support.stop().await;
+    refunds?;
     say!("");
     review::run(layout, &admin, &supervisor).await?;
     say!("");

@@ -1,32 +1,28 @@
 //! An agent with the time in its prompt asks before it sends an email. It is redeployed while it
 //! waits, and killed after sending. Another agent finishes without sending or paying again.
 
-use std::time::{Duration, Instant};
-
 use anyhow::{Context, Result, ensure};
 use devart_common::layout::Layout;
 use devart_operator::api::{Api, text};
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::agent::ExampleAgent;
 use super::lossy_proxy::LossyProxy;
 use super::registered;
 use super::steps::Steps;
+use super::support_task::{EXAMPLE, approve, done, items, pending_approval, wait_for};
 
-/// The example's folder, and its capability.
-const EXAMPLE: &str = "support";
 /// The example logs this for each email.
 const SENT: &str = "sent an email";
 const NEW_PROMPT: (&str, &str) = ("SUPPORT_PROMPT", "You are a friendly support agent.");
-const TIMEOUT: Duration = Duration::from_secs(90);
 
 /// The mock model makes these calls, and words the email differently each time.
 const SCRIPT: &str = r#"call send_email {"to": "ada@example.org", "text": "It has shipped."}
 call close_ticket {"ticket": 7}
 mock:reword"#;
 
-/// Runs the scene once, and prints each step.
-pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
+/// Runs the scene once, and prints each step. Returns the last agent, which is still running.
+pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<ExampleAgent> {
     let steps = &Steps::begin(
         "Tools: an agent asks before it sends an email, is redeployed, and is killed.",
     );
@@ -42,11 +38,7 @@ pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
     let agent = registered::register(admin, "demo-unlucky-support", EXAMPLE, steps).await?;
     let environment = [("DEVART_API_URL", proxy.url.as_str()), NEW_PROMPT];
     let mut process = ExampleAgent::start(layout, admin, &agent, EXAMPLE, &[])?;
-    let approval = wait_for(&mut process, async || {
-        let pending = items(supervisor, "/api/approvals?status=PENDING&limit=200").await?;
-        Ok(pending.into_iter().find(|it| it["subject_id"] == task_id))
-    })
-    .await?;
+    let approval = pending_approval(supervisor, &task_id, &mut process).await?;
     process.stop().await;
     steps.headline("a new system prompt is deployed while the email waits for approval");
     let mut process = ExampleAgent::start(layout, admin, &agent, EXAMPLE, &environment)?;
@@ -64,25 +56,12 @@ pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
 
     let agent = registered::register(admin, "demo-support", EXAMPLE, steps).await?;
     let mut process = ExampleAgent::start(layout, admin, &agent, EXAMPLE, &[NEW_PROMPT])?;
-    let finished = finish(admin, &task_id, &mut process, steps).await;
-    process.stop().await;
-    finished
-}
-
-async fn approve(api: &Api, approval: &Value, steps: &Steps) -> Result<()> {
-    let path = format!("/api/approvals/{}/decision", text(approval, "id")?);
-    api.post(&path, &json!({"decision": "approve"})).await?;
-    let action = text(approval, "action")?;
-    steps.headline(&format!("a supervisor approves {action}"));
-    Ok(())
+    finish(admin, &task_id, &mut process, steps).await?;
+    Ok(process)
 }
 
 async fn finish(api: &Api, task_id: &str, agent: &mut ExampleAgent, steps: &Steps) -> Result<()> {
-    let path = format!("/api/tasks/{task_id}");
-    wait_for(agent, async || {
-        Ok((api.get(&path).await?["status"] == "DONE").then_some(()))
-    })
-    .await?;
+    done(api, task_id, agent).await?;
     ensure!(agent.said_of(SENT).is_none(), "the email was sent twice");
     let calls = items(api, &format!("/api/model-calls?task_id={task_id}")).await?;
     let replayed = calls.iter().filter(|it| it["replayed"] == true).count();
@@ -92,29 +71,4 @@ async fn finish(api: &Api, task_id: &str, agent: &mut ExampleAgent, steps: &Step
         "another agent finishes: no second email, {paid} model calls paid, {replayed} replayed"
     ));
     Ok(())
-}
-
-async fn items(api: &Api, path: &str) -> Result<Vec<Value>> {
-    let page = api.get(path).await?;
-    let items = page["items"].as_array().cloned();
-    items.with_context(|| format!("{path} returned no items"))
-}
-
-async fn wait_for<T>(
-    agent: &mut ExampleAgent,
-    ready: impl AsyncFn() -> Result<Option<T>>,
-) -> Result<T> {
-    let started = Instant::now();
-    loop {
-        if let Some(found) = ready().await? {
-            return Ok(found);
-        }
-        agent.must_live()?;
-        ensure!(
-            started.elapsed() < TIMEOUT,
-            "the task made no progress in {TIMEOUT:?}\n{}",
-            agent.said()
-        );
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
 }
