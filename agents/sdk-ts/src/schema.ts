@@ -393,6 +393,11 @@ export interface components {
              *     out.
              */
             traceparent?: string | null;
+            /**
+             * @description The task's content is untrusted input, such as an email from outside. Its `trust` becomes
+             *     `external`, so its `once` tool calls need approval.
+             */
+            untrusted?: boolean | null;
         };
         /** @description The account to connect. */
         NewToolAuthorization: {
@@ -442,6 +447,8 @@ export interface components {
             /** @description The keys of the steps that this attempt has replayed. */
             replayed_steps?: string[] | null;
             tool: string;
+            /** @description The tool's result is untrusted input. After it, the task's `once` calls need approval. */
+            untrusted?: boolean | null;
             /**
              * Format: int32
              * @description The seconds to wait in place for an approval. Any value, even 0, allows the verdict

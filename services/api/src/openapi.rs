@@ -35,6 +35,7 @@ pub const DOCS_PATH: &str = "/api/docs";
         (name = "models", description = "Models and their calls through the gateway"),
         (name = "gateway keys", description = "Keys of users and applications for the gateway"),
         (name = "tools", description = "Tool servers, tool rules and tool calls"),
+        (name = "policies", description = "Conditions and totals for tool calls"),
         (name = "analytics", description = "Costs, waste and forecasts"),
         (name = "approvals", description = "Requests that need a user's decision"),
         (name = "workflows", description = "Graphs of task templates, their runs and schedules"),

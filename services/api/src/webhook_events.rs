@@ -81,6 +81,18 @@ const EVENTS: &[(&[&str], &str, &[Member])] = &[
         ],
     ),
     (
+        &["tool.denied"],
+        "A policy denied a tool call",
+        &[
+            ("tool_call_id", TEXT),
+            ("tool", TEXT),
+            ("policies", TEXTS),
+            ("task_id", TEXT_OR_NULL),
+            ("title", TEXT_OR_NULL),
+            ("agent", TEXT_OR_NULL),
+        ],
+    ),
+    (
         &["alert.*"],
         "An alert was raised. The type ends in its kind, and the data includes its payload",
         &[("kind", TEXT)],

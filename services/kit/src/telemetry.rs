@@ -62,6 +62,11 @@ pub fn init_metrics() -> anyhow::Result<PrometheusHandle> {
     Ok(handle)
 }
 
+/// Counts a policy's denial, for the API and the gateway.
+pub fn count_denied_tool_call() {
+    metrics::counter!("devart_tool_calls_denied_total").increment(1);
+}
+
 /// Registers the help texts. A process only exports those of the metrics that it records.
 fn describe_metrics() {
     for line in METRICS.lines() {

@@ -1102,6 +1102,43 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/approvals/{id}/policies": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List the policies of an approval request */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["ApprovalPolicies"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/approvals/{id}/use": {
         parameters: {
             query?: never;
@@ -4174,6 +4211,334 @@ export interface paths {
                     };
                     content: {
                         "application/json": components["schemas"]["Overview"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/policies": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List policies */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Policies"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/policies/{name}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /** Set a policy */
+        put: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["PolicyDefinition"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Policy"];
+                    };
+                };
+            };
+        };
+        post?: never;
+        /** Delete a policy */
+        delete: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Deleted */
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/policies/{name}/reset": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Reset counts of a total */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: {
+                content: {
+                    "application/json": components["schemas"]["PolicyReset"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["PolicyResetOutcome"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/policy-facts": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get the facts of a recent call */
+        get: {
+            parameters: {
+                query: {
+                    /** @description A pattern, as in a policy's `tools`. */
+                    tool: string;
+                };
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["PolicyFacts"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/policy-tests": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Test policies on recorded calls */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["NewPolicyTest"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["PolicyTest"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/policy-tests/{id}/continue": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Continue a test of policies */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["PolicyTest"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/policy-totals": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List the counts of totals */
+        get: {
+            parameters: {
+                query?: {
+                    /** @description The most counts to list for each policy. */
+                    limit?: number;
+                    /** @description A value of `per`. Requires the right to read prompts. */
+                    per?: string;
+                    /** @description A policy's name. */
+                    policy?: string;
+                };
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["PolicyCounts"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/policy-warnings": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List warnings about policies */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["PolicyWarnings"];
                     };
                 };
             };
@@ -8503,6 +8868,41 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/tool-activity": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List the activity of tools */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["ToolActivities"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/tool-callbacks/{name}": {
         parameters: {
             query?: never;
@@ -11088,6 +11488,79 @@ export interface webhooks {
         patch?: never;
         trace?: never;
     };
+    "tool.denied": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** A policy denied a tool call */
+        post: {
+            parameters: {
+                query?: never;
+                header: {
+                    /** @description The same for each delivery of a message */
+                    "webhook-id": string;
+                    /** @description Signatures, as Standard Webhooks defines them */
+                    "webhook-signature": string;
+                    /** @description The time of this delivery, in Unix seconds */
+                    "webhook-timestamp": string;
+                };
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        data: {
+                            agent: null | string;
+                            message: string;
+                            policies: string[];
+                            project: string;
+                            task_id: null | string;
+                            title: null | string;
+                            tool: string;
+                            tool_call_id: string;
+                            url: string;
+                        };
+                        timestamp: string;
+                        type: string;
+                    };
+                };
+            };
+            responses: {
+                /** @description Delivered */
+                "2XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Disables the endpoint */
+                410: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+                /** @description Retried for three days */
+                default: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "webhook.test": {
         parameters: {
             query?: never;
@@ -11436,6 +11909,36 @@ export interface components {
             used_usd: components["schemas"]["Usd"];
             /** Format: int32 */
             uses: number;
+        };
+        /** @description The policies that ask in an approval request. */
+        ApprovalPolicies: {
+            items: components["schemas"]["ApprovalPolicy"][];
+        };
+        /**
+         * @description A policy that asks in an approval request. The members of its total are set only while the
+         *     request is pending. Those that depend on results require the right to read prompts.
+         */
+        ApprovalPolicy: {
+            /**
+             * Format: double
+             * @description The amount that the call would add.
+             */
+            amount: number | null;
+            /** @description The policy has a total, but the call will not be counted if it is approved. */
+            is_uncounted: boolean;
+            /** Format: double */
+            max: number | null;
+            message: string | null;
+            name: string;
+            reason: string;
+            resets_at: components["schemas"]["Timestamp"] | null;
+            /**
+             * Format: double
+             * @description The current count, without this call.
+             */
+            used: number | null;
+            /** @description The value of `per`. Requires the right to read prompts. */
+            value: string | null;
         };
         /**
          * @description The status of an approval request.
@@ -11924,6 +12427,24 @@ export interface components {
              * @description The task that it created, now or earlier; for a workflow, the first task.
              */
             task_id: string | null;
+        };
+        /** @description A tool call that policies denied. */
+        Denial: {
+            /** @description When the call was made (RFC 3339). */
+            at: string;
+            /** Format: int32 */
+            attempt: number | null;
+            /** Format: uuid */
+            call_id: string;
+            policies: components["schemas"]["DenyingPolicy"][];
+            /** @description `SERVER/TOOL`, or the name of a function tool. */
+            tool: string;
+        };
+        /** @description A policy that denied a call. */
+        DenyingPolicy: {
+            name: string;
+            /** @description Null for agents. */
+            reason: string | null;
         };
         /** @description Confirms a login from a terminal. */
         DeviceConfirmation: {
@@ -12513,6 +13034,11 @@ export interface components {
         /** @description An inbox item, as the caller sees it. */
         InboxItem: {
             approval?: components["schemas"]["Approval"] | null;
+            /**
+             * @description For an approval of a tool call: its tool, arguments and customer in one line.
+             * @example refund: 120, B-7001, for grace
+             */
+            call?: string | null;
             cost_usd?: components["schemas"]["Usd"] | null;
             /** @description The decisions available to you. */
             decisions: components["schemas"]["Vote"][];
@@ -13372,6 +13898,14 @@ export interface components {
             /** @description Shown to users and agents, and included in each refusal. */
             reason?: string | null;
         };
+        /** @description Policies to test on recorded calls. */
+        NewPolicyTest: {
+            /** @description 1 to 100 definitions, by name. */
+            policies: {
+                [key: string]: components["schemas"]["PolicyDefinition"];
+            };
+            since?: components["schemas"]["Timestamp"] | null;
+        };
         /** @description A project to create. */
         NewProject: {
             budget_usd?: components["schemas"]["Usd"] | null;
@@ -13590,6 +14124,11 @@ export interface components {
              *     out.
              */
             traceparent?: string | null;
+            /**
+             * @description The task's content is untrusted input, such as an email from outside. Its `trust` becomes
+             *     `external`, so its `once` tool calls need approval.
+             */
+            untrusted?: boolean | null;
         };
         /** @description The account to connect. */
         NewToolAuthorization: {
@@ -13639,6 +14178,8 @@ export interface components {
             /** @description The keys of the steps that this attempt has replayed. */
             replayed_steps?: string[] | null;
             tool: string;
+            /** @description The tool's result is untrusted input. After it, the task's `once` calls need approval. */
+            untrusted?: boolean | null;
             /**
              * Format: int32
              * @description The seconds to wait in place for an approval. Any value, even 0, allows the verdict
@@ -14264,6 +14805,11 @@ export interface components {
             /** @description At most `limit` items; fewer if they are large. */
             items: {
                 approval: components["schemas"]["Approval"] | null;
+                /**
+                 * @description For an approval of a tool call: its tool, arguments and customer in one line.
+                 * @example refund: 120, B-7001, for grace
+                 */
+                call: string | null;
                 cost_usd: components["schemas"]["Usd"] | null;
                 /** @description The decisions available to you. */
                 decisions: components["schemas"]["Vote"][];
@@ -15187,6 +15733,8 @@ export interface components {
                 created_at: components["schemas"]["Timestamp"];
                 /** @description The caller that answered the confirmation: `customer`, `service:ID` or `user:ID`. */
                 decided_by: string | null;
+                /** @description Present if a policy denied the call. */
+                denied: boolean;
                 effect: components["schemas"]["StepEffect"];
                 error: string | null;
                 finished_at: components["schemas"]["Timestamp"] | null;
@@ -15198,6 +15746,8 @@ export interface components {
                  */
                 key_id: string | null;
                 outcome: components["schemas"]["ToolCallOutcome"];
+                /** @description The policies that asked about the call or denied it. */
+                policies: components["schemas"]["ToolCallPolicy"][] | null;
                 /** Format: uuid */
                 replay_of: string | null;
                 /** @description The tool did not run; the outcome is that of `replay_of`. */
@@ -15437,6 +15987,189 @@ export interface components {
             spent_usd: components["schemas"]["Usd"] | null;
             status: components["schemas"]["TaskStatus"];
             until: components["schemas"]["Timestamp"] | null;
+        };
+        /** @description All policies of the project, by name. */
+        Policies: {
+            items: components["schemas"]["Policy"][];
+        };
+        /** @description A policy of the project. */
+        Policy: {
+            created_at: components["schemas"]["Timestamp"];
+            definition: components["schemas"]["PolicyDefinition"];
+            name: string;
+            updated_at: components["schemas"]["Timestamp"];
+        };
+        /**
+         * @description What happens to a call for which a policy does not hold.
+         * @enum {string}
+         */
+        PolicyAction: "ask" | "deny";
+        /** @description The count of a total for one value of `per`, in the current period. */
+        PolicyCount: {
+            /**
+             * Format: int64
+             * @description How many counts of this policy match, including those beyond `limit`.
+             */
+            counts: number;
+            /** @description False if the total has no `per`. */
+            has_value: boolean;
+            /** Format: uuid */
+            id: string;
+            /**
+             * Format: double
+             * @description If `max` is an expression, its value for the latest call. Hidden as `used` is.
+             */
+            max: number | null;
+            /** @description The name of its policy, which may have been deleted. */
+            policy: string;
+            resets_at: components["schemas"]["Timestamp"] | null;
+            /**
+             * Format: double
+             * @description Null if it depends on results, and the caller may not read prompts.
+             */
+            used: number | null;
+            /** @description The value of `per`. Null if the caller may not read prompts, or the value is not stored. */
+            value: string | null;
+        };
+        /** @description The highest counts of each policy. */
+        PolicyCounts: {
+            items: components["schemas"]["PolicyCount"][];
+        };
+        /** @description A condition on tool calls. It needs `require`, `total` or both. */
+        PolicyDefinition: {
+            else: components["schemas"]["PolicyAction"];
+            /** @description All that the model is told of a denial. */
+            message?: string;
+            /**
+             * Format: int32
+             * @description The number of approvals that `ask` needs.
+             */
+            quorum?: number;
+            /** @description Anything but true, including an error, takes `else`. */
+            require?: components["schemas"]["PolicyExpression"];
+            /**
+             * @description Patterns in which `*` matches any text. `SERVER/TOOL` is a tool server's, a name without a
+             *     slash is a function tool, and `*` alone is every tool.
+             * @example [
+             *       "refund"
+             *     ]
+             */
+            tools: string[];
+            total?: components["schemas"]["PolicyTotal"];
+            /** @description Named expressions for the other fields. */
+            with?: {
+                [key: string]: components["schemas"]["PolicyExpression"];
+            };
+        };
+        /** @description A recorded call that a policy would ask about or deny. */
+        PolicyExample: {
+            /** @description JSON text, cut at 500 characters. */
+            arguments: string | null;
+            at: components["schemas"]["Timestamp"];
+            /** Format: uuid */
+            call_id: string;
+            reason: string;
+            /** Format: uuid */
+            task_id: string | null;
+            /** @description `SERVER/TOOL`, or the name of a function tool. */
+            tool: string;
+        };
+        /** @description An expression such as `0 < args.dollars <= 50`, or a constant. */
+        PolicyExpression: string | number | boolean;
+        /** @description The values that a policy could read for one call. */
+        PolicyFacts: {
+            /**
+             * @description Null if no matching tool was called in the last 30 days. `results` has only the latest result
+             *     of each tool.
+             */
+            facts: {
+                [key: string]: unknown;
+            } | null;
+        };
+        /**
+         * @description How often the counts of a total reset. With `none`, the default, they never do.
+         * @enum {string}
+         */
+        PolicyPeriod: "day" | "week" | "month" | "none";
+        /** @description The counts to reset. Give exactly one member. */
+        PolicyReset: {
+            /** @description All counts of the policy. */
+            all?: boolean;
+            /** Format: uuid */
+            count_id?: string | null;
+            /** @description The count with this value of `per`. */
+            per?: string | null;
+        };
+        /** @description The result of a reset. */
+        PolicyResetOutcome: {
+            /**
+             * Format: int32
+             * @description The number of counts that were reset.
+             */
+            reset: number;
+        };
+        /** @description What policies would have done with the calls that the test has read so far. */
+        PolicyTest: {
+            /**
+             * Format: int64
+             * @description Matching calls for which every policy holds.
+             */
+            allowed: number;
+            /**
+             * Format: int64
+             * @description Calls that a policy would ask about, and none would deny.
+             */
+            asked: number;
+            /**
+             * Format: int64
+             * @description Calls that a policy would deny.
+             */
+            denied: number;
+            /** @description Until it is true, continue the test. */
+            done: boolean;
+            /** Format: uuid */
+            id: string;
+            policies: components["schemas"]["TestedPolicy"][];
+            /**
+             * Format: int64
+             * @description The number of records read so far.
+             */
+            read: number;
+            /**
+             * Format: int64
+             * @description The number of records to read.
+             */
+            recorded: number;
+            /**
+             * Format: int64
+             * @description Matching calls whose arguments are not stored.
+             */
+            skipped: number;
+            /** @description Empty until the test is done. */
+            warnings: components["schemas"]["PolicyWarning"][];
+        };
+        /** @description A limit across calls: `sum` may reach `max` for each value of `per`. */
+        PolicyTotal: {
+            max: components["schemas"]["PolicyExpression"];
+            /** @description Without it, the project has one count. */
+            per?: components["schemas"]["PolicyExpression"];
+            period?: components["schemas"]["PolicyPeriod"];
+            /** @description The amount of one call; 1 when left out. */
+            sum?: components["schemas"]["PolicyExpression"];
+            /**
+             * @description The time zone of the period; UTC when left out.
+             * @example Europe/Berlin
+             */
+            time_zone?: string;
+        };
+        /** @description A sign that a valid policy does not do what its author expects. */
+        PolicyWarning: {
+            message: string;
+            policy: string;
+        };
+        /** @description The warnings about the project's policies. */
+        PolicyWarnings: {
+            items: components["schemas"]["PolicyWarning"][];
         };
         /** @description A price that differed from the catalog's, per million tokens or per thousand searches. */
         PriceChange: {
@@ -17049,6 +17782,46 @@ export interface components {
             /** @description The action to take when the condition is not met: skip, skip_cascade or fail. */
             when_unmet: string;
         };
+        /** @description The figures of one policy in a test. For a total, they are an estimate. */
+        TestedPolicy: {
+            /**
+             * Format: int64
+             * @description Calls that it would ask about or deny, and that users approved.
+             */
+            approved: number;
+            /** Format: int64 */
+            asked: number;
+            /** Format: int64 */
+            denied: number;
+            /**
+             * Format: int64
+             * @description Calls that it would ask about or deny because an expression failed.
+             */
+            errors: number;
+            /** @description The first five calls that it would ask about or deny. */
+            examples: components["schemas"]["PolicyExample"][];
+            /**
+             * Format: int64
+             * @description Calls of its tools.
+             */
+            matched: number;
+            name: string;
+            /**
+             * Format: int64
+             * @description Calls for which it holds, and that users approved.
+             */
+            passed_approved: number;
+            /**
+             * Format: int64
+             * @description Calls for which it holds, and that users rejected.
+             */
+            passed_rejected: number;
+            /**
+             * Format: int64
+             * @description Calls that it would ask about or deny, and that users rejected.
+             */
+            rejected: number;
+        };
         /** @description A task as a waterfall. */
         Timeline: {
             /** @description The first 200. */
@@ -17098,6 +17871,40 @@ export interface components {
          * @enum {string}
          */
         ToolAction: "allow" | "ask" | "deny";
+        /** @description The tools of the project's servers, and the function tools that were called in the last week. */
+        ToolActivities: {
+            items: components["schemas"]["ToolActivity"][];
+        };
+        /** @description A tool, with its figures of the last seven days. */
+        ToolActivity: {
+            /**
+             * Format: int64
+             * @description Requests that users approved.
+             */
+            approvals: number;
+            /**
+             * Format: int64
+             * @description Calls that ran.
+             */
+            calls: number;
+            /**
+             * Format: int64
+             * @description Calls that policies denied.
+             */
+            denials: number;
+            effect: components["schemas"]["StepEffect"];
+            last_called_at: components["schemas"]["Timestamp"] | null;
+            /** @description The names of the policies that cover it. */
+            policies: string[];
+            /**
+             * Format: int64
+             * @description Requests that users rejected.
+             */
+            rejections: number;
+            /** @description Null for a function tool. */
+            server: string | null;
+            tool: string;
+        };
         /** @description The record of a tool call. */
         ToolCall: {
             /** Format: uuid */
@@ -17114,6 +17921,8 @@ export interface components {
             created_at: components["schemas"]["Timestamp"];
             /** @description The caller that answered the confirmation: `customer`, `service:ID` or `user:ID`. */
             decided_by: string | null;
+            /** @description Present if a policy denied the call. */
+            denied: boolean;
             effect: components["schemas"]["StepEffect"];
             error: string | null;
             finished_at: components["schemas"]["Timestamp"] | null;
@@ -17125,6 +17934,8 @@ export interface components {
              */
             key_id: string | null;
             outcome: components["schemas"]["ToolCallOutcome"];
+            /** @description The policies that asked about the call or denied it. */
+            policies: components["schemas"]["ToolCallPolicy"][] | null;
             /** Format: uuid */
             replay_of: string | null;
             /** @description The tool did not run; the outcome is that of `replay_of`. */
@@ -17185,6 +17996,14 @@ export interface components {
              *     the lease has ended, and the task awaits approval or has failed with `error`.
              */
             verdict: string;
+        };
+        /** @description A policy that asked about a recorded call or denied it. */
+        ToolCallPolicy: {
+            /** @description The policy's `else`. A call that cannot wait is denied even if this is `ask`. */
+            action: components["schemas"]["PolicyAction"];
+            message: string | null;
+            name: string;
+            reason: string;
         };
         /** @description The lease under which a tool call runs. */
         ToolCallYield: {
@@ -17580,6 +18399,8 @@ export interface components {
              */
             approval_id: string | null;
             concurrency: components["schemas"]["Concurrency"] | null;
+            /** @description The last ten tool calls that policies denied, oldest first. */
+            denials: components["schemas"]["Denial"][];
             /** @description The things that the task is waiting on; at most ten of each kind. */
             movers: components["schemas"]["Mover"][];
             /** @description The differences between attempts, oldest first. */

@@ -1,4 +1,4 @@
-//! The model gateway's models, deployments, keys, tools and recorded calls.
+//! The model gateway's models, deployments, keys, tools, policies and recorded calls.
 
 mod deployments {
     mod data;
@@ -17,6 +17,12 @@ mod model_calls {
 }
 mod models {
     mod data;
+    pub mod model;
+    pub mod routes;
+}
+mod policies {
+    mod data;
+    mod definition;
     pub mod model;
     pub mod routes;
 }
@@ -46,6 +52,7 @@ pub fn router() -> OpenApiRouter<AppState> {
         tool_calls::routes::router,
         tool_connections::routes::router,
         tools::routes::router,
+        policies::routes::router,
         models::routes::router,
         deployments::routes::router,
         gateway_keys::routes::router,

@@ -59,6 +59,16 @@ pub enum Verdict {
     Unauthenticated,
 }
 
+/// The result of `begin_server_call`.
+#[derive(Deserialize)]
+struct Decision {
+    #[serde(flatten)]
+    verdict: Verdict,
+    /// A policy has just denied the call.
+    #[serde(default)]
+    denied: bool,
+}
+
 /// The response to a call, as it is stored.
 #[derive(Clone, Deserialize)]
 pub struct Reply {
@@ -151,7 +161,7 @@ impl Store {
         arguments: &str,
         state: &CallState,
     ) -> sqlx::Result<Verdict> {
-        let Json(verdict) = sqlx::query_scalar(BEGIN)
+        let Json(Decision { verdict, denied }) = sqlx::query_scalar(BEGIN)
             .bind(caller.task_id)
             .bind(&caller.key_id)
             .bind(&caller.secret[..])
@@ -161,6 +171,9 @@ impl Store {
             .bind(Json(state))
             .fetch_one(OneTrip::Alone(&self.0))
             .await?;
+        if denied {
+            devart_kit::telemetry::count_denied_tool_call();
+        }
         Ok(verdict)
     }
 

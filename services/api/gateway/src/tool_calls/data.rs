@@ -17,7 +17,8 @@ macro_rules! select_calls {
                  case when outcome = 'running' and server is null and not exists (
                      select from devart.tasks t
                      where t.id = c.task_id and t.attempt = c.attempt and t.status = 'IN_PROGRESS')
-                 then 'unknown' else outcome end as outcome, key_id, ",
+                 then 'unknown' else outcome end as outcome, key_id,
+                 denied is true as denied, policies, ",
             $texts,
             " from devart.tool_calls c left join lateral (
                   select coalesce(r.arguments, c.arguments) as arguments,
@@ -88,7 +89,7 @@ pub async fn begin(
 ) -> sqlx::Result<ToolCallPermit> {
     sqlx::query_as(
         "select * from devart.begin_tool_call(
-             $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)",
+             $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14)",
     )
     .bind(task_id)
     .bind(call.lease_token)
@@ -103,6 +104,7 @@ pub async fn begin(
     .bind(&call.replayed_steps)
     .bind(&call.approver)
     .bind(call.context.as_ref().map(Json))
+    .bind(call.untrusted.unwrap_or(false))
     .fetch_one(db)
     .await
 }

@@ -8,8 +8,11 @@ use devart_api_base::model::scalar::{Timestamp, Usd};
 use devart_api_base::model::step::StepEffect;
 use serde::{Deserialize, Serialize};
 use sqlx::FromRow;
+use sqlx::types::Json;
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
+
+use crate::policies::model::ToolCallPolicy;
 
 /// Room for two JSON texts of 8 MiB that are escaped again as strings.
 const BODY_MEBIBYTES: usize = 33;
@@ -47,6 +50,8 @@ pub struct NewToolCall {
     /// call's, a user decides whether this is the same work. A value can be several digests,
     /// separated by spaces, of which one must be equal.
     pub context: Option<BTreeMap<String, String>>,
+    /// The tool's result is untrusted input. After it, the task's `once` calls need approval.
+    pub untrusted: Option<bool>,
 }
 
 impl Validate for NewToolCall {
@@ -73,6 +78,9 @@ pub struct ToolCallPermit {
     pub streamed: bool,
     /// The `extra` that was saved with a replayed outcome.
     pub extra: Option<String>,
+    /// A policy has just denied the call. False for the replay of a denial.
+    #[serde(skip)]
+    pub denied: bool,
 }
 
 /// The result or error of a function tool.
@@ -118,7 +126,7 @@ pub enum ToolCallOutcome {
     Unknown,
     /// It asked for approval. The call after the decision has a record of its own.
     Waiting,
-    /// An approver rejected it, or the request expired.
+    /// An approver rejected it, the request expired, or a policy denied it.
     Rejected,
     /// devart did not send it; `error` says why.
     Refused,
@@ -146,6 +154,13 @@ pub struct ToolCall {
     #[schema(value_type = StepEffect)]
     pub effect: String,
     pub outcome: ToolCallOutcome,
+    /// Present if a policy denied the call.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub denied: bool,
+    /// The policies that asked about the call or denied it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Vec<ToolCallPolicy>>)]
+    pub policies: Option<Json<Vec<ToolCallPolicy>>>,
     /// The tool did not run; the outcome is that of `replay_of`.
     pub replayed: bool,
     pub replay_of: Option<Uuid>,

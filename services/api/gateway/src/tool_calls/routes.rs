@@ -11,6 +11,7 @@ use devart_api_base::http::url::{CallId, Id, UrlQuery};
 use devart_api_base::openapi::{Problems, Stopped};
 use devart_api_base::routes;
 use devart_api_base::state::AppState;
+use devart_kit::telemetry;
 use utoipa_axum::router::OpenApiRouter;
 
 use super::data;
@@ -61,7 +62,13 @@ async fn get(session: Session, Id(id): Id) -> ApiResult<Json<ToolCall>> {
 )]
 async fn begin(Id(id): Id, change: Change<NewToolCall>) -> ApiResult<Response> {
     change
-        .run(async |db, call| Reply::ok(&data::begin(db, id, &call).await?))
+        .run(async |db, call| {
+            let permit = data::begin(db, id, &call).await?;
+            if permit.denied {
+                telemetry::count_denied_tool_call();
+            }
+            Reply::ok(&permit)
+        })
         .await
 }
 

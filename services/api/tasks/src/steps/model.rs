@@ -232,9 +232,34 @@ pub struct Why {
     /// The differences between attempts, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub replay_changes: Vec<ReplayChange>,
+    /// The last ten tool calls that policies denied, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub denials: Vec<Denial>,
     /// Present for an unfinished task with a concurrency key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub concurrency: Option<Concurrency>,
+}
+
+/// A tool call that policies denied.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct Denial {
+    pub call_id: Uuid,
+    /// `SERVER/TOOL`, or the name of a function tool.
+    pub tool: String,
+    pub attempt: Option<i32>,
+    /// When the call was made (RFC 3339).
+    pub at: String,
+    #[serde(default)]
+    #[schema(required)]
+    pub policies: Vec<DenyingPolicy>,
+}
+
+/// A policy that denied a call.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct DenyingPolicy {
+    pub name: String,
+    /// Null for agents.
+    pub reason: Option<String>,
 }
 
 /// The state of a task's concurrency key.

@@ -52,7 +52,7 @@ pub const CREATE: &str = concat!(
         traceparent => $15, idempotency_key => $16, timeout_seconds => $17,
         concurrency_key => $18, concurrency_limit => $19, customer => $20, conversation => $21,
         budget_usd => $22, files => $23, replaces => $24, on_question => $25,
-        lease_seconds => $26)"
+        lease_seconds => $26, untrusted => $27)"
 );
 
 pub const UPDATE: &str = concat!(
@@ -145,6 +145,7 @@ pub async fn create(db: AsCaller<'_>, task: &NewTask) -> sqlx::Result<Task> {
         .bind(task.replaces)
         .bind(&task.on_question)
         .bind(task.lease_seconds)
+        .bind(task.untrusted.unwrap_or(false))
         .fetch_one(db.connection)
         .await
 }

@@ -138,6 +138,9 @@ pub struct NewTask {
     /// Shortens the lease, so that a crashed agent is noticed sooner. Requires `conversation`.
     #[schema(minimum = 5, maximum = 86400)]
     pub lease_seconds: Option<i32>,
+    /// The task's content is untrusted input, such as an email from outside. Its `trust` becomes
+    /// `external`, so its `once` tool calls need approval.
+    pub untrusted: Option<bool>,
     /// From the request's header.
     #[serde(skip)]
     pub idempotency_key: Option<String>,

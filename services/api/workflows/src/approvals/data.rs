@@ -105,7 +105,8 @@ pub async fn inbox(
         "select ",
         approval_columns!(),
         ", item_id, kind, title, why, since, votes, decisions, objection,
-         item_trust::text as item_trust, item_cost_usd, snoozed_until, lacks_approvers, question
+         item_trust::text as item_trust, item_cost_usd, snoozed_until, lacks_approvers, question,
+         item_call
          from devart.inbox(after => "
     );
     let mut query = QueryBuilder::<Postgres>::new(columns);
@@ -120,7 +121,7 @@ pub async fn inbox(
         .push(
             ") as i (
                  item_id, kind, title, why, since, votes, decisions, objection, item_trust,
-                 item_cost_usd, snoozed_until, lacks_approvers, question)
+                 item_cost_usd, snoozed_until, lacks_approvers, question, item_call)
              left join devart.approvals a on id = item_id and kind = 'approval' where true",
         );
     page(db, query, filter.cursor, limit).await

@@ -84,6 +84,9 @@ pub struct InboxItem {
     pub kind: String,
     /// The task's title, or the workflow's or schedule's name.
     pub title: Option<String>,
+    /// For an approval of a tool call: its tool, arguments and customer in one line.
+    #[schema(example = "refund: 120, B-7001, for grace")]
+    pub call: Option<String>,
     /// The reason, as far as one is known.
     pub why: Option<String>,
     pub since: Option<Timestamp>,
@@ -116,6 +119,7 @@ impl FromRow<'_, PgRow> for InboxItem {
             id: row.try_get("item_id")?,
             kind,
             title: row.try_get("title")?,
+            call: row.try_get("item_call")?,
             why: row.try_get("why")?,
             since: row.try_get("since")?,
             trust: row.try_get("item_trust")?,
