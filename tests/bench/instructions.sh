@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Prints the instructions that one claim and its completion take, and those of one create_task, in a
-# temporary cluster.
-# Usage: instructions.sh POSTGRES_BIN_DIR DEVART_PROGRAM [PROJECTS]
+# Prints the instructions that one claim and its completion take, and those of one create_task and
+# of one call of a function tool that no policy covers, in a temporary cluster.
+# Usage: [STATEMENTS=tool_call] instructions.sh POSTGRES_BIN_DIR DEVART_PROGRAM [PROJECTS]
 set -euo pipefail
 
 bin=${1:?the directory of a Postgres with pg_devart}
@@ -44,6 +44,22 @@ create_task() {
     done
 }
 
+# Each task makes five calls with the effect once.
+tool_call() {
+    echo "prepare claim as select set_config('b.task', task_id::text, false)," \
+        "set_config('b.lease', lease_token::text, false) from devart.claim_next_task(md5('1')::uuid)"
+    echo "prepare complete as select devart.complete_task(" \
+        "current_setting('b.task')::uuid, current_setting('b.lease')::uuid)"
+    echo "prepare call (text) as select devart.finish_tool_call(t, l, call_id, 'true') as result" \
+        "from cast(current_setting('b.task') as uuid) t, cast(current_setting('b.lease') as uuid) l," \
+        "devart.begin_tool_call(t, l, \$1, '{}', 1, 'once')"
+    for n in $(seq $(($1 / 5))); do
+        echo "execute claim"
+        printf "execute call ('%s')\n" a b c d e
+        echo "execute complete"
+    done
+}
+
 # Takes the function that prints the statements, and how many times they run.
 count() {
     rm -rf copy
@@ -58,7 +74,7 @@ count() {
 }
 
 # The difference leaves out the start and each agent's first claim.
-for statements in claim_and_complete create_task; do
+for statements in ${STATEMENTS:-claim_and_complete create_task tool_call}; do
     short=$(count "$statements" 200)
     long=$(count "$statements" 600)
     echo "$statements $(((long - short) / 400))"

@@ -9,6 +9,7 @@ mod liveness;
 mod money;
 mod oauth;
 mod over_http;
+mod policies;
 mod projects;
 mod rate_limits;
 mod replay;

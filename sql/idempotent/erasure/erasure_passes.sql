@@ -52,7 +52,8 @@ begin
         from {source} r where {batch}$sql$),
     ('connections', v_kind in ('customer', 'user'), 'devart_private.tool_connections', 'id',
      v_connections, 'delete from {source} r where {batch}'),
-    ('find policy counts', v_kind = 'customer', 'devart_private.policy_counts', 'id', v_counts, $sql$
+    ('find policy counts', v_kind = 'customer', 'devart_private.policy_counts', 'id', v_counts,
+     $sql$
         select devart_private.note_erased(($1).id, 'records', array_agg(r.id), 'erased')
         from {source} r where {batch}$sql$),
     ('find deleted tasks', v_kind in ('customer', 'user'), 'devart.audit_log', 'id',

@@ -111,7 +111,8 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform from devart_private.policy_counts c
-    where c.id in (select e.count_id from devart_private.policy_entries e where e.call_id = p_call_id)
+    where c.id in (
+        select e.count_id from devart_private.policy_entries e where e.call_id = p_call_id)
     order by c.policy collate "C" for no key update;
     if found then
         with released as (

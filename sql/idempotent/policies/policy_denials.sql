@@ -77,7 +77,6 @@ returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_reason constant text := devart_private.denial_in_words(p_call);
-    v_run devart.tool_calls;
     v_decision jsonb;
     v_error text;
 begin
@@ -87,12 +86,8 @@ begin
     if p_call.task_id is null then
         return devart_private.refuse_server_call(p_call, v_reason) || '{"denied": true}';
     end if;
-    v_run := devart_private.last_tool_run(p_call);
-    v_decision := devart_private.record_tool_call(p_call, 'rejected', 'rejected', format(
-        case when v_run.outcome = 'unknown'
-            or v_run.outcome = 'failed' and v_run.effect = 'once' and v_run.had_no_effect is not true
-            then 'The outcome of this call of %s is unknown, and it did not run again: %s'
-            else 'The tool %s did not run: %s' end, p_call.tool, v_reason)) || '{"denied": true}';
+    v_decision := devart_private.record_tool_call(p_call, 'rejected', 'rejected',
+        devart_private.not_run_in_words(p_call) || ': ' || v_reason) || '{"denied": true}';
     if (select count(*) from devart.tool_calls c
         where c.task_id = p_call.task_id and c.attempt = p_call.attempt and c.denied
           and c.replay_of is null) < 20 then
@@ -112,15 +107,15 @@ begin
 end
 $$;
 
--- Turns the verdict rejected into a replayed error, which every SDK raises, unless a model will read
--- the rejection. Code that did not expect one would otherwise continue as if the call had run.
+-- Turns the verdict rejected into a replayed error, which every SDK raises, unless a model will
+-- read the rejection. Code that did not expect one would otherwise continue as if the call had run.
 create or replace function devart_private.raise_for_code(p_call devart.tool_calls, p_decision jsonb)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case when exists (
             select from devart.model_calls m
-            where m.id = p_call.asked_by
-              and (m.outcome = 'running' or devart_private.times_called(m.turn, null, p_call.tool) > 0)
+            where m.id = p_call.asked_by and (m.outcome = 'running'
+                or devart_private.times_called(m.turn, null, p_call.tool) > 0)
         ) and not exists (select from unnest(p_call.nested_in) n where n like 'tool:%')
         then p_decision
         else p_decision || jsonb_build_object('verdict', 'replay', 'result', jsonb_build_object(

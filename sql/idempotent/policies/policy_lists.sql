@@ -151,7 +151,8 @@ begin
               and devart_private.policy_subject(n.server, n.tool) like any (p.patterns)
             order by p.name)
     from called c full join offered o on o.server = c.server and o.tool = c.tool
-    cross join lateral (select coalesce(c.server, o.server), coalesce(c.tool, o.tool)) n (server, tool)
+    cross join lateral (select coalesce(c.server, o.server), coalesce(c.tool, o.tool))
+        n (server, tool)
     order by n.server nulls first, n.tool;
 end
 $$;

@@ -80,7 +80,8 @@ begin
     end if;
     return (
         select bool_and(o ->> 'action' = 'ask' and p_approval.detail -> 'policies'
-            @> jsonb_build_array(jsonb_build_object('name', o -> 'name', 'version', o -> 'version')))
+            @> jsonb_build_array(
+                jsonb_build_object('name', o -> 'name', 'version', o -> 'version')))
         from jsonb_array_elements(p_objections) o);
 end
 $$;

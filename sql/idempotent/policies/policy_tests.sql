@@ -169,7 +169,8 @@ declare
 begin
     for v_call in
         select c.* from devart.tool_calls c
-        where c.project_id = p_test.project_id and c.id > p_test.after_id and c.id < p_test.before_id
+        where c.project_id = p_test.project_id
+          and c.id > p_test.after_id and c.id < p_test.before_id
         order by c.id
     loop
         exit when v_read > 0 and clock_timestamp() > v_until;
@@ -181,7 +182,8 @@ begin
         if not v_by_tool ? v_subject then
             v_by_tool[v_subject] := (
                 select coalesce(jsonb_agg(p), '[]') from jsonb_array_elements(p_test.policies) p
-                where v_subject like any (array(select jsonb_array_elements_text(p -> 'patterns'))));
+                where v_subject like any (
+                    array(select jsonb_array_elements_text(p -> 'patterns'))));
         end if;
         continue when v_by_tool -> v_subject = '[]';
         if v_call.arguments is null then

@@ -38,7 +38,8 @@ end
 $$;
 
 -- The successful results that these tasks had at p_at, oldest first, each with its tool. p_tools
--- limits the tools, unless it is null. All results of a tool are null if they exceed 4 MiB together.
+-- limits the tools, unless it is null. All results of a tool are null if together they exceed
+-- 4 MiB.
 create or replace function devart_private.earlier_results(
     p_task_ids uuid[], p_tools jsonb, p_at timestamptz, out tools text[], out results text[]
 )

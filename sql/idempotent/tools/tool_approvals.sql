@@ -48,6 +48,20 @@ begin
 end
 $$;
 
+-- The start of the error for a task's call that must not run. A policy can also stop a second run.
+create or replace function devart_private.not_run_in_words(p_call devart.tool_calls)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_run constant devart.tool_calls := devart_private.last_tool_run(p_call);
+begin
+    return format(case when v_run.outcome = 'unknown'
+        or v_run.outcome = 'failed' and v_run.effect = 'once' and v_run.had_no_effect is not true
+        then 'The outcome of this call of %s is unknown, and it did not run again'
+        else 'The tool %s did not run' end, p_call.tool);
+end
+$$;
+
 create or replace function devart_private.reject_tool_call(
     p_call devart.tool_calls, p_approval devart.approvals
 )
@@ -57,10 +71,10 @@ begin
     p_call.approval_id := p_approval.id;
     return devart_private.record_tool_call(p_call, 'rejected', 'rejected', format(
         case p_approval.decision
-            when 'expire' then 'The tool %s did not run: the approval request expired.'
-            when 'revise' then 'The tool %s did not run. The approver asked for a change: %s'
-            else 'The tool %s did not run. The approver rejected the call: %s' end,
-        p_call.tool, p_approval.note));
+            when 'expire' then '%s: the approval request expired.'
+            when 'revise' then '%s. The approver asked for a change: %s'
+            else '%s. The approver rejected the call: %s' end,
+        devart_private.not_run_in_words(p_call), p_approval.note));
 end
 $$;
 

@@ -32,7 +32,8 @@ begin
         v_values := left(v_values, 119) || '…';
     end if;
     return devart_private.tool_name(v_call) || coalesce(': ' || v_values, '') || coalesce((
-        select ', for ' || left(t.customer, 60) from devart.tasks t where t.id = v_call.task_id), '');
+        select ', for ' || left(t.customer, 60) from devart.tasks t where t.id = v_call.task_id
+    ), '');
 end
 $$;
 

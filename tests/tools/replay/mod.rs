@@ -9,6 +9,7 @@ mod hidden_context;
 mod in_place;
 mod lists;
 mod matching;
+mod policies;
 mod questions;
 mod random;
 mod reasoning;

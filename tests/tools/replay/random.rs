@@ -1,24 +1,44 @@
-//! Random crashes, failures, deploys and decisions.
+//! Random crashes, failures, deploys, decisions and changes of policies.
 
 use devart_tests::in_two_sizes;
 
 use super::*;
 use crate::support::dice::{self, Dice};
+use crate::tools::policies::set_policies;
+
+/// Replaces the policies with one that denies an email before a lookup, and perhaps one that asks.
+async fn change_policies(world: &World, dice: &mut Dice) -> Result<()> {
+    let mut policies = super::policies::look_up_first();
+    let tools = [["*"], ["send_email"], ["*/delete_all"], ["none"]][dice.roll(4) as usize];
+    policies["asks"] =
+        json!({"tools": tools, "require": "tool is endingwith 'look_up'", "else": "ask"});
+    Ok(set_policies(&world.db, policies).await?)
+}
 
 /// Runs a task to its end. Returns how often a user let a repeated call of each tool run.
-async fn play(attempt: &mut Attempt<'_>, dice: &mut Dice) -> Result<HashMap<String, u64>> {
+/// With policies, the model first tries to send the email without the lookup.
+async fn play(
+    attempt: &mut Attempt<'_>,
+    dice: &mut Dice,
+    has_policies: bool,
+) -> Result<HashMap<String, u64>> {
     let (mut allowed, mut faults) = (HashMap::new(), 4);
     let (route, never_matches) = (ROUTES[dice.roll(3) as usize], dice.roll(4) == 0);
-    let mut deployed = Conversation::new(PLAN);
+    let plan = match has_policies {
+        true => format!("{}\n{PLAN}", PLAN.lines().nth(1).context("the email")?),
+        false => PLAN.to_owned(),
+    };
+    let mut deployed = Conversation::new(&plan);
     for _ in 0..30 {
         if never_matches || faults > 0 && dice.roll(4) == 0 {
-            deployed = unmatched();
+            deployed = Conversation::new(&format!("It is {}.\n{plan}", Uuid::now_v7()));
         }
         let mut talk = Conversation {
             route,
             is_streamed: dice.roll(2) == 0,
             ..deployed.clone()
         };
+        let mut has_sent = false;
         'attempt: loop {
             let response = talk.ask(attempt).await?;
             let fault = if faults > 0 { dice.roll(14) } else { 4 };
@@ -49,6 +69,11 @@ async fn play(attempt: &mut Attempt<'_>, dice: &mut Dice) -> Result<HashMap<Stri
                 }
                 return Ok(allowed);
             };
+            // The mock follows its plan, whereas a model would repeat only an email that did not run.
+            if tool == "send_email" && has_sent {
+                talk.answer(&response, "It has been sent already.");
+                continue;
+            }
             while attempt.status().await? != "IN_PROGRESS"
                 || !attempt.act(&mut talk, &response).await?
             {
@@ -61,6 +86,9 @@ async fn play(attempt: &mut Attempt<'_>, dice: &mut Dice) -> Result<HashMap<Stri
                 if approves && (is_second_run || request["detail"]["repeats"].is_array()) {
                     *allowed.entry(tool.clone()).or_default() += 1;
                 }
+                if has_policies && dice.roll(3) == 0 {
+                    change_policies(attempt.world, dice).await?;
+                }
                 attempt
                     .vote(if approves { "approve" } else { "reject" })
                     .await?;
@@ -69,6 +97,8 @@ async fn play(attempt: &mut Attempt<'_>, dice: &mut Dice) -> Result<HashMap<Stri
                     break 'attempt;
                 }
             }
+            let result = json!(talk.messages.last()).to_string();
+            has_sent |= tool == "send_email" && !result.contains("did not run");
         }
     }
     anyhow::bail!("the task did not end in 30 attempts")
@@ -82,16 +112,21 @@ in_two_sizes!(
 async fn no_effect_repeats_without_a_decision_and_every_task_ends(tasks: usize) -> Result<()> {
     let world = start().await?;
     let mut dice = Dice::new(dice::seed("replay")?);
-    for _ in 0..tasks {
+    for task in 0..tasks + tasks / 2 {
+        let has_policies = task >= tasks;
+        if has_policies {
+            change_policies(&world, &mut dice).await?;
+        }
         let mut attempt = Attempt::first(&world, dice.roll(3) == 0).await?;
         attempt.wait = [None, Some(0), Some(600)][dice.roll(3) as usize];
-        let allowed = play(&mut attempt, &mut dice).await?;
+        let allowed = play(&mut attempt, &mut dice, has_policies).await?;
         let counts = attempt.counts().await?;
         for (tool, at) in [("send_email", 1), ("delete_all", 3)] {
             let most = 1 + allowed.get(tool).unwrap_or(&0);
             assert!(counts[at].as_u64() <= Some(most), "{counts}, {allowed:?}");
         }
-        assert_ne!(counts[1], 0);
+        // A user can reject what a policy asks about.
+        assert!(has_policies || counts[1] != 0);
         world.db.maintain().await?;
     }
     let unapproved = "select count(*) from devart.tool_calls c
@@ -100,6 +135,11 @@ async fn no_effect_repeats_without_a_decision_and_every_task_ends(tasks: usize) 
             select from devart.approvals a where subject_id = c.task_id and status = 'APPROVED'
               and convert_from(action, 'UTF8') = concat(server || '/', tool, ' ', arguments))";
     assert_eq!(world.value(unapproved).await?, 0);
+    let uncounted = "select count(*) - coalesce((select used from devart.policy_totals()), 0)
+        from devart.tool_calls where tool = 'send_email' and replay_of is null
+          and outcome in ('running', 'succeeded', 'unknown')
+          and created_at > (select min(created_at) from devart.policies)";
+    assert_eq!(world.value(uncounted).await?, 0);
     let sent = "select count(*) from devart.tool_calls
         where server = 'mail' and outcome = 'succeeded' and replay_of is null";
     assert_eq!(world.value(sent).await?, world.received().len());

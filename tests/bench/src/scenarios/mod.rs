@@ -19,6 +19,7 @@ pub mod long_transaction;
 pub mod memory;
 pub mod peers;
 pub mod pickup;
+pub mod policies;
 pub mod projects;
 pub mod realtime;
 pub mod round_trips;
