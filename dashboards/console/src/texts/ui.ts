@@ -26,6 +26,8 @@ export const texts = {
   add: (text: string) => `Add “${text}”`,
   remove: (label: string) => `Remove ${label}`,
   notJson: (reason: string) => `Invalid JSON: ${reason}`,
+  needsQuotes: "A value that starts with {{ needs quotes, such as \"{{ run.id }}\".",
+  atLine: (line: number, message: string) => `Line ${line}: ${message}`,
   showMore: (count: number) => `Show ${count.toLocaleString("en")} more`,
   showAll: (size: string) => `Show all (${size})`,
   textPage: (page: number, count: number) => `Long text: page ${page} of ${count}`,

@@ -96,8 +96,6 @@ templates:
     payload_template:
       who: "{{ variables.who }}"
 `,
-  needsQuotes: "A value that starts with {{ needs quotes, such as \"{{ run.id }}\".",
   notAMapping: "Enter a definition with a name and templates.",
-  atLine: (line: number, message: string) => `Line ${line}: ${message}`,
   hasStatement: "{% … %} is not evaluated and stays literal text. Use {{ a if condition else b }} instead.",
 };

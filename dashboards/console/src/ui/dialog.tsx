@@ -14,7 +14,8 @@ export interface DialogProps {
   title: ReactNode;
   description?: ReactNode;
   footer?: ReactNode;
-  wide?: boolean;
+  /** `columns` has room for two. */
+  wide?: boolean | "columns";
   /**
    * Beside its own buttons. `closerequest`: no click outside of it, which would lose what is half written.
    * `none`: it shows something this once, so people say when they have it.
@@ -39,8 +40,10 @@ export function Dialog(props: DialogProps) {
           className={cx(
             "fixed z-40 flex flex-col bg-raised shadow-float outline-none appears",
             "inset-x-0 bottom-0 max-h-[92dvh] rounded-t",
-            "sm:inset-auto sm:top-[10vh] sm:left-1/2 sm:max-h-[80vh] sm:-translate-x-1/2 sm:rounded",
-            wide ? "sm:w-[720px]" : "sm:w-[480px]",
+            "sm:inset-auto sm:left-1/2 sm:-translate-x-1/2 sm:rounded",
+            wide === "columns" ? "sm:top-[4vh] sm:w-[1080px]" : "sm:top-[10vh] sm:max-h-[80vh]",
+            wide === true && "sm:w-[720px]",
+            !wide && "sm:w-[480px]",
             "sm:max-w-[calc(100vw-32px)]",
           )}
         >

@@ -1,7 +1,7 @@
 import { cx } from "@/lib/cx";
 import { formatExactMoney, formatMoney } from "@/lib/format";
 import { texts } from "@/texts/ui";
-import { Bar, partOf } from "./bar";
+import { LimitBar } from "./bar";
 import { Tooltip } from "./tooltip";
 
 interface MoneyProps {
@@ -43,7 +43,6 @@ interface MoneyBarProps {
 
 /** Spent is solid, held is hatched, left is empty. What is spent out, or over its limit, is red. */
 export function MoneyBar({ spent, held, limit, isLimitHidden, label, isOut = false, bare = false }: MoneyBarProps) {
-  const whole = Math.max(limit ?? 0, spent + held);
   const left = limit === null ? null : limit - spent - held;
   const isOver = limit !== null && spent + held > limit;
   const isRed = limit !== null && (isOut || isOver || (spent > 0 && spent >= limit));
@@ -55,24 +54,7 @@ export function MoneyBar({ spent, held, limit, isLimitHidden, label, isOut = fal
       : { usd: Math.abs(left), word: isOver ? texts.over : texts.left },
   ].filter((it) => it !== false);
   const words = parts.map(({ usd, word }) => (usd === null ? word : `${formatMoney(usd)} ${word}`));
-  const bar = (
-    <div role="img" className="w-full" aria-label={`${label}: ${words.join(", ")}`}>
-      <Bar>
-        <span
-          // Without a limit a full bar means nothing, and looks so.
-          className={isRed ? "bg-failed" : limit === null ? "bg-line-strong" : "bg-accent"}
-          style={partOf(spent, whole)}
-        />
-        <span
-          className={cx("hatched", isRed ? "text-failed" : "text-accent-ink")}
-          style={partOf(held, whole)}
-        />
-        {isOver && (
-          <span className="absolute inset-y-0 left-0 border-r-2 border-ink" style={partOf(limit, whole)} />
-        )}
-      </Bar>
-    </div>
-  );
+  const bar = <LimitBar used={spent} held={held} limit={limit} isRed={isRed} label={`${label}: ${words.join(", ")}`} />;
   if (bare) return <Tooltip text={words.join(", ")}>{bar}</Tooltip>;
   return (
     <div className="flex w-full flex-col gap-2">

@@ -1,11 +1,11 @@
-import { lazy, Suspense, useMemo, useState } from "react";
+import { useMemo, useState } from "react";
 import { api, ApiError, type Schemas } from "@/api";
 import { useOpen } from "@/app";
 import { texts } from "@/texts/workflows";
-import { FormDialog, Skeleton, useForm } from "@/ui";
-import { describe, locate, type Mistake, readDefinition, writeDefinition } from "./definition";
-
-const YamlEditor = lazy(() => import("./YamlEditor"));
+import { FormDialog, useForm } from "@/ui";
+import { locate, type Mistake } from "@/ui/yaml";
+import { YamlInput } from "@/ui/yaml-input";
+import { readDefinition, writeDefinition } from "./definition";
 
 interface DefinitionFormProps {
   /** The version to begin with. */
@@ -50,21 +50,18 @@ export function DefinitionForm({ workflow, onClose }: DefinitionFormProps) {
       description={workflow ? texts.editHint : texts.createHint}
       action={workflow ? texts.save : texts.create}
     >
-      <Suspense fallback={<Skeleton height={440} />}>
-        <YamlEditor
-          label={texts.definition}
-          initial={initial}
-          mistakes={mistakes}
-          onChange={(next) => {
-            setRefused(null);
-            form.set({ text: next });
-          }}
-        />
-      </Suspense>
+      <YamlInput
+        label={texts.definition}
+        height="min(50vh, 440px)"
+        initial={initial}
+        text={text}
+        mistakes={mistakes}
+        onChange={(next) => {
+          setRefused(null);
+          form.set({ text: next });
+        }}
+      />
       {text.includes("{%") && <p className="text-sm text-person">{texts.hasStatement}</p>}
-      <p role="alert" className="min-h-5 text-sm wrap-anywhere text-failed">
-        {mistakes[0] && describe(text, mistakes[0])}
-      </p>
     </FormDialog>
   );
 }

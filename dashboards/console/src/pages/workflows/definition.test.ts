@@ -1,7 +1,8 @@
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { writeJson } from "@/api";
-import { describe, locate, readDefinition, writeDefinition } from "./definition";
+import { describe, locate } from "@/ui/yaml";
+import { readDefinition, writeDefinition } from "./definition";
 
 const research = readFileSync("../../agents/examples/research/workflow.yaml", "utf8");
 const json = (text: string) => writeJson(readDefinition(text).definition);

@@ -5,18 +5,20 @@ import { lintGutter, setDiagnostics } from "@codemirror/lint";
 import { EditorView, keymap, lineNumbers } from "@codemirror/view";
 import { tags } from "@lezer/highlight";
 import { useEffect, useRef } from "react";
-import type { Mistake } from "./definition";
+import type { Mistake } from "./yaml";
 
-interface YamlEditorProps {
+export interface YamlEditorProps {
   /** The text to begin with. */
   initial: string;
   onChange: (text: string) => void;
   mistakes: readonly Mistake[];
   label: string;
+  /** Default: true. */
+  takesFocus?: boolean;
 }
 
 const look = EditorView.theme({
-  "&": { height: "min(50vh, 440px)", fontSize: "12px" },
+  "&": { height: "100%", fontSize: "12px" },
   "&.cm-focused": { outline: "1px solid var(--accent)" },
   ".cm-scroller": { fontFamily: "inherit", lineHeight: "20px" },
   ".cm-content": { caretColor: "var(--ink)" },
@@ -58,7 +60,7 @@ export default function YamlEditor(props: YamlEditorProps) {
       ],
     });
     view.current = editor;
-    editor.focus();
+    if (latest.current.takesFocus !== false) editor.focus();
     return () => editor.destroy();
   }, []);
   const { mistakes } = props;
@@ -76,5 +78,5 @@ export default function YamlEditor(props: YamlEditorProps) {
     // After a submit, the mistake may be out of sight. While typing, the view must not jump.
     if (marks[0] && !editor.hasFocus) editor.dispatch({ effects: EditorView.scrollIntoView(marks[0].from) });
   }, [mistakes]);
-  return <div ref={ref} className="rounded border border-line-strong bg-surface font-mono" />;
+  return <div ref={ref} className="h-full rounded border border-line-strong bg-surface font-mono" />;
 }
