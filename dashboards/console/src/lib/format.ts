@@ -59,6 +59,11 @@ export function formatCount(value: Maybe<number>): string {
   return value === null || value === undefined ? UNKNOWN : counts.format(value);
 }
 
+/** An amount of a policy's total, which has no unit. */
+export function formatAmount(value: number): string {
+  return value.toLocaleString("en", { maximumFractionDigits: MOST_DECIMALS });
+}
+
 const SECOND = 1_000;
 const MINUTE = 60 * SECOND;
 const HOUR = 60 * MINUTE;

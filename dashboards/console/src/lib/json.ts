@@ -101,6 +101,7 @@ export const freeMembers: ReadonlySet<string> = new Set([
   "default_value",
   "definition",
   "detail",
+  "facts",
   "filter",
   "identities",
   "manifest",

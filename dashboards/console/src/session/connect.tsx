@@ -8,7 +8,7 @@ import { Callout } from "@/ui/callout";
 import { IdleGuard } from "./idle";
 import { Outside } from "./layout";
 
-const leave = () => location.assign(withBase("/tools"));
+const leave = () => location.assign(withBase("/tools?tab=servers"));
 
 /** Sends a user to a tool server's consent page, and confirms who they are when they return. */
 export default function ConnectPage() {

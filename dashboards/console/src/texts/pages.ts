@@ -9,7 +9,7 @@ export const texts = {
   models: { title: "Models", about: "Models that agents call through the gateway" },
   calls: { title: "Calls", about: "Model calls, with their messages, tokens and cost" },
   keys: { title: "Keys", about: "Gateway keys for you and for applications" },
-  tools: { title: "Tools", about: "MCP servers that agents call through the gateway" },
+  tools: { title: "Tools", about: "Tools that agents call, and the policies that limit them" },
   inbox: { title: "Inbox", about: "Approvals, questions and failures that need a decision" },
   overview: { title: "Overview" },
   tasks: { title: "Tasks", about: "Units of work for agents" },

@@ -1,4 +1,4 @@
-import { devartCommand } from "@/lib/format";
+import { devartCommand, formatCount } from "@/lib/format";
 
 const answeredBy = (who: string | null) => (who === "customer" ? "by the customer" : "on the customer's behalf");
 
@@ -9,6 +9,7 @@ export const texts = {
     "An operator lists MCP servers in an mcpServers file, sets GATEWAY_MCP_CONFIG to its path, and restarts the gateway. Admins can set rules in advance.",
   noneCommand: devartCommand("tool", "deny", "*/delete_*"),
 
+  serversAndRules: "Servers and rules",
   servers: "Tool servers",
   server: "Server",
   health: "Health",
@@ -21,6 +22,12 @@ export const texts = {
   noReplay: "Replay off",
 
   tool: "Tool",
+  noTools: "No tools yet",
+  noToolsBody: "A function tool appears here once an agent calls it. A tool server's tools appear when the gateway connects to it.",
+  functionTool: "Function tool",
+  lastWeek: "Figures are for the last 7 days.",
+  figures: { calls: "Calls", approvals: "Approved", rejections: "Rejected", denials: "Denied" },
+  figure: (name: string, count: number) => `${name}: ${formatCount(count)}`,
   search: "Search tools",
   noMatch: "No tools found.",
   effect: "Effect",
@@ -33,11 +40,11 @@ export const texts = {
     deny: "Agents cannot see or call these tools.",
   },
   rule: "Rule",
-  byDefault: "Default",
+  byDefault: "By default",
 
   rules: "Rules",
   rulesHint:
-    "The rule with the most specific tool name applies. Without a rule, read-only tools are allowed and all others need approval.",
+    "Rules cover the tools of servers. The rule with the most specific tool name applies. Without a rule, read-only tools are allowed and all others need approval.",
   pattern: "Pattern",
   patternHint: "SERVER/TOOL, in which * matches any text.",
   patternExample: "github/create_*",

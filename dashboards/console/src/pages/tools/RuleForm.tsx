@@ -4,6 +4,8 @@ import { Field, FormDialog, Input, Select, useForm } from "@/ui";
 
 export type NewRule = Schemas["NewToolRule"];
 
+export const NEW_RULE: NewRule = { pattern: "", action: "ask" };
+
 const actions = (["allow", "ask", "deny"] as const).map((value) => ({ value, label: texts.actions[value] }));
 
 /** Adds a rule, or changes the one with the same pattern. */

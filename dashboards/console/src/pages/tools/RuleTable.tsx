@@ -1,9 +1,9 @@
-import { Pencil, Trash2 } from "lucide-react";
+import { Pencil, Plus, Trash2 } from "lucide-react";
 import { api, type Schemas } from "@/api";
 import { texts } from "@/texts/tools";
-import { Card, type Column, IconButton, Table, useAction, useConfirm } from "@/ui";
-import { actionColumn } from "./action-column";
-import type { NewRule } from "./RuleForm";
+import { Button, Card, type Column, IconButton, Table, useAction, useConfirm } from "@/ui";
+import { ActionMark } from "./ActionMark";
+import { NEW_RULE, type NewRule } from "./RuleForm";
 
 type Rule = Schemas["ToolRule"];
 
@@ -30,7 +30,7 @@ export function RuleTable({ rules, tools, onEdit }: RuleTableProps) {
         <span className="text-muted">{texts.count(tools.filter(({ rule }) => rule === pattern).length)}</span>
       ),
     },
-    actionColumn,
+    { id: "action", header: texts.action, width: "auto", phone: "detail", cell: ({ action }) => <ActionMark action={action} /> },
     {
       id: "change",
       header: "",
@@ -44,8 +44,13 @@ export function RuleTable({ rules, tools, onEdit }: RuleTableProps) {
       ),
     },
   ];
+  const add = (
+    <Button size="sm" icon={Plus} needs="admin" onClick={() => onEdit(NEW_RULE)}>
+      {texts.setRule}
+    </Button>
+  );
   return (
-    <Card flush title={texts.rules}>
+    <Card flush title={texts.rules} actions={add}>
       <p className="px-4 pb-3 text-sm text-muted">{texts.rulesHint}</p>
       {rules.length > 0 && <Table caption={texts.rules} columns={columns} rows={rules} rowKey={({ id }) => id} />}
     </Card>

@@ -7,6 +7,5 @@ export const tools = definePage({
   ...texts.tools,
   icon: Wrench,
   go: "n",
-  under: "/models",
   load: () => import("./ToolsPage"),
 });
