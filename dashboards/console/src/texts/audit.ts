@@ -16,7 +16,7 @@ export const texts = {
   row: "Resource ID",
   none: "No changes yet",
   noneBody:
-    "The audit log records changes to users, settings, agents, services, prices and workflows. Try this command:",
+    "The audit log records changes to users, settings, agents, services, prices, workflows and policies, and decisions about tool calls. Try this command:",
   noneCommand: devartCommand("agent", "register", "worker"),
   toSettings: "Open settings",
 
@@ -31,9 +31,12 @@ export const texts = {
     invitations: "invitation",
     model_deployments: "deployment",
     pending_members: "pending member",
+    policies: "policy",
+    policy_counts: "policy count",
     project_members: "member",
     project_retention: "retention",
     projects: "project",
+    tool_calls: "tool call",
     tool_connections: "tool connection",
     suspended_users: "suspension",
     budgets: "budget",

@@ -79,6 +79,8 @@ export const texts = {
   connection: "Account needed",
   callLimit: "Limit on calls",
   toolCall: "Tool call",
+  callInDoubt: "May have run already",
+  askedBy: (policies: readonly string[]) => `${policies.length === 1 ? "Policy" : "Policies"}: ${policies.join(", ")}`,
   mayRepeat: (tool: string) => `Call the tool ${tool} again?`,
   repeatedCall: "Possible repeat",
   changedAttempt: "Changed attempt",

@@ -1,4 +1,5 @@
 import type { Schemas } from "@/api/types";
+import { spelledOut } from "@/lib/hidden";
 import { type Matter, texts } from "@/texts/states";
 import type { State } from "./mark";
 
@@ -42,6 +43,11 @@ export function toolOf({ approval }: Pick<InboxItem, "approval">): { name: strin
   return tool && tool_call_id ? { name: tool, callId: tool_call_id } : null;
 }
 
+/** The policies that ask in a request, as they were when it was made. Empty for any other request. */
+export function policiesOf({ approval }: Pick<InboxItem, "approval">): { name: string; reason: string }[] {
+  return ((approval?.detail ?? {}) as { policies?: { name: string; reason: string }[] }).policies ?? [];
+}
+
 /** The ids of the earlier runs that a tool call may repeat. Empty for an ordinary approval. */
 export function repeatedCalls({ approval }: Pick<InboxItem, "approval">): string[] {
   return ((approval?.detail ?? {}) as { repeats?: string[] }).repeats ?? [];
@@ -79,7 +85,10 @@ export function matterWord(item: Pick<InboxItem, "kind" | "approval" | "question
   if (callLimitOf(item)) return texts.callLimit;
   if (differencesOf(item).length > 0) return texts.changedAttempt;
   if (repeatedCalls(item).length > 0) return texts.repeatedCall;
-  return toolOf(item) ? texts.toolCall : texts.matters[matterOf(item)];
+  const policies = policiesOf(item).map(({ name }) => name);
+  if (policies.length > 0) return texts.askedBy(policies);
+  if (!toolOf(item)) return texts.matters[matterOf(item)];
+  return item.approval?.subject === "step" ? texts.callInDoubt : texts.toolCall;
 }
 
 export function matterMark(item: Pick<InboxItem, "kind" | "approval">): State {
@@ -94,6 +103,7 @@ export function itemTitle(item: InboxItem): string {
   const tool = toolOf(item);
   // Their summaries speak of approving and rejecting, which have other names here.
   if (differencesOf(item).length > 0) return texts.sameWork(filled(item.title));
+  if (item.call) return spelledOut(item.call);
   if (tool && repeatedCalls(item).length > 0) return texts.mayRepeat(tool.name);
   const written = typeof approval?.action === "string" ? firstLine(approval.action) : null;
   return (

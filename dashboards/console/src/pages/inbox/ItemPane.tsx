@@ -4,13 +4,14 @@ import { apiQuery, type Schemas, useCan, useQuery } from "@/api";
 import { Account, useCommands, useOpen } from "@/app";
 import { texts } from "@/texts/inbox";
 import { Badge, Button, Callout, cx, Mark, Money, Time, useNow } from "@/ui";
-import { callLimitOf, differencesOf, type InboxItem, itemTitle, matterMark, matterWord, repeatedCalls, toolOf } from "@/ui/waiting";
+import { callLimitOf, differencesOf, type InboxItem, itemTitle, matterMark, matterWord, policiesOf, repeatedCalls, toolOf } from "@/ui/waiting";
 import { type Choice, choicesOf, needsTask } from "./choices";
 import { Content } from "./Content";
 import { Decide } from "./Decide";
 import { isAboutTask, taskIdOf } from "./matters";
 import { NoApprovers } from "./NoApprovers";
 import { endsSoon } from "./order";
+import { PoliciesAsking } from "./PoliciesAsking";
 import { repetitionOf } from "./repetition";
 import type { Answer } from "./send";
 import { useToolCall } from "./use-tool-call";
@@ -60,6 +61,7 @@ export function ItemPane({ item, isBusy, answer }: ItemPaneProps) {
       <div ref={scroller} className="scroll-slim min-h-0 grow overflow-y-auto">
         <div className="flex max-w-3xl flex-col gap-6 px-4 py-5 sm:px-6">
           <Head item={item} />
+          {item.approval && policiesOf(item).length > 0 && <PoliciesAsking approval={item.approval} />}
           {item.approval && <Facts item={item} approval={item.approval} task={task} />}
           {item.trust === "external" && (
             <Callout tone="person" title={texts.externalTitle}>

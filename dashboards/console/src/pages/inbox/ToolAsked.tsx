@@ -8,7 +8,7 @@ import { Async, Button, Callout, cx, ErrorText, KeyValues } from "@/ui";
 import { GrantForm } from "@/ui/grant-form";
 import { Passages } from "@/ui/passages";
 import { ToolArguments } from "@/ui/tool-arguments";
-import { repeatedCalls } from "@/ui/waiting";
+import { policiesOf, repeatedCalls } from "@/ui/waiting";
 import { EarlierCalls } from "./EarlierCalls";
 import { closestLast, explainRepetition, repetitionOf } from "./repetition";
 import { useToolCall } from "./use-tool-call";
@@ -73,8 +73,9 @@ function Call({ approval, name, callId, isRepeat }: ToolAskedProps & { isRepeat:
   const call = useToolCall(callId);
   const [isGranting, setGranting] = useState(false);
   const { tries = 0, last_error, account } = approval.detail as { tries?: number; last_error?: string; account?: string };
-  // Grants cover neither second runs nor untrusted input, and a * in the name would match other actions.
-  const canGrant = !isRepeat && approval.subject === "command" && approval.trust !== "external" && !name.includes("*");
+  const isOrdinary = !isRepeat && approval.subject === "command" && policiesOf({ approval }).length === 0;
+  // Grants cover no second runs, policies or untrusted input, and a * in the name would match other actions.
+  const canGrant = isOrdinary && approval.trust !== "external" && !name.includes("*");
   const grant = () => setGranting(true);
   useCommands([canGrant && { title: texts.grant, needs: "supervisor", run: grant }]);
   return (

@@ -18,7 +18,7 @@ import { useQuestions } from "./use-questions";
 export function Timeline({ taskId, hasOriginal }: { taskId: string; hasOriginal: boolean }) {
   const timeline = useQuery(apiQuery("/api/tasks/{id}/timeline", { path: { id: taskId } }));
   const { calls = [], tools = [], failed, ...paging } = useCalls(taskId, timeline.data?.phases.at(-1));
-  const { misses, changes } = useReplayNotes(taskId, timeline.data?.phases ?? [], calls, hasOriginal);
+  const { misses, changes, denials } = useReplayNotes(taskId, timeline.data?.phases ?? [], calls, hasOriginal);
   const [unfolded, setUnfolded] = useState<ReadonlySet<string>>(new Set());
   const toggle = (id: string) => {
     const next = new Set(unfolded);
@@ -34,10 +34,10 @@ export function Timeline({ taskId, hasOriginal }: { taskId: string; hasOriginal:
         const extras = new Map<string, Partial<Span>>();
         for (const step of found.steps) extras.set(`step:${step.key}`, { detail: <StepDetail step={step} /> });
         for (const { key, ...shown } of questions) extras.set(`step:${key}`, shown);
-        // Calls with an approval, a missed replay or a new change are never folded.
+        // Calls with an approval, a denial, a missed replay or a new change are never folded.
         const foldable = new Map<string, string>();
         for (const call of tools) {
-          if (call.replayed || !call.approval_id) foldable.set(`tool:${call.id}`, call.replayed ? texts.replayWith(null) : toolName(call));
+          if (call.replayed || !(call.approval_id ?? call.denied)) foldable.set(`tool:${call.id}`, call.replayed ? texts.replayWith(null) : toolName(call));
           extras.set(`tool:${call.id}`, { note: <ToolCallSummary call={call} />, detail: <ToolCallDetail call={call} /> });
         }
         for (const call of calls) {
@@ -46,7 +46,7 @@ export function Timeline({ taskId, hasOriginal }: { taskId: string; hasOriginal:
           if (!miss && !change) foldable.set(`call:${call.id}`, call.replayed ? texts.replayWith(call.request_changes) : modelName(call));
           extras.set(`call:${call.id}`, { note: <ModelCallNote call={call} miss={miss} change={change} /> });
         }
-        const notes = notesBySpan([...misses, ...changes], found.phases, calls);
+        const notes = notesBySpan([...misses, ...changes, ...denials], found.phases, [...calls, ...tools]);
         for (const [id, ofSpan] of notes) extras.set(id, { note: <ReplayNotes notes={ofSpan} /> });
         return (
           <div className="flex flex-col gap-2">

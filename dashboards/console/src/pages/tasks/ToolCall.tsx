@@ -3,8 +3,10 @@ import { apiQuery, type Schemas, useQuery } from "@/api";
 import { Actor, Section } from "@/app";
 import { spelledOut } from "@/lib/hidden";
 import { resultText } from "@/lib/tool-text";
+import { texts as policyTexts } from "@/texts/policies";
 import { texts } from "@/texts/tools";
 import { Async, Code, ErrorText, KeyValues } from "@/ui";
+import { PolicyLink } from "@/ui/policy-link";
 import { ToolArguments } from "@/ui/tool-arguments";
 import { ToolResult } from "@/ui/tool-result";
 import { toolName } from "./spans";
@@ -18,9 +20,10 @@ export function ToolCallSummary({ call }: { call: Call }) {
   const isPlain = call.outcome === "succeeded" && call.approval_id === null;
   const lines = {
     [texts.status]: isPlain ? null : statusOf(call),
+    [policyTexts.policy]: policyTexts.reasons(objectionsTo(call)),
     [texts.arguments]: call.arguments,
     [texts.result]: call.error === null ? call.result && resultText(call.result, call.server !== null) : null,
-    [texts.error]: call.error,
+    [texts.error]: call.denied ? null : call.error,
   };
   return (
     <dl className="grid grid-cols-[auto_minmax(0,1fr)] gap-x-3 gap-y-1 text-xs">
@@ -39,7 +42,14 @@ export function ToolCallSummary({ call }: { call: Call }) {
   );
 }
 
-export function statusOf({ outcome, approval_id, replayed, approver, decided_by }: Call): string {
+/** The policies that denied a call, or else those that asked about it. */
+function objectionsTo({ policies }: Call) {
+  const denying = policies?.filter(({ action }) => action === "deny") ?? [];
+  return denying.length > 0 ? denying : (policies ?? []);
+}
+
+export function statusOf({ outcome, approval_id, replayed, approver, decided_by, denied }: Call): string {
+  if (denied) return policyTexts.deniedCall;
   if (replayed && approval_id !== null) return texts.reused;
   const wasApproved = approval_id !== null && !["waiting", "rejected", "refused"].includes(outcome);
   const isCustomers = approver === "customer";
@@ -57,12 +67,18 @@ export function ToolCallDetail({ call }: { call: Call }) {
 }
 
 function Whole({ call }: { call: Call }) {
+  const objections = objectionsTo(call).map(({ name, reason }) => (
+    <p key={name}>
+      <PolicyLink name={name} />: {reason}
+    </p>
+  ));
   return (
     <div className="flex flex-col gap-3">
       <KeyValues
         items={[
           [texts.tool, toolName(call)],
-          [texts.status, call.replayed ? texts.replayed : statusOf(call)],
+          [texts.status, call.replayed && !call.denied ? texts.replayed : statusOf(call)],
+          objections.length > 0 && [policyTexts.policy, objections],
           call.decided_by && [texts.answeredBy, <Actor who={call.decided_by} />],
           [texts.effect, texts.effects[call.effect]],
         ]}
@@ -71,7 +87,7 @@ function Whole({ call }: { call: Call }) {
         <ToolArguments json={call.arguments} />
       </Section>
       {call.error && (
-        <Section title={texts.error}>
+        <Section title={call.denied ? policyTexts.toldToAgent : texts.error}>
           <ErrorText error={call.error} />
         </Section>
       )}

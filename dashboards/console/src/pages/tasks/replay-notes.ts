@@ -1,6 +1,6 @@
 import type { Schemas } from "@/api";
 
-/** A missed replay, a changed request, or a question about a change. */
+/** A missed replay, a changed request, a question about a change, or a denial. */
 export type ReplayNote = Pick<Schemas["ReplayChange"], "attempt" | "explanation"> & Partial<Schemas["ReplayChange"]>;
 
 /**

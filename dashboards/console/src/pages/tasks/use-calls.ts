@@ -1,6 +1,7 @@
 import { useState } from "react";
-import { api, apiQuery, type Schemas, useQuery } from "@/api";
+import { api, apiQuery, type Schemas, useMe, useQuery } from "@/api";
 import { useLive } from "@/live";
+import { texts } from "@/texts/policies";
 
 const POLL_MS = 2_000;
 /** Of each kind, until the user asks for earlier ones. */
@@ -67,14 +68,18 @@ function usePages<T extends { id: string; outcome: string }>(
   });
 }
 
-/** Why calls were paid for again, and what changed between attempts. Only a later attempt or a fork has either. */
+/**
+ * Why calls were paid for again, and what changed between attempts. Only a later attempt or a fork has either.
+ * A user who may not read prompts is not shown tool calls, and so gets their denials as notes too.
+ */
 export function useReplayNotes(
   taskId: string,
   phases: readonly Phase[],
   calls: readonly Schemas["ModelCall"][],
   hasOriginal: boolean,
 ) {
-  const enabled = phases.length > 0 && (hasOriginal || phases.some(({ attempt }) => attempt > 1));
+  const isRestricted = useMe()?.reads_prompts === false;
+  const enabled = phases.length > 0 && (isRestricted || hasOriginal || phases.some(({ attempt }) => attempt > 1));
   const newest = calls.find((it) => it.outcome === "succeeded" && (!it.replayed || it.request_changes !== null));
   const why = useQuery({
     ...apiQuery("/api/tasks/{id}/why", { path: { id: taskId } }),
@@ -85,5 +90,10 @@ export function useReplayNotes(
   // A question for which an attempt waits in place starts no phase.
   const reload = () => void why.refetch();
   useLive(enabled ? "approvals" : null, ({ row }) => row.subject_id === taskId && reload(), reload);
-  return { misses: why.data?.replay_misses ?? [], changes: why.data?.replay_changes ?? [] };
+  const denials = (isRestricted ? (why.data?.denials ?? []) : []).map(({ call_id, attempt, tool, policies }) => ({
+    call_id,
+    attempt: attempt ?? 0,
+    explanation: texts.denialOf(tool, policies),
+  }));
+  return { misses: why.data?.replay_misses ?? [], changes: why.data?.replay_changes ?? [], denials };
 }
