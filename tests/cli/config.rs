@@ -141,6 +141,8 @@ async fn a_mistake_names_its_line_and_nothing_is_applied() -> Result<()> {
         ("weight: 3", "weight:", "missing"),
         ("support]", "sales]", "sales"),
         ("tool_rules:", "tool_rule:", "unknown field"),
+        ("sum: args.dollars", "sum: arg.dollars", "total.sum"),
+        ("per: customer", "each: customer", "unknown field"),
         ("task.done", "task.over", "Unknown event"),
         ("WEBHOOK_OLD_CHAT_URL", "UNSET", "UNSET is not set"),
         ("/hook", "/${UNSET}", "UNSET is not set"),

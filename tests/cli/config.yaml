@@ -52,6 +52,14 @@ projects:
       leads: admin
     limits:
       requests_per_minute: 600
+    policies:
+      refunds:
+        else: ask
+        tools: [refund]
+        total:
+          max: 200
+          per: customer
+          sum: args.dollars
     retention:
       task_days: 7
     tool_rules:

@@ -3,6 +3,7 @@
 mod administration;
 mod applications;
 mod approvals;
+mod policies;
 
 use std::io::{BufRead, BufReader, Read};
 use std::process::{Command, Stdio};

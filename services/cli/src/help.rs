@@ -34,6 +34,7 @@ const JOBS: &[(&str, &[&str])] = &[
             "budget set agent reviewer 5/day",
             "limit set agent reviewer --rpm 60 --tpm 200000",
             "tool ask 'github/create_*'",
+            "policy test devart.yaml --since 30d",
             "task create 'Summarize the report' --capability summarize --follow",
             "workflow run research --var 'question=What is a lease?' --follow",
             "schedule add nightly --workflow report --cron '0 3 * * *'",

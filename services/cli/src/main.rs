@@ -15,9 +15,9 @@ use devart_common::{output, say};
 use devart_deployment::commands::{doctor, init, status};
 use devart_operator::commands::{
     agent, approval, audit, backup, budget, call, config, costs, erase, github, group, key,
-    knowledge, limit, login, marketplace, migrate, model, outbox, project, recovery, restore,
-    retention, sandbox, schedule, service, service_account, settings, slack, stop, task, telegram,
-    token, tool, user, webhook, whoami, why, workflow,
+    knowledge, limit, login, marketplace, migrate, model, outbox, policy, project, recovery,
+    restore, retention, sandbox, schedule, service, service_account, settings, slack, stop, task,
+    telegram, token, tool, user, webhook, whoami, why, workflow,
 };
 use devart_operator::people::Role;
 use devart_operator::table::Format;
@@ -87,6 +87,9 @@ enum Command {
     /// The tools of MCP servers, and which of them need approval
     #[command(subcommand)]
     Tool(tool::Tool),
+    /// Conditions and totals for tool calls: list, test, totals, reset
+    #[command(subcommand)]
+    Policy(policy::Policy),
     /// Gateway keys for yourself and for applications
     #[command(subcommand)]
     Key(key::Key),
@@ -241,6 +244,7 @@ async fn run(command: Command) -> Result<()> {
         Command::Budget(command) => budget::run(command).await,
         Command::Limit(command) => limit::run(command).await,
         Command::Tool(command) => tool::run(command).await,
+        Command::Policy(command) => policy::run(command).await,
         Command::Key(command) => key::run(command).await,
         Command::Erase(command) => erase::run(command).await,
         Command::Retention(command) => retention::run(command).await,

@@ -16,6 +16,7 @@ pub mod gateway;
 pub mod health;
 pub mod logins;
 pub mod model_checks;
+pub mod policy_checks;
 pub mod probe;
 pub mod realtime;
 pub mod recovery_check;

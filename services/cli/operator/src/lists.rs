@@ -56,7 +56,7 @@ impl List {
 pub const INBOX: List = List {
     path: "/api/inbox",
     columns: &[],
-    sql: as_json!("select id, kind, title, why, since, trust from devart.inbox(null, 1000)"),
+    sql: as_json!("select id, kind, title, call, why, since, trust from devart.inbox(null, 1000)"),
 };
 
 /// `devart why --json`

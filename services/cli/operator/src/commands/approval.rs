@@ -2,6 +2,7 @@
 //! wait for a user.
 
 mod of_task;
+mod policies;
 mod through_api;
 
 use anyhow::{Context, Result, anyhow, ensure};
@@ -12,6 +13,7 @@ use sqlx::{Connection, PgConnection};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
+use self::policies::AskingPolicy;
 use crate::ids::GivenId;
 use crate::remote::Remote;
 use crate::table::Format;
@@ -111,6 +113,11 @@ struct Waiting {
     is_from_outside: bool,
     title: Option<String>,
     summary: Option<String>,
+    /// The tool call that it is about, in one line.
+    call: Option<String>,
+    /// Read only for the approval that is shown in full.
+    #[sqlx(skip)]
+    policies: Vec<AskingPolicy>,
     action: Option<Vec<u8>>,
     cost_usd: Option<Decimal>,
     detail: Option<String>,
@@ -129,6 +136,7 @@ struct Waiting {
 const WAITING: &str = "
     select a.id, a.subject::text, a.subject_id,
            devart.approval_trust(a) = 'external' as is_from_outside, about.title::text, a.summary,
+           devart_private.call_in_words(a) as call,
            a.action, coalesce(a.cost_usd, (a.detail ->> 'needed_usd')::numeric) as cost_usd,
            jsonb_pretty(devart.readable_json(a.detail)) as detail,
            a.preconditions, a.quorum, a.expires_at, t.description::text,
@@ -176,11 +184,14 @@ pub async fn inbox(it: &Inbox) -> Result<()> {
         Some(id) => Some(id.resolve(&mut connection, &kinds).await?),
         None => None,
     };
-    let waiting: Vec<Waiting> = sqlx::query_as(WAITING)
+    let mut waiting: Vec<Waiting> = sqlx::query_as(WAITING)
         .bind(id)
         .fetch_all(&mut connection)
         .await
         .context("listing pending approvals")?;
+    if let ([one], Some(id)) = (&mut waiting[..], id) {
+        one.policies = policies::from_database(&mut connection, id).await?;
+    }
     // The cursor is the id minus one, so that the page starts with the requested item.
     let before = id.map(|id| Uuid::from_u128(id.as_u128().saturating_sub(1)));
     let troubles: Vec<Trouble> = sqlx::query_as(TROUBLES)
@@ -389,7 +400,7 @@ impl Trouble {
 }
 
 impl Waiting {
-    /// Prints a two-line summary.
+    /// Prints a summary of two lines, or three for a tool call.
     fn list(&self) {
         let until = self.expires_at.map_or_else(String::new, |at| {
             format!(
@@ -410,6 +421,9 @@ impl Waiting {
             self.id,
             self.subject
         );
+        if let Some(call) = &self.call {
+            say!("    {}", shown(call.as_bytes()));
+        }
         say!("    {}", shortened(&self.what()));
     }
 
@@ -430,6 +444,7 @@ impl Waiting {
         for condition in &self.preconditions {
             say!("    only if {}", shown(condition.as_bytes()));
         }
+        self.policies.iter().for_each(AskingPolicy::print);
         for (name, text) in self.texts() {
             say!("\n{name}:\n{}", shown(text.as_bytes()));
         }

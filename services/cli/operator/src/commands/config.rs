@@ -1,6 +1,6 @@
 //! `devart config`: the installation's configuration as a file. The database checks and applies it.
 
-mod file;
+pub(super) mod file;
 
 use std::path::PathBuf;
 

@@ -19,6 +19,7 @@ pub mod marketplace;
 pub mod migrate;
 pub mod model;
 pub mod outbox;
+pub mod policy;
 pub mod project;
 pub mod recovery;
 pub mod restore;

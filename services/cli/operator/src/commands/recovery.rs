@@ -34,12 +34,16 @@ pub struct Status {
     runs: i64,
     pauses: i64,
     messages: i64,
+    /// Whether a policy of any project has a total.
+    has_totals: bool,
 }
 
 impl Status {
     /// Reads the status from the database.
     pub async fn of(db: &mut PgConnection) -> sqlx::Result<Self> {
-        let sql = "select * from devart_private.recovery_status()";
+        let sql = "
+            select *, exists (select from devart.policies where definition ? 'total') as has_totals
+            from devart_private.recovery_status()";
         sqlx::query_as(sql).fetch_one(db).await
     }
 
@@ -69,6 +73,12 @@ impl Status {
         match self.waiting() {
             Some((what, next)) => say!("{what}.\nTo continue: {next}"),
             None => say!("No restored work is waiting."),
+        }
+        if self.has_totals {
+            say!(
+                "After a restore, the totals of policies may be too low: they lack the calls made \
+                 after the backup. See `devart policy totals`."
+            );
         }
     }
 }

@@ -124,6 +124,9 @@ pub struct Create {
     /// Wait for an approval before the task starts
     #[arg(long)]
     needs_approval: bool,
+    /// Mark the task's content as untrusted input, so that its irreversible tool calls need approval
+    #[arg(long)]
+    untrusted: bool,
     /// Number of retries after a failure
     #[arg(long, value_name = "N")]
     max_retries: Option<u32>,
@@ -243,6 +246,7 @@ async fn create(it: &Create) -> Result<()> {
         "service_id": remote.resolve_option(it.service.as_ref(), "service").await?,
         "depends_on": depends_on,
         "needs_approval": it.needs_approval,
+        "untrusted": it.untrusted.then_some(true),
         "max_retries": it.max_retries,
         "timeout_seconds": it.timeout,
         "concurrency_key": it.concurrency_key,

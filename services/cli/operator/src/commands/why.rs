@@ -52,7 +52,17 @@ struct Answer {
     replay_misses: Vec<Value>,
     #[serde(default)]
     replay_changes: Vec<Value>,
+    #[serde(default)]
+    denials: Vec<Denial>,
     concurrency: Option<Concurrency>,
+}
+
+#[derive(Debug, Deserialize)]
+struct Denial {
+    tool: String,
+    attempt: Option<i32>,
+    #[serde(default)]
+    policies: Vec<Value>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -206,7 +216,23 @@ impl Answer {
         for miss in &self.replay_misses {
             lines.push(output::one_line(&table::plain(&miss["explanation"])));
         }
+        lines.extend(self.denials.iter().flat_map(Denial::lines));
         lines
+    }
+}
+
+impl Denial {
+    fn lines(&self) -> Vec<String> {
+        let tool = output::one_line(&self.tool);
+        let attempt = self.attempt.map(|it| format!(" in attempt {it}"));
+        let attempt = attempt.unwrap_or_default();
+        let line = |policy: &Value| {
+            let name = table::plain(&policy["name"]);
+            let reason = policy["reason"].as_str().map(output::one_line);
+            let reason = reason.map_or_else(|| ".".to_owned(), |it| format!(": {it}"));
+            format!("The policy {name} denied a call of {tool}{attempt}{reason}")
+        };
+        self.policies.iter().map(line).collect()
     }
 }
 

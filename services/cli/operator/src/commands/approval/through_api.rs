@@ -7,7 +7,7 @@ use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 use uuid::Uuid;
 
-use super::{Decision, Trouble, Waiting, print_inbox, print_outcome};
+use super::{Decision, Trouble, Waiting, policies, print_inbox, print_outcome};
 use crate::ids::GivenId;
 use crate::remote::{Refusal, Remote, without_nulls};
 use crate::table::{decimal, plain};
@@ -33,6 +33,9 @@ pub(super) async fn inbox(remote: &Remote, given: Option<&GivenId>, kinds: &[&st
     }
     if let ([one], Some(_)) = (&mut approvals[..], given) {
         add_task(remote, one).await?;
+        if items[0]["approval"]["detail"]["policies"].is_array() {
+            one.policies = policies::from_api(remote, one.id).await?;
+        }
     }
     print_inbox(&approvals, &troubles, given.is_some());
     Ok(())
@@ -111,6 +114,7 @@ fn waiting(item: &Value) -> Result<Waiting> {
         is_from_outside: approval["trust"] == "external",
         title: optional(&item["title"]),
         summary: optional(&approval["summary"]),
+        call: optional(&item["call"]),
         action: optional(&approval["action"]).map(String::into_bytes),
         cost_usd: decimal(&approval["cost_usd"]).or(decimal(&approval["detail"]["needed_usd"])),
         detail: pretty(&approval["detail"]),

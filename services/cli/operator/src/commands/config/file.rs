@@ -25,9 +25,18 @@ pub struct File {
 
 impl File {
     pub fn read(path: &Path) -> Result<Self> {
+        Self::read_keeping(path, |key| SECTIONS.contains(&key))
+    }
+
+    /// Reads a configuration, or a file with only a top-level `policies`.
+    pub fn read_with_policies(path: &Path) -> Result<Self> {
+        Self::read_keeping(path, |key| key == "policies" || SECTIONS.contains(&key))
+    }
+
+    fn read_keeping(path: &Path, is_field: impl Fn(&str) -> bool) -> Result<Self> {
         let name = path.display().to_string();
         let mut document = yaml::read(&text_file::read(path)?).context(name.clone())?;
-        document.drop_anchor_holders(|key| SECTIONS.contains(&key));
+        document.drop_anchor_holders(is_field);
         Ok(Self { name, document })
     }
 
@@ -47,6 +56,23 @@ impl File {
         Ok(config)
     }
 
+    /// The policies for a project, and the start of their path: `projects.NAME.`, or nothing if
+    /// they are at the top level.
+    pub fn policies(&self, project: &str) -> Result<(String, &Value)> {
+        let (name, config) = (&self.name, &self.document.value);
+        if config.get("projects").is_none() {
+            let policies = config.get("policies").with_context(|| {
+                format!("{name} has no policies. Write them under a top-level `policies:`")
+            })?;
+            return Ok((String::new(), policies));
+        }
+        let policies = config["projects"][project].get("policies");
+        let policies = policies.with_context(|| {
+            format!("{name} has no policies for the project {project}. Choose one with --project")
+        })?;
+        Ok((format!("projects.{project}."), policies))
+    }
+
     /// The location of an entry, such as `devart.yaml: line 7: models.smart`.
     pub fn place(&self, path: &str) -> String {
         match self.document.line_of_key(path) {
@@ -57,15 +83,26 @@ impl File {
 
     /// Adds the file and line to an API error that is about an entry.
     pub fn locate(&self, error: Error) -> Error {
-        let refusal = error.downcast_ref::<Refusal>();
-        let field = refusal.and_then(|it| it.problem["field"].as_str());
-        let place = match field.map(|it| it.split_once('.')) {
+        let place = match field_of(&error).map(|it| it.split_once('.')) {
             Some(Some(("config", path))) => self.place(path),
             Some(_) => self.name.clone(),
             None => return error,
         };
         error.context(place)
     }
+
+    /// As [`Self::locate`], for an error about the policies that [`Self::policies`] returned.
+    pub fn locate_policy(&self, prefix: &str, error: Error) -> Error {
+        let field = field_of(&error).filter(|it| it.starts_with("policies"));
+        match field.map(|it| self.place(&format!("{prefix}{it}"))) {
+            Some(place) => error.context(place),
+            None => error,
+        }
+    }
+}
+
+fn field_of(error: &Error) -> Option<&str> {
+    error.downcast_ref::<Refusal>()?.problem["field"].as_str()
 }
 
 fn members<'a>(parent: &'a mut Value, key: &str) -> Vec<(&'a String, &'a mut Value)> {
