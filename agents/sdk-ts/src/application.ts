@@ -10,6 +10,7 @@ import { TaskHandle } from "./task-handle.js";
 import type { TaskRecord } from "./task.js";
 import { readTranscripts, type Transcript } from "./transcripts.js";
 import { Transport } from "./transport.js";
+import { withoutDefaultTrust } from "./trust.js";
 
 export interface DevartOptions extends Omit<AgentOptions, "apiKey" | "logger"> {
   /** A service account's key or a user's token. Default: `DEVART_TOKEN` or `DEVART_SERVICE_KEY`. */
@@ -86,7 +87,7 @@ class Tasks {
     if (typeof message !== "string" || !message.trim()) {
       throw new ApiError("invalid_argument", 422, "a task's message must be text that is not empty");
     }
-    const body: Api["NewTask"] = { ...fields, title: message };
+    const body: Api["NewTask"] = { ...withoutDefaultTrust(fields), title: message };
     if (body.description === undefined || body.description === null) {
       body.title = Array.from(message.trim()).slice(0, MAX_TITLE_CHARACTERS).join("");
       body.description = message;

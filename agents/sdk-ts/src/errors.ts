@@ -44,7 +44,10 @@ export class StepRefused extends TaskFailed {
   }
 }
 
-/** A tool call was rejected or its request expired. The message has the approver's comment. */
+/**
+ * A tool call was rejected, a policy denied it, or its request expired. The message has the
+ * approver's comment or the policy's message.
+ */
 export class ToolRejected extends Error {
   override name = "ToolRejected";
 }

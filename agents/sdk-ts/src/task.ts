@@ -9,6 +9,7 @@ import type { Api } from "./schema.js";
 import { type StepOptions, Steps } from "./steps.js";
 import type { TaskLog } from "./task-log.js";
 import { readTranscripts, type Transcript } from "./transcripts.js";
+import { withoutDefaultTrust } from "./trust.js";
 
 /** A task as the API returns it. */
 export type TaskRecord = Api["Task"];
@@ -238,7 +239,7 @@ export class Task<Payload = unknown> {
   createChild(child: ChildOptions): Promise<TaskRecord>;
   async createChild(...args: [string, ChildOptions] | [ChildOptions]): Promise<TaskRecord> {
     this.#lease.throwIfEnded();
-    const child = args.length === 1 ? args[0] : args[1];
+    const child = withoutDefaultTrust(args.length === 1 ? args[0] : args[1]);
     const body: Api["NewTask"] = { ...child, parent_task_id: this.id };
     const idempotencyKey =
       args.length === 1 ? await derivedKey(this.#lease, child) : `child-${this.id}-${args[0]}`;

@@ -20,6 +20,7 @@ export async function beginCall(
     sendNewest<Api["ToolCallPermit"]>(lease, "tool-calls", body, { context });
   const permit = await begin(request).catch(async (error: unknown) => {
     if (!isUnknownField(error)) throw error;
+    if (request.untrusted) throw needsUpgrade(lease, `the option untrusted of tool ${request.tool}`, "0.8.0");
     const used = { wait: request.wait, replay: request.replay === false, approver: request.approver };
     const option = Object.entries(used).find(([, value]) => value)?.[0];
     if (option) throw needsUpgrade(lease, `the option ${option} of tool ${request.tool}`);
@@ -68,9 +69,9 @@ function isUnknownField(error: unknown): boolean {
   return hasStatus(error, 400, 422) && error.message.includes("unknown field");
 }
 
-function needsUpgrade(lease: Lease, feature: string): Error {
+function needsUpgrade(lease: Lease, feature: string, version = "0.6.0"): Error {
   return lease.interrupt(
-    new StepRefused(`${feature} needs devart 0.6.0 or later: upgrade the server`),
+    new StepRefused(`${feature} needs devart ${version} or later: upgrade the server`),
   );
 }
 

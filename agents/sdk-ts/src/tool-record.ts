@@ -1,5 +1,5 @@
 // A tool call's arguments and outcome, in the form that the API stores.
-import { NoEffect } from "./errors.js";
+import { NoEffect, ToolRejected } from "./errors.js";
 import { encode, storable } from "./json.js";
 import type { Patch } from "./tool-contexts.js";
 import { type Class, pack, type Packed, unpack } from "./values.js";
@@ -19,7 +19,7 @@ export interface ToolRecord {
 
 const MAX_BYTES = 8 * 1024 * 1024;
 const MAX_ERROR_CHARACTERS = 10_000;
-const ERROR_CLASSES = [TypeError, RangeError, SyntaxError, ReferenceError, URIError, NoEffect];
+const ERROR_CLASSES = [TypeError, RangeError, SyntaxError, ReferenceError, URIError, NoEffect, ToolRejected];
 
 export function recordResult(value: unknown, classes: readonly Class[]): ToolRecord {
   try {

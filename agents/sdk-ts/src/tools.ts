@@ -28,6 +28,7 @@ import {
   restoreResult,
   type ToolRecord,
 } from "./tool-record.js";
+import { withoutDefaultTrust } from "./trust.js";
 import type { Class } from "./values.js";
 
 export interface ToolOptions<Input = unknown> extends StepOptions {
@@ -39,6 +40,8 @@ export interface ToolOptions<Input = unknown> extends StepOptions {
   wait?: number;
   /** False runs the tool in every attempt. Use it for tools that only read or set state. */
   replay?: boolean;
+  /** Its results are untrusted input, such as web pages. After one, `once` calls need approval. */
+  untrusted?: boolean;
   /** The classes whose instances are restored in the result and in changes to the context. */
   classes?: readonly Class[];
   /** The default is the task that is current at each call. */
@@ -53,7 +56,7 @@ const MAX_REPLAYED_STEPS = 1000;
 
 /** Validates a tool's options and fills in the defaults. */
 export function toolSettings(options: ToolOptions<never>): Settings {
-  const { wait = 0, replay = true, classes = [] } = options;
+  const { wait = 0, replay = true, untrusted = false, classes = [] } = options;
   const effect = options.approval ? "once" : (options.effect ?? "idempotent");
   if (!["pure", "idempotent", "once"].includes(effect)) {
     throw new TypeError("effect must be pure, idempotent or once");
@@ -62,6 +65,7 @@ export function toolSettings(options: ToolOptions<never>): Settings {
     throw new RangeError(`wait must be a number of seconds from 0 to ${MAX_WAIT_SECONDS}`);
   }
   if (typeof replay !== "boolean") throw new TypeError("replay must be true or false");
+  if (typeof untrusted !== "boolean") throw new TypeError("untrusted must be true or false");
   if (!replay && effect === "once") {
     throw new TypeError("replay: false cannot be combined with approval or the effect once");
   }
@@ -73,7 +77,7 @@ export function toolSettings(options: ToolOptions<never>): Settings {
   if (approver !== undefined && (approver !== "customer" || !options.approval)) {
     throw new TypeError('approver must be "customer", together with the option approval');
   }
-  return { effect, wait: Math.ceil(wait), replay, classes, approver };
+  return { effect, wait: Math.ceil(wait), replay, untrusted, classes, approver };
 }
 
 export class ToolCall {
@@ -106,7 +110,7 @@ export class ToolCall {
       fieldsIn(call.replay ? context : undefined, volatile, classes, new Present(lease.started));
     this.#fields = this.#readFields();
     this.#request = {
-      ...call,
+      ...withoutDefaultTrust(call),
       approver: call.approval ? call.approver : undefined,
       arguments: text,
       occurrence,

@@ -2,8 +2,21 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { describe, it } from "node:test";
 import { setTimeout } from "node:timers/promises";
+import { ToolRejected } from "devart";
 import OpenAI from "openai";
 import { admin, assertTask, decide, register } from "./support.mjs";
+
+/** Runs a test under a policy on a tool of its own, which allows up to $50. */
+async function underPolicy(otherwise, test) {
+  const tool = `tool-${randomUUID()}`;
+  await admin("PUT", `/policies/${tool}`, { tools: [tool], require: "args.dollars <= 50", else: otherwise });
+  try {
+    const registered = await register();
+    await test(registered, registered.agent.tool(tool, ({ dollars }) => dollars, { effect: "once" }));
+  } finally {
+    await admin("DELETE", `/policies/${tool}`);
+  }
+}
 
 describe("tools", { concurrency: true, timeout: 120_000 }, () => {
   it("replays results and errors, and runs an approved call once", async () => {
@@ -50,6 +63,55 @@ describe("tools", { concurrency: true, timeout: 120_000 }, () => {
       assert.equal(runs, 1);
     });
   }
+
+  it("throws ToolRejected for a call that a policy denies", () =>
+    underPolicy("deny", async ({ create, run }, refund) => {
+      const id = await create();
+      await run(() => refund({ dollars: 80 }).catch((error) => [error instanceof ToolRejected]));
+      await assertTask(id, { status: "DONE", result: [true] });
+    }));
+
+  it("waits when a policy asks, and then runs the call", () =>
+    underPolicy("ask", async ({ create, run }, refund) => {
+      const id = await create();
+      const handler = async () => [await refund({ dollars: 20 }), await refund({ dollars: 80 })];
+      await run(handler);
+      await decide(id, "approve");
+      await run(handler);
+      await assertTask(id, { status: "DONE", result: [20, 80] });
+    }));
+
+  for (const source of ["tool", "task"]) {
+    it(`asks before a once call after an untrusted ${source}`, async () => {
+      const { agent, create, run } = await register();
+      const read = agent.tool("read_page", () => "page", { untrusted: source === "tool" });
+      const post = agent.tool("post_text", ({ text }) => text, { effect: "once" });
+      const id = await create({ untrusted: source === "task" });
+      const handler = async () => post({ text: await read() });
+      await run(handler);
+      await decide(id, "approve");
+      await run(handler);
+      await assertTask(id, { status: "DONE", result: "page", trust: "external" });
+    });
+  }
+
+  it("fails only an untrusted tool on an API that lacks the option", async () => {
+    const detail = "unknown field `untrusted`";
+    const headers = { "Content-Type": "application/problem+json" };
+    const olderApi = (url, init) =>
+      String(init.body).includes('"untrusted"')
+        ? new Response(JSON.stringify({ code: "invalid_argument", detail }), { status: 422, headers })
+        : fetch(url, init);
+    const { agent, create, run } = await register({ fetch: olderApi });
+    const id = await create();
+    await run(async (task) => {
+      const child = await task.createChild({ title: "Part", required_capabilities: ["none"], untrusted: false });
+      await admin("POST", `/tasks/${child.id}/cancel`, {});
+      await agent.tool("trusted", () => 1, { untrusted: false, replay: false })();
+      await agent.tool("read_page", assert.fail, { untrusted: true })().catch(String);
+    });
+    assert.match((await assertTask(id, { status: "FAILED" })).last_error, /read_page needs devart 0\.8/);
+  });
 
   it("refuses an approval inside a step", async () => {
     const { agent, create, run } = await register();
