@@ -25,6 +25,7 @@ nav:
   - Give agents tools:
       - guides/tools.md
       - guides/tool-servers.md
+      - guides/policies.md
       - guides/tool-accounts.md
       - guides/knowledge.md
       - guides/sandboxes.md
@@ -76,6 +77,7 @@ nav:
       - reference/task-queue.md
       - reference/model-calls.md
       - reference/tool-calls.md
+      - reference/policies.md
       - reference/replay-rules.md
       - reference/application-api.md
       - reference/workflow-files.md

@@ -154,6 +154,20 @@ async fn approvals() -> Result<()> {
 }
 
 #[tokio::test]
+async fn policies() -> Result<()> {
+    let db = Database::create().await?;
+    let api = Api::start(&db).await?;
+    let admin = db.person("admin").await?;
+    let token = admin.token().expect("a user has a token");
+    let before = format!("export DEVART_TOKEN={token}");
+    let guide = include_str!("../../docs/guides/policies.md");
+    let printed = follow_with(&db, &api, guide, &before).await?;
+    assert_eq!(printed.matches("refunding").count(), 6, "{printed}");
+    assert_printed(&printed, &["has reached the monthly limit", "grace  140"]);
+    Ok(())
+}
+
+#[tokio::test]
 async fn python() -> Result<()> {
     let printed = follow(include_str!("../../docs/guides/python.md")).await?;
     assert_printed(&printed, &["HELLO WORLD"]);

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import os
 import re
+import subprocess
 from contextlib import closing
 from pathlib import Path
 
@@ -18,6 +20,26 @@ def test_the_readme_agent_works_with_a_reasoning_model(world: World, folder: Pat
     [code] = re.findall(r"```python\n(.*?)```", readme, re.S)
     assert '"mock"' in code
     send_one_email(world, folder, code.replace('"mock"', '"gpt-6.1-terra"'))
+
+
+def test_the_readme_policy_denies_the_fourth_email(world: World, folder: Path) -> None:
+    # Other tests call send_email in the same project.
+    readme = (_ROOT / "README.md").read_text().replace("send_email", "send_limited_email")
+    [code] = re.findall(r"```python\n(.*?)```", readme, re.S)
+    [config] = re.findall(r"```yaml\n(.*?)```", readme, re.S)
+    (folder / "limited.py").write_text(code)
+    (folder / "limited.yaml").write_text(config)
+    command = [os.environ["DEVART_TEST_CLI"], "config", "apply", "limited.yaml"]
+    env = {**os.environ, "DEVART_TOKEN": os.environ["DEVART_TEST_ADMIN"]}
+    subprocess.run(command, cwd=folder, env=env, check=True)
+    script = 'call send_limited_email {"to": "ada@example.org"}'
+    with closing(Agent(world, [RUNTIME, folder / "limited.py"], folder)) as agent:
+        tasks = [agent.create(title="Write to Ada", description=script) for _ in range(3)]
+        assert [len(agent.finish(task_id)) for task_id in tasks] == [1, 1, 1]
+        task_id = agent.create(title="Write to Ada again", description=script)
+        assert agent.finish(task_id) == []
+    api("DELETE", "/policies/three-emails")
+    assert "enough email today" in api("GET", f"/tasks/{task_id}")["result"]
 
 
 def test_the_support_example_works_with_a_reasoning_model(
