@@ -51,7 +51,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
          devart.task_logs devart.task_steps devart.task_templates devart.task_waits devart.tasks devart.usage_days
          devart.server_tools devart.tool_calls devart.tool_rules devart.tool_servers devart.tools
          devart.usage_hours devart.user_roles devart.workflow_run_progress
-         devart.projects devart.workflow_runs devart.workflows",
+         devart.policies devart.projects devart.workflow_runs devart.workflows",
         "is the API, and no secret; who has no role is shown no row by its policies",
     ),
     // Whoever is signed in may call these, and what they do takes the owner's rights.
@@ -184,6 +184,21 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
         DEFINER,
         "devart.rate_limits devart.set_rate_limit",
         "members read and admins set; the limits and their counts are in private tables",
+    ),
+    (
+        DEFINER,
+        "devart.set_policy devart.delete_policy devart.reset_policy_counts",
+        "refuses all but admins; nobody may write unchecked policies or counts by hand",
+    ),
+    (
+        DEFINER,
+        "devart.approval_policies devart.policy_totals devart.policy_warnings devart.tool_activity",
+        "refuses all but members, and hides the values that need the right to read prompts",
+    ),
+    (
+        DEFINER,
+        "devart.continue_policy_test devart.policy_facts devart.test_policies",
+        "refuses who may not read prompts; the state of a test is in private tables",
     ),
     (DEFINER, "devart.search_terms", "reads no table; only calls a private function on its argument"),
     (

@@ -28,7 +28,17 @@ async fn each_period_deletes_only_what_is_older_and_in_its_project() -> Result<(
         .await?
         .refused("at most 90");
 
+    let mut totals = json!({"customer": ["Xanadu 5"], "order": ["Plugh 1"], "project": ["5"]});
+    assert_eq!(world.value("probe.totals()").await?, totals);
     set(&world, "--tasks 7").await?;
+    // No count refills. A customer's count keeps its customer until its period has ended.
+    assert_eq!(world.find("Plugh").await?, Value::Null);
+    totals["order"] = json!(["1"]);
+    assert_eq!(world.value("probe.totals()").await?, totals);
+    let end_month = "update devart_private.policy_counts set window_end = now() - interval '2 days'
+        where policy = 'customer'; select devart_private.do_step('model_calls_forgotten')";
+    world.sql(end_month).await?;
+    assert_eq!(world.find("Xanadu").await?["policy_counts"], Value::Null);
     assert_eq!(
         world.value(TITLES).await?,
         "child of old failed, new done, new failed, old failed, old of a failed run, other project"

@@ -55,8 +55,16 @@ async fn a_customer_is_found_nowhere_and_others_and_the_bills_are_unchanged() ->
         .post("/api/erasures/preview", subject.clone())
         .await?
         .expect(200);
+    let mut totals = world.value("probe.totals()").await?;
+    assert_eq!(totals["customer"], json!(["Quixote 10", "Zorblat 10"]));
+    assert_eq!(totals["project"], json!(["20"]));
     world.erase(subject).await?;
     assert_eq!(world.find("Zorblat").await?, Value::Null);
+    // Counts whose value is the customer are deleted, as is that of the order "Zorblat". Those that
+    // other customers can share lose their values, and do not refill.
+    totals["customer"] = json!(["Quixote 10"]);
+    totals["order"] = json!(["Quixote 1", "1", "1"]);
+    assert_eq!(world.value("probe.totals()").await?, totals);
     assert_eq!(world.find("Quixote").await?, other);
     assert_eq!(world.value("probe.prompts('Quixote')").await?, prompts);
     assert_eq!(world.value("probe.bills()").await?, bills);

@@ -10,6 +10,13 @@ select devart.create_workflow('{"name": "w", "templates": [
     {"key": "a", "title_template": "{{variables.name}}", "max_retries": 0},
     {"key": "b", "title_template": "then {{variables.name}}", "depends_on": ["a"]}],
     "variables_schema": {"type": "object", "properties": {"name": {"type": "string"}}}}');
+select devart.set_policy(key, value) from jsonb_each('{
+    "customer": {"tools": ["pay"], "else": "deny",
+        "total": {"sum": "args.dollars", "per": "customer", "period": "month", "max": 1000}},
+    "order": {"tools": ["pay"], "else": "deny", "total": {"per": "args.order", "max": 1000}},
+    "project": {"tools": ["pay"], "else": "deny", "total": {"sum": "args.dollars", "max": 1000}},
+    "refund": {"tools": ["refund"], "else": "ask", "total": {"per": "customer", "max": 0}},
+    "wire": {"tools": ["wire"], "else": "deny", "require": "args.order > 0"}}');
 
 create schema probe;
 create table probe.leases (task_id uuid, token uuid);
@@ -68,6 +75,24 @@ create function probe.start(task uuid) returns text language sql as $$
     select devart.gateway_token(task, token) from probe.leases where task_id = task
 $$;
 
+-- A call that three totals count, and one that a policy denies.
+create function probe.pay(task uuid, lease uuid, m text) returns void language plpgsql as $$
+declare
+    arguments text := jsonb_build_object('dollars', 5, 'order', m);
+begin
+    perform devart.finish_tool_call(task, lease,
+        (select call_id from devart.begin_tool_call(task, lease, 'pay', arguments)), '1');
+    assert (select denied from devart.begin_tool_call(task, lease, 'wire', arguments));
+end
+$$;
+
+-- The counts of each policy that are in use, each as its value and amount.
+create function probe.totals() returns jsonb language sql as $$
+    select jsonb_object_agg(policy_name, counts) from (
+        select policy_name, jsonb_agg(concat_ws(' ', value, used) order by value collate "C") as counts
+        from devart.policy_totals() group by policy_name) p
+$$;
+
 -- Leaves the task waiting for an approval, with a child, a fork and a repetition.
 create function probe.work(task uuid, m text) returns void language plpgsql as $$
 declare
@@ -81,6 +106,7 @@ begin
     perform devart.append_task_logs(task, lease, array[m]);
     perform devart.finish_tool_call(task, lease,
         (select call_id from devart.begin_tool_call(task, lease, 'lookup', j::text)), j::text);
+    perform probe.pay(task, lease, m);
     perform devart.charge_service(service, 0.01, task, m);
     perform devart.correct_charge(c.id, 0.009, m) from devart.charges c
     where c.task_id = task and c.amount_usd = 0.01;
@@ -164,6 +190,8 @@ create function probe.make_old() returns void language plpgsql as $$
 declare
     past timestamptz := now() - interval '10 days';
     call devart.model_calls;
+    paid uuid;
+    lease uuid;
 begin
     perform devart.create_task(n) from unnest('{old done,new done,old failed,new failed}'::text[]) n;
     perform devart.create_task('child of ' || t.title, parent_task_id => t.id)
@@ -172,6 +200,10 @@ begin
     perform devart.complete_task(id, probe.claim(id)) from devart.tasks where title ~ 'child|done';
     perform devart.report_task_failure(id, probe.claim(id), left(title, 3) || ' error', false)
     from devart.tasks where status = 'TODO';
+    paid := (devart.create_task('old payment', customer => 'Xanadu')).id;
+    lease := probe.claim(paid);
+    perform probe.pay(paid, lease, 'Plugh');
+    perform devart.complete_task(paid, lease);
     set constraints all immediate;
     perform devart_private.end_runs(10);
     perform set_config('devart.project', 'other', true);

@@ -40,6 +40,12 @@ async fn events_have_a_sentence_and_the_official_library_verifies_them() -> Resu
     let approve = "select devart.decide_approval(id, 'approve') from devart.approvals";
     run_sql(&mut db.session_as(admin).await?, approve.to_owned()).await?;
     let claims = claim_batch(&db.owner, db.agent(&[]).await?.id, 1).await?;
+    let denial = format!(
+        r#"select devart.set_policy('p', '{{"tools": ["wire"], "require": false, "else": "deny"}}');
+           select devart.begin_tool_call('{}', '{}', 'wire')"#,
+        claims[0].task_id, claims[0].lease_token
+    );
+    sql(&db, &denial).await?;
     complete(&db.owner, &claims[0]).await?;
 
     let _notify = notify::start(&db.bridge_url("notify"), &[]).await?;
@@ -54,6 +60,7 @@ async fn events_have_a_sentence_and_the_official_library_verifies_them() -> Resu
             "/inbox?item=",
         ),
         ("approval.approved", "«ü»\" was approved.", task.as_str()),
+        ("tool.denied", "denied a call of wire.", task.as_str()),
         ("budget.threshold", "search", "/services/"),
         ("alert.budget_threshold", "search", "/services/"),
         ("alert.approval_requested", "Deploy «ü»", "/inbox"),

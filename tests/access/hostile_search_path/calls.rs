@@ -371,8 +371,16 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticated", "select devart.cost_report('{user,key,month,tag:a}'), devart.cost_report_project('{user}')"),
     ("authenticated", "select devart.reads_shared_costs(), devart.shared_services()"),
     ("devart_agent", "select devart.my_budgets()"),
+    // policies; this one stays, so that later calls of tools are counted
+    ("authenticated", "select devart.set_policy('p', '{\"tools\": [\"*\"], \"require\": \"not results.other\",
+        \"total\": {\"per\": \"tool\", \"max\": 100}, \"else\": \"ask\"}')"),
     ("devart_agent", "select devart.yield_tool_call('{message}', '{token}', c.call_id), devart.finish_tool_call('{message}', '{token}', c.call_id, '1')
         from devart.begin_tool_call('{message}', '{token}', 't') c"),
+    ("authenticated", "select devart.policy_totals(), devart.policy_warnings(), devart.tool_activity(),
+        devart.policy_facts('*'), devart.approval_policies('{message}')"),
+    ("authenticated", "select devart.test_policies(pg_catalog.jsonb_object_agg(p.name, p.definition)) from devart.policies p"),
+    ("authenticated", "select devart.reset_policy_counts('p', 't')"),
+    ("authenticated", "select devart.delete_policy((devart.set_policy('q', p.definition)).name) from devart.policies p"),
     ("devart_agent", "select devart.append_task_logs('{message}', '{token}', array['line'])"),
     ("devart_agent", "select devart.fail_step(t.id, '{token}', 'mail', 'e')
         from devart.tasks t where t.id = '{message}'"),

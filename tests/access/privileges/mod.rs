@@ -158,6 +158,9 @@ impl World {
              select id, 'role:x', 'open', 'state', '2100-01-01' from devart_private.tool_connections;
              insert into devart.server_tools select id, 't', null, 'once' from devart.tool_servers;
              insert into devart.tool_rules select id, 's/t', 'ask' from devart.tasks where title = 'own';
+             select devart.set_policy('p', '{\"tools\": [\"refund\"], \"total\": {\"max\": 5}, \"else\": \"ask\"}');
+             insert into devart_private.policy_counts (project_id, policy, per_digest, window_end, basis, used)
+             select project_id, name, id, 'infinity', '{}', 1 from devart.policies;
              insert into devart.tool_calls (id, task_id, attempt, agent_id, tool, effect, outcome)
              select id, id, attempt, agent_id, 't', 'once', 'failed' from devart.tasks where title = 'own';
              select devart_private.park_task(t.id, null, jsonb_build_object(
@@ -216,6 +219,15 @@ impl World {
             admins_account.caller(),
             db.signed_out("admin").await?,
         ];
+        sqlx::query(
+            "insert into devart_private.policy_tests (
+                 id, project_id, actor, policies, after_id, before_id, recorded)
+             select id, devart.default_project(), kind || id, '[]', id, id, 0
+             from (select 'user:', user_id from devart.user_roles
+                   union all select 'service:', id from devart.service_accounts) c (kind, id)",
+        )
+        .execute(&db.owner)
+        .await?;
         let replacements = vec![
             ("{task}", task.to_string()),
             ("{own}", own.to_string()),
@@ -457,6 +469,7 @@ async fn operators_manage_everything_but_touch_no_private_table() -> Result<()> 
         ("update devart.user_roles set role = 'viewer'", true),
         ("update devart.service_accounts set role = 'admin'", false),
         ("delete from devart.stops", false),
+        ("update devart.policies set definition = '{}'", false),
         ("delete from devart.marketplace_items", false),
         ("select devart_private.put_user('a@b', null, 'admin')", true),
         ("select * from devart_private.agent_api_keys", false),

@@ -1132,6 +1132,44 @@ pub const MAY: &[(&str, &str)] = &[
         "-----------",
     ),
     ("delete from devart.tool_calls", "-----------"),
+    // policies
+    ("read: select from devart.policies", "-+++----++-"),
+    ("read: select from devart.policy_totals()", "-+++----++-"),
+    ("read: select from devart.policy_warnings()", "-+++----++-"),
+    ("read: select from devart.tool_activity()", "-+++----++-"),
+    (
+        "select devart.approval_policies('{approval}')",
+        "-+++----++-",
+    ),
+    ("select devart.policy_facts('*')", "-+++----++-"),
+    (
+        "select devart.test_policies('{\"p\": {\"tools\": [\"t\"], \"require\": true, \"else\": \"ask\"}}')",
+        "-+++----++-",
+    ),
+    // Each user and service account has a test with its own id.
+    (
+        "select devart.continue_policy_test(
+            (nullif(current_setting('request.jwt.claims', true), '')::jsonb ->> 'sub')::uuid)",
+        "-+++----++-",
+    ),
+    (
+        "select devart.set_policy('new', '{\"tools\": [\"t\"], \"require\": true, \"else\": \"ask\"}')",
+        "---+-------",
+    ),
+    ("select devart.delete_policy('p')", "---+-------"),
+    (
+        "select devart.reset_policy_counts('p', every => true)",
+        "---+-------",
+    ),
+    ("update devart.policies set name = 'q'", "-----------"),
+    ("delete from devart.policies", "-----------"),
+    ("select from devart_private.policy_counts", "-----------"),
+    ("select from devart_private.policy_entries", "-----------"),
+    ("select from devart_private.policy_tests", "-----------"),
+    (
+        "select from devart_private.policy_test_counts",
+        "-----------",
+    ),
     // models
     ("read: select from devart.models", "-+++----++-"),
     ("read: select from devart.model_status", "-+++----++-"),

@@ -27,6 +27,7 @@ async fn paths(world: &World) -> Result<Vec<String>> {
             .replace("{owner}/{name}", "acme/agent")
             .replace("projects/{name}", "projects/default")
             .replace("tool-callbacks/{name}", "tool-callbacks/s?state=a")
+            .replace("policy-facts", "policy-facts?tool=*")
             .replace("{version}", "1.0.0")
             .replace("{short_id}", &agent[agent.len() - 8..]);
         let Some((list, rest)) = path.split_once("/{") else {

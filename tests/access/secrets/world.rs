@@ -83,8 +83,10 @@ impl World {
                       select devart.create_webhook_endpoint('http://hook.invalid');
                       select devart.erase('nobody');
                       select devart.set_tool_rule('s/t', 'ask');
-                      insert into devart.tool_calls (agent_id, tool, effect, outcome)
-                      select id, 't', 'pure', 'refused' from devart.agents;
+                      select devart.set_policy('p',
+                          '{\"tools\": [\"t\"], \"total\": {\"max\": 5}, \"else\": \"ask\"}');
+                      insert into devart.tool_calls (agent_id, tool, arguments, effect, outcome)
+                      select id, 't', '{}', 'pure', 'refused' from devart.agents;
                       select devart.add_knowledge('t', 'c')";
         run_sql(&mut db.session().await?, things.to_owned()).await?;
         let model = service(&db.owner, "model", "10").await?;

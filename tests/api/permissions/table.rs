@@ -479,6 +479,43 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
         "---+----++-",
     ),
     ("DELETE", "/api/tool-rules/{tool_rule}", "", "---+-------"),
+    ("GET", "/api/policies", "", "-+++----++-"),
+    (
+        "PUT",
+        "/api/policies/{policy}",
+        r#"{"tools": ["t"], "total": {"max": 1000000}, "else": "ask"}"#,
+        "---+-------",
+    ),
+    ("DELETE", "/api/policies/{policy}", "", "---+-------"),
+    (
+        "POST",
+        "/api/policies/{policy}/reset",
+        r#"{"all": true}"#,
+        "---+-------",
+    ),
+    ("GET", "/api/policy-warnings", "", "-+++----++-"),
+    ("GET", "/api/policy-totals", "", "-+++----++-"),
+    ("GET", "/api/policy-facts?tool=*", "", "-+++----++-"),
+    ("GET", "/api/tool-activity", "", "-+++----++-"),
+    (
+        "GET",
+        "/api/approvals/{approval}/policies",
+        "",
+        "-+++----++-",
+    ),
+    (
+        "POST",
+        "/api/policy-tests",
+        r#"{"policies": {"p": {"tools": ["*"], "require": false, "else": "ask"}}}"#,
+        "-+++----++-",
+    ),
+    // Another caller started it. tests/cli/through_api/policies.rs continues a test of its own.
+    (
+        "POST",
+        "/api/policy-tests/{policy_test}/continue",
+        "",
+        "-----------",
+    ),
     (
         "POST",
         "/api/tasks/{recorded}/fork",

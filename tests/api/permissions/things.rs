@@ -169,6 +169,23 @@ const SINGLE: &[(&str, &str)] = &[
         "select id::text from devart.set_tool_rule('a/' || $1::uuid, 'ask')",
     ),
     (
+        "{policy}",
+        r#"with p as (select * from devart.set_policy(
+               $1::uuid::text, '{"tools": ["refund"], "total": {"max": 5}, "else": "ask"}'))
+           insert into devart_private.policy_counts (
+               project_id, policy, per_digest, window_end, basis, used)
+           select project_id, name, id, 'infinity',
+               devart_private.basis_of_total(definition -> 'total'), 1
+           from p returning policy"#,
+    ),
+    (
+        "{policy_test}",
+        "insert into devart_private.policy_tests (
+             project_id, actor, policies, after_id, before_id, recorded)
+         select project_id, 'user:' || id, '[]', id, id, 0 from devart.tasks where id = $1
+         returning id::text",
+    ),
+    (
         "{webhook}",
         "insert into devart_private.webhook_endpoints (project_id, url, events, format, secret)
          select project_id, 'http://hook.invalid', '{run.failed}', 'json', ''

@@ -89,6 +89,25 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("fork_task.from_call", "1"),
     ("finish_tool_call.result", "'1'"),
     ("approve_budget.approval_id", "<budget request.id>"),
+    // policies
+    (
+        "set_policy.definition",
+        r#"'{"tools": ["t"], "total": {"per": "customer", "max": 5}, "else": "ask"}'"#,
+    ),
+    ("delete_policy.name", "<policy.name>"),
+    ("reset_policy_counts.policy", "<policy.name>"),
+    ("reset_policy_counts.per", "null"),
+    ("reset_policy_counts.count_id", "<policy.count_id>"),
+    ("reset_policy_counts.every", "false"),
+    ("policy_totals.policy", "<policy.name>"),
+    ("policy_facts.tool", "'*'"),
+    (
+        "test_policies.policies",
+        r#"'{"p": {"tools": ["*"], "require": "results.finished", "else": "ask"}}'"#,
+    ),
+    ("test_policies.since", "null"),
+    ("test_id", "<policy test.id>"),
+    ("untrusted", "false"),
     // gateway keys
     ("create_gateway_key.models", "'{*}'"),
     ("create_gateway_key.tools", "'{a/*}'"),

@@ -42,6 +42,11 @@ with named (kind, thing) as (
     union all
     select 'tool rule', jsonb_build_object('id', r.id) from devart.tool_rules r
     union all
+    select 'policy', jsonb_build_object('id', p.id, 'name', p.name, 'count_id', c.id)
+    from devart.policies p join devart_private.policy_counts c on c.policy = p.name
+    union all
+    select 'policy test', jsonb_build_object('id', t.id) from devart_private.policy_tests t
+    union all
     select 'tool connection', jsonb_build_object('id', c.id) from devart_private.tool_connections c
     union all
     select 'tool callback', jsonb_build_object('name', s.name, 'state', a.state)

@@ -52,6 +52,8 @@ const ABOUT: &[(&str, &str, &str)] = &[
     ("/api/rate-limits", "", "rate limit"),
     ("/api/tool-connections/{id}", "", "tool connection"),
     ("/api/tool-rules", "", "tool rule"),
+    ("/api/policies", "", "policy"),
+    ("/api/policy-tests", "", "policy test"),
     ("/api/tasks/{id}/tool-calls", "", "task with a tool call"),
     ("/api/tasks/{id}/steps", "/confirm", "asked step"),
     ("/api/tasks/{id}/steps", "", "step"),
@@ -147,6 +149,9 @@ pub fn value(things: &Things, path: &str, name: &str, number: usize) -> Value {
         "upstream" => json!("gpt-4o"),
         "provider" if path.starts_with("/api/models") => json!("openai"),
         "pattern" if path == "/api/tool-rules" => json!("a/*"),
+        "body" if path == "/api/policies/{name}" => policy(),
+        "policies" => json!({"p": policy()}),
+        "since" if path == "/api/policy-tests" => json!("2020-01-01T00:00:00Z"),
         "models" | "tools" => json!(["*/*"]),
         "url" if path.starts_with("/api/webhook-") => json!("http://hook.invalid"),
         "events" if path.starts_with("/api/webhook-") => json!(["task.done"]),
@@ -169,6 +174,14 @@ pub fn value(things: &Things, path: &str, name: &str, number: usize) -> Value {
         }
         _ => Value::Null,
     }
+}
+
+fn policy() -> Value {
+    json!({
+        "tools": ["refund"], "with": {"dollars": "args.dollars"}, "require": "dollars > 0",
+        "total": {"sum": "dollars", "per": "'text'", "max": 5},
+        "else": "ask", "message": "Too much.", "quorum": 1,
+    })
 }
 
 /// Names under which nothing is known, without a reason; and those that have one and need none.

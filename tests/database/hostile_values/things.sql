@@ -152,6 +152,15 @@ union all select devart.current_project(), min(id::text)::uuid, 'text' from deva
 insert into devart_private.tool_authorizations (connection_id, actor, stage, state)
 select id, 'role:x', 'open', 'text' from devart_private.tool_connections where customer = 'text';
 insert into devart.server_tools select id, 't', null, 'once' from devart.tool_servers;
+-- Only the policy `text` covers tools that are called.
+select devart.set_policy(n, jsonb_build_object(
+    'tools', case n when 'text' then '{finished,t}' else '{refund}'::text[] end,
+    'total', jsonb_build_object('per', '''text''', 'max', 1000000), 'else', 'ask'))
+from (select 'text' union all select 'named' || n from generate_series(1, 30) n) p (n);
+insert into devart_private.policy_counts (project_id, policy, per_digest, window_end, basis, used)
+select project_id, name, left(encode(sha256('text'), 'hex'), 32)::uuid, 'infinity',
+    devart_private.basis_of_total(definition -> 'total'), 1
+from devart.policies;
 -- Finished, since no task can wait while a call runs.
 select devart.finish_tool_call(t.id, l.token, c.call_id)
 from devart.tasks t join devart.task_steps s on s.task_id = t.id and s.key = 'saved',
@@ -171,6 +180,15 @@ from generate_series(1, 30) n;
 
 -- An account to suspend, whose sessions and links no other request needs
 insert into auth.users (email, email_confirmed_at) values ('leaver@example.org', now());
+
+-- Unfinished tests of policies, one for each user who has signed in
+insert into devart_private.policy_tests (
+    id, project_id, actor, policies, after_id, before_id, recorded)
+select user_id, devart.current_project(), 'user:' || user_id, jsonb_build_array(jsonb_build_object(
+        'name', p.name, 'definition', p.definition, 'reads', p.reads, 'patterns', p.patterns)),
+    p.id, devart.uuid_v7(), 1
+from (select distinct user_id from devart_private.sessions) s, devart.policies p
+where p.name = 'text';
 
 -- Gateway keys
 select devart.create_gateway_key('named ' || n, true) from generate_series(1, 30) n;

@@ -94,6 +94,14 @@ create function sweep.list_statements(expressions jsonb) returns void language s
     from jsonb_array_elements_text(expressions -> 'subjects') subject,
         unnest('{customer,task,call,user_email}'::text[]) kind;
 
+    -- B has the policy `text`, with a used count for the value `text`.
+    insert into sweep.statements values
+        ('policy_totals', 'select devart.policy_totals(per => ''text'')', false),
+        ('reset_policy_counts', 'select devart.reset_policy_counts(''text'', ''text'')', true),
+        ('reset_policy_counts', 'select devart.reset_policy_counts(''text'', every => true)', true),
+        ('set_policy', format(
+            'select devart.set_policy(''text'', %s)', expressions ->> 'set_policy.definition'), true);
+
     insert into sweep.statements
     select table_name, format('select %s from devart.%I',
         string_agg(quote_ident(column_name), ', ' order by column_name), table_name), false
