@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::{Admin, short, words};
 use crate::support::api::Api;
-use crate::support::cli::{Ran, devart, run};
+use crate::support::cli::{Ran, command, devart, run};
 use crate::support::http::Http;
 use crate::support::queue::claim;
 use crate::support::{Database, run_sql};
@@ -97,6 +97,11 @@ async fn a_policy_is_applied_explained_tested_reset_and_removed() -> Result<()> 
     let total = "args.dollars <= 100 per customer a month";
     assert_has(&listed.stdout, &[total, "no-wires"]);
     assert_has(&listed.stderr, &["warning: no-wires: the pattern wire"]);
+    let doctor = run(command(&db.url(), &["doctor"])?
+        .current_dir(admin.home.path(""))
+        .env_remove("DEVART_ROOT")
+        .env("DEVART_ENV_DIR", admin.home.path("etc")))?;
+    assert_has(&doctor.stdout, &["default/no-wires: the pattern wire"]);
     assert_has(&direct("recovery status")?, &["may be too low"]);
 
     let work = Work::start(&db, &api, &admin).await?;
