@@ -48,7 +48,7 @@ export const texts = {
 # A call passes if this is true, such as: 0 < args.dollars <= 50
 require: false
 
-# A limit across calls:
+# A limit across calls, besides require or in place of it:
 # total: {sum: args.dollars, per: customer, period: month, max: 200}
 
 # What happens to other calls: ask or deny.
@@ -59,7 +59,7 @@ else: ask
   noFacts: (pattern: string) =>
     `${pattern ? `No call of ${pattern} in the last 30 days.` : "List a tool to see one of its calls."} Expressions can read args, tool, agent, customer, task, untrusted, now and results.`,
 
-  test: "Test on the last 30 days",
+  test: "Test on past calls",
   report: "What it would have done in the last 30 days",
   progress: (read: number, recorded: number) => `Read ${formatCount(read)} of ${calls(recorded)}`,
   outdated: "The policy has changed since this test. Test it again.",

@@ -3,9 +3,11 @@ import { useEffect, useState } from "react";
 import { apiQuery, useQuery } from "@/api";
 import { texts } from "@/texts/policies";
 import { Async, Json } from "@/ui";
+import { ordered } from "./policy";
 
 /** A search for a half-typed name reads a month of calls, so it waits for a pause in typing. */
 const PAUSE_MS = 500;
+const FIRST = ["args", "customer", "untrusted", "results"];
 
 type Definition = Record<string, unknown> | null;
 
@@ -41,8 +43,8 @@ export function PolicyFacts({ definition }: { definition: Definition }) {
               none
             ) : (
               <>
-                <div className="scroll-slim max-h-64 overflow-y-auto rounded">
-                  <Json value={{ args: null, ...facts }} />
+                <div className="scroll-slim max-h-72 overflow-y-auto rounded">
+                  <Json value={ordered(facts, FIRST)} open={4} />
                 </div>
                 <p className="text-xs text-muted">{texts.factsHint}</p>
               </>

@@ -91,7 +91,7 @@ export default function PolicyForm({ onClose, ...draft }: Draft & { onClose: () 
           )}
           <YamlInput
             label={texts.definition}
-            height={policy ? 280 : 220}
+            height={policy ? 312 : 244}
             takesFocus={!!policy}
             initial={initial}
             text={text}

@@ -68,6 +68,7 @@ export function ToolTable({ offered, onSetRule, onWritePolicy }: ToolTableProps)
       </span>
     ),
   };
+  const shownColumns = [...columns.filter(({ id }) => id !== "rule" || offered.length > 0), change];
   return (
     <Async query={activity} skeleton={<Skeleton height={144} />}>
       {({ items }) =>
@@ -79,7 +80,7 @@ export function ToolTable({ offered, onSetRule, onWritePolicy }: ToolTableProps)
               <span className="text-xs text-muted">{texts.lastWeek}</span>
             </FilterBar>
             <Card flush>
-              <Table key={words} caption={texts.title} columns={[...columns, change]} rows={rows} rowKey={keyOf} />
+              <Table key={words} caption={texts.title} columns={shownColumns} rows={rows} rowKey={keyOf} />
               {rows.length === 0 && <p className="p-4 text-sm text-muted">{texts.noMatch}</p>}
             </Card>
           </div>
