@@ -49,7 +49,7 @@ test("only the task's user is offered the link, and the approval then names the 
 });
 
 test("a connection is listed with its owner, and removed after a confirmation", async () => {
-  await ada.goto("/tools");
+  await ada.goto("/tools?tab=servers");
   const row = ada.getByRole("row", { name: /supervisor-.*Connected/ });
   await row.waitFor();
   await shoot("list");

@@ -17,7 +17,7 @@ const places = {
   "/runs": ["No runs yet"],
   "/schedules": ["No schedules yet", "mornings"],
   "/agents": ["No agents yet", "worker"],
-  "/tools": ["No tool servers yet", "*/delete_*"],
+  "/tools?tab=servers": ["No tool servers yet", "*/delete_*"],
   "/sandboxes": ["No sandboxes yet"],
   "/models": ["No models yet", "qwen3"],
   "/keys": ["No keys yet", "laptop"],

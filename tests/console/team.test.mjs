@@ -54,7 +54,7 @@ test("a viewer sees the budgets that apply, and only useful pages and commands",
   await goTo(viewer, "Overview");
   await viewer.getByRole("group", { name: "Project budget" }).getByText("$500.00 left").waitFor();
   await viewer.getByRole("group", { name: "Your budget" }).getByText("$50.00 left").waitFor();
-  assert.deepEqual(await entries(viewer).allInnerTexts(), ["Overview", "Models", "Keys", "Budgets", "Costs"]);
+  assert.deepEqual(await entries(viewer).allInnerTexts(), ["Overview", "Models", "Tools", "Keys", "Budgets", "Costs"]);
   await inspect(viewer, "team-overview");
   await goTo(viewer, "Models");
   await viewer.getByRole("columnheader", { name: "Spent by this project" }).waitFor();
@@ -99,7 +99,7 @@ test("an admin sees each user's projects, and a project's admin only that projec
   const admin = await signedInAs(owner, "/people", { viewport: { width: 1360, height: 720 } });
   await admin.getByRole("row", { name: /Viewer in sales, Supervisor in support 1 / }).waitFor();
   await admin.getByRole("row", { name: /Admin in support 0 \$0\.75/ }).waitFor();
-  assert.ok((await entries(admin).count()) <= 10);
+  assert.ok((await entries(admin).count()) <= 11);
   assert.ok(await admin.locator("nav ul").evaluate((it) => it.scrollHeight <= it.clientHeight));
   await inspect(admin, "team-users");
   const { body } = await ask(lead, "GET", "/api/users?with_projects=true");

@@ -53,6 +53,21 @@ select devart.request_grant('command', 'git push origin feature/*', max_uses => 
     expires_at => now() + interval '30 days', max_usd => 5);
 select devart.create_task('Send the notes', payload => '{"to": "all"}', needs_approval => true);
 
+-- Policies with a count, a denial, a warning, and a request in a second task.
+select devart.set_policy('small-refunds',
+    '{"tools": ["refund"], "require": "0 < args.dollars <= 500", "else": "deny"}');
+select devart.set_policy('monthly-refunds', '{
+    "tools": ["refund", "give_credit"], "else": "ask",
+    "total": {"sum": "args.dollars", "per": "customer", "period": "month", "max": 200}}');
+select devart.create_task('Refund the order', priority => 'CRITICAL', customer => 'grace');
+create temporary table refunding as
+select c.* from devart.agents a, devart.claim_next_task(a.id) c where a.name = 'nightly';
+select devart.finish_tool_call(t.task_id, t.lease_token, c.call_id, 'true')
+from refunding t,
+    devart.begin_tool_call(t.task_id, t.lease_token, 'refund', '{"dollars":150}', effect => 'once') c;
+select devart.begin_tool_call(t.task_id, t.lease_token, 'refund', a, effect => 'once')
+from refunding t, unnest(array['{"dollars":900}', '{"dollars":120}']) a;
+
 select devart_private.report_tool_server('github', true, true, '[
     {"name": "get_issue", "description": "Reads an issue and its comments.", "effect": "pure"},
     {"name": "create_issue", "description": "Opens an issue.", "effect": "once"},

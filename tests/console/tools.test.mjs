@@ -9,7 +9,7 @@ const { GATEWAY_URL } = process.env;
 
 const agent = JSON.parse(sql("select devart.register_agent('support', capabilities => '{my-laptop}')"));
 sql("select devart.add_model('smart', 'mock', input_price => 1, output_price => 4)");
-const page = await signedIn("admin", "/tools");
+const page = await signedIn("admin", "/tools?tab=servers");
 const timeline = page.getByRole("list", { name: "Task timeline" });
 
 async function post(url, credential, body) {
@@ -51,6 +51,10 @@ async function decide(name) {
   await page.getByRole("button", { name, exact: true }).and(page.locator(":not([aria-disabled])")).click();
 }
 
+function openTab(name) {
+  return page.getByRole("tab", { name, exact: true }).click();
+}
+
 function isQueued(task) {
   return until("the task is queued", () => sql(`select status from devart.tasks where id = '${task}'`) === "TODO");
 }
@@ -61,8 +65,9 @@ test("servers and their tools are listed, and an admin sets and deletes a rule",
   await servers.getByText(sql("select last_error from devart.tool_servers where name = 'broken'")).waitFor();
   await servers.getByRole("row", { name: "clock" }).waitFor();
   assert.equal(sql("select last_error from devart.tool_servers where name = 'clock'"), "");
+  await openTab("Tools");
   const tool = page.getByRole("row", { name: "clock/convert_time" });
-  await tool.getByText("Allow", { exact: true }).waitFor();
+  await tool.getByRole("cell", { name: /^Allow / }).waitFor();
 
   await tool.getByRole("button", { name: "Set rule" }).click();
   const form = page.getByRole("dialog", { name: "Set rule" });
@@ -74,19 +79,81 @@ test("servers and their tools are listed, and an admin sets and deletes a rule",
   await form.getByRole("combobox", { name: "Action" }).click();
   await page.getByRole("option", { name: "Deny" }).click();
   await form.getByRole("button", { name: "Set rule" }).click();
-  await tool.getByText("Deny", { exact: true }).waitFor();
+  await tool.getByRole("cell", { name: /^Deny / }).waitFor();
   await inspect(page, "tools-rule");
 
-  const supervisor = await signedIn("supervisor", "/tools");
+  const supervisor = await signedIn("supervisor", "/tools?tab=servers");
   await supervisor.getByRole("table", { name: "Rules" }).waitFor();
   assert.equal(await supervisor.getByRole("button", { name: "rule" }).count(), 0);
+  await supervisor.getByRole("tab", { name: "Tools" }).click();
+  await supervisor.getByRole("row", { name: "clock/convert_time" }).waitFor();
+  assert.equal(await supervisor.getByRole("button", { name: /rule|policy/ }).count(), 0);
   await supervisor.close();
 
+  await openTab("Servers and rules");
   await page.getByRole("button", { name: "Delete rule" }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Delete rule" }).click();
-  await tool.getByText("Allow", { exact: true }).waitFor();
+  await openTab("Tools");
+  await tool.getByRole("cell", { name: /^Allow / }).waitFor();
+  await openTab("Servers and rules");
   await servers.getByRole("link", { name: "clock" }).click();
   await page.getByRole("complementary").getByRole("heading", { name: "mcp:clock" }).waitFor();
+});
+
+test("a policy is tested and saved, and then asks, counts and denies", async () => {
+  const refund = (dollars) => ({ tool: "refund", arguments: `{"dollars":${dollars},"order":"B-7001"}`, effect: "once" });
+  const begin = () => [sql("select id from devart.create_task('Refund Grace', customer => 'grace')"), claim()];
+  const [, earlier] = begin();
+  for (const dollars of [150, 70]) await earlier.tool(refund(dollars), "Refunded");
+  earlier.complete({});
+
+  await page.goto("/tools");
+  await page.getByRole("row", { name: "refund" }).getByRole("button", { name: "Write a policy" }).click();
+  const form = page.getByRole("dialog");
+  await form.getByRole("region", { name: "Facts of a recent call" }).getByText("B-7001").waitFor();
+  await form.getByLabel("Name").fill("monthly");
+  const write = (sum) =>
+    form.getByLabel("Definition").fill(`tools: [refund]\nelse: ask\ntotal: {sum: ${sum}, per: customer, max: 200}`);
+  await write("dollars");
+  await decide("Test on past calls");
+  await form.getByText(/^Line 3: .*dollars/).waitFor();
+  await write("args.dollars");
+  await decide("Test on past calls");
+  await form.getByRole("list", { name: "Examples" }).getByText('"dollars":70').waitFor();
+  assert.match(await form.innerText(), /Matching calls\s+2\s+Would pass\s+1\s+Would ask\s+1\s/);
+  await inspect(page, "tools-policy-test");
+  await decide("Save policy");
+  await page.getByText("Nothing is counted").waitFor();
+
+  const [task, first] = begin();
+  assert.equal(await first.tool(refund(150), "Refunded"), "run");
+  assert.equal(await first.tool(refund(120)), "waiting");
+  await page.goto("/inbox");
+  const request = page.getByRole("article", { name: "refund: 120, B-7001, for grace" });
+  await request.getByText("The policy monthly asks for approval").waitFor();
+  await request.getByRole("img", { name: "grace: 150 of 200 used, and this call adds 120" }).waitFor();
+  assert.equal(await request.getByRole("button", { name: "standing" }).count(), 0);
+  await inspect(page, "inbox-policy");
+  await decide("Approve");
+  await isQueued(task);
+
+  sql(`select devart.set_policy('cap', '{"tools": ["refund"], "require": "args.dollars < 500", "else": "deny"}')`);
+  const second = claim();
+  for (const dollars of [150, 120, 900]) await second.tool(refund(dollars), "Refunded");
+  second.complete({});
+  await page.goto(`/tasks/${task}`);
+  await timeline.getByRole("listitem").filter({ hasText: "Denied by a policy" }).getByText(/^cap: .*< 500/).waitFor();
+
+  await page.goto("/tools?tab=policies");
+  await page.getByRole("img", { name: "grace: 270 of 200 used" }).waitFor();
+  await decide("Reset count");
+  await form.getByRole("button", { name: "Reset count" }).click();
+  await page.getByText("Nothing is counted").waitFor();
+  const cap = page.getByRole("group", { name: "cap", exact: true });
+  await cap.getByRole("button", { name: "Remove policy" }).click();
+  await form.getByText("may then run without approval").waitFor();
+  await form.getByRole("button", { name: "Remove policy" }).click();
+  await cap.waitFor({ state: "detached" });
 });
 
 test("a tool call is approved with its exact arguments, and the timeline reads as a conversation", async () => {
@@ -391,7 +458,7 @@ test("Health lists the gateway, and without one its tool servers are offline", a
   t.after(() => sql("alter table devart.gateways drop constraint no_reports"));
   await page.reload();
   await page.getByText("The gateway is down").waitFor();
-  await page.goto("/tools");
+  await page.goto("/tools?tab=servers");
   await page.getByRole("table", { name: "Tool servers" }).getByRole("row", { name: "clock" }).getByText("Offline").waitFor();
   await inspect(page, "tools-offline");
 });
