@@ -105,7 +105,8 @@ fn expression(field: &str, value: &Value) -> Result<String, ArgumentError> {
         Value::Number(_) | Value::Bool(_) => Ok(value.to_string()),
         _ => Err(ArgumentError::new(
             field.to_owned(),
-            "must be an expression. In YAML, quote one that begins with [ or {",
+            "must be one expression. Join conditions with `and`, and in YAML quote an expression \
+             that begins with [ or {",
         )),
     }
 }

@@ -9,7 +9,7 @@ use super::Policy;
 use super::verdict::amount_of;
 use crate::argument_error::ArgumentError;
 use crate::workflow::Work;
-use crate::workflow::expression;
+use crate::workflow::expression::{self, ExpressionError};
 
 const FACTS: [&str; 8] = [
     "args",
@@ -104,7 +104,7 @@ impl Policy {
         uses: &mut Uses,
     ) -> Result<(), ArgumentError> {
         let invalid = |problem: String| ArgumentError::new(field.to_owned(), problem);
-        let paths = expression::path_segments(text).map_err(|it| invalid(it.to_string()))?;
+        let paths = expression::path_segments(text).map_err(|it| invalid(with_hint(&it, text)))?;
         for path in &paths {
             let (root, member) = (&path[0], path.get(1));
             if let Some(text) = self.with.get(root) {
@@ -125,6 +125,22 @@ impl Policy {
             }
         }
         Ok(())
+    }
+}
+
+/// A syntax error, with advice if the text has a common mistake.
+fn with_hint(error: &ExpressionError, text: &str) -> String {
+    const HINTS: [(&[&str], &str); 5] = [
+        (&["{{"], "Write it without {{ and }}"),
+        (&["$", "€", "£"], "Write amounts without a currency sign"),
+        (&["&&", "||"], "Join conditions with `and` or `or`"),
+        (&["“", "”", "‘", "’"], "Use straight quotes"),
+        (&[" = "], "Compare with =="),
+    ];
+    let applies = |(signs, _): &&(&[&str], &str)| signs.iter().any(|it| text.contains(it));
+    match HINTS.iter().find(applies) {
+        Some((_, hint)) => format!("{error}. {hint}"),
+        None => error.to_string(),
     }
 }
 
@@ -150,7 +166,7 @@ fn check_fact(root: &str, member: Option<&str>) -> Result<(), String> {
 }
 
 fn check_constant(field: &'static str, text: &str) -> Result<(), ArgumentError> {
-    let value = expression::value_in(text, &Value::Null, &Work::of_a_call(&|| ()));
+    let value = expression::strict_value(text, &Value::Null, &Work::of_a_call(&|| ()));
     let amount = value.map_err(|error| error.to_string());
     let amount = amount.and_then(|it| amount_of(&it).map_err(str::to_owned));
     amount

@@ -50,7 +50,7 @@ fn a_mistake_is_refused_with_its_field() {
         (json!({"require": "customer.id == 1"}), "require: reads cus"),
         (json!({"require": "task.name == 1"}), "require: reads task."),
         (json!({"require": "results[tool]"}), "require: must name a"),
-        (json!({"require": null}), "require: must be an expression"),
+        (json!({"require": null}), "require: must be one expression"),
         (json!({"require": true, "tools": "a"}), "tools: must list"),
         (json!({"require": true, "tools": ["a,b"]}), "tools: must"),
         (json!({"require": true, "else": "allow"}), "else: must be"),
@@ -105,7 +105,7 @@ fn anything_but_true_is_a_reason() {
     for (arguments, expected) in [
         (r#"{"dollars": 50.01}"#, "is not met"),
         (r#"{"dollars": -1}"#, "is not met"),
-        (r#"{"dollars": null}"#, "is not met"),
+        (r#"{"dollars": null}"#, "null cannot be compared"),
         (r#"{"dollars": "5"}"#, "cannot be compared"),
         ("{}", "there is no args.dollars"),
         (
@@ -119,10 +119,50 @@ fn anything_but_true_is_a_reason() {
 }
 
 #[test]
+fn a_missing_value_never_makes_a_condition_true() {
+    let arguments = r#"{"items": [{"n": 1, "id": "a"}, {"id": "b"}, "not found"], "none": null,
+        "sizes": [1, null], "decimal": "499"}"#;
+    let judged = |require| judge(json!({"require": require}), &mut facts(arguments));
+    for require in [
+        "args.items | map(attribute='n') | sum <= 2",
+        "args.items | sum(attribute='n') <= 2",
+        "args.items | selectattr('n', 'gt', 5) | length == 0",
+        "args.items | selectattr('n') | length == 1",
+        "args.items | selectattr('ib', 'eq', 'c') | length == 0",
+        "args.sizes | sum <= 2",
+        "args.sizes | max <= 2",
+        "args.sizes | select('gt', 5) | length == 0",
+        "not (results.ship | last).refunded",
+        "not args.none.refunded",
+        "not args.none > 50",
+        "args.decimal <= '50'",
+    ] {
+        assert!(judged(require).is_error, "{require}");
+    }
+    for require in [
+        "args.items | map(attribute='n', default=1) | sum == 3",
+        "args.items | selectattr('id', 'eq', 'b') | length == 1",
+        "args.items | selectattr('n', 'defined') | sum(attribute='n') == 1",
+        "results.ship | selectattr('n', 'gt', 5) | length == 0",
+        "not (results.ship | last).refunded | default(false)",
+        "args.none is none and args.decimal | float > 50 and '09' < '17'",
+    ] {
+        assert_eq!(judged(require).reason, None, "{require}");
+    }
+    let hint = policy(json!({"require": "args.a <= $50"})).expect_err("invalid");
+    assert!(hint.ends_with("without a currency sign"), "{hint}");
+}
+
+#[test]
 fn a_null_name_is_undefined_and_the_call_can_still_be_counted() {
     let mut facts = facts(r#"{"order": "B-1", "dollars": 5}"#);
     let verdict = judge(own_order(), &mut facts);
-    assert!(verdict.reason.expect("a reason").contains("is no order."));
+    assert!(
+        verdict
+            .reason
+            .expect("a reason")
+            .ends_with("checked: no order was found.")
+    );
     assert_eq!(
         verdict.count.map(|it| (it.amount, it.max)),
         Some(("5".to_owned(), None))

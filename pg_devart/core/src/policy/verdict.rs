@@ -8,7 +8,7 @@ use sha2::{Digest, Sha256};
 use super::definition::Total;
 use super::{Action, Facts, Policy};
 use crate::workflow::Work;
-use crate::workflow::expression;
+use crate::workflow::expression::{self, ExpressionError};
 
 /// The exclusive upper bound of an amount.
 const AMOUNT_END: i64 = 1_000_000_000_000_000_000;
@@ -57,23 +57,26 @@ impl Policy {
             work,
             evaluated: Vec::new(),
         };
-        let (mut reasons, mut is_error) = (Vec::new(), false);
+        let (mut reasons, mut failure) = (Vec::new(), None);
         if let Some(require) = &self.require {
             match evaluation.condition(require) {
                 Ok(true) => (),
                 Ok(false) => reasons.push(format!("The condition is not met: {require:.200}.")),
                 Err(problem) => {
-                    is_error = true;
                     reasons.push(format!("The condition cannot be checked: {problem}."));
+                    failure = Some(problem);
                 }
             }
         }
         let count = self.total.as_ref().and_then(|total| {
-            let (count, reason) = evaluation.total(total);
-            is_error |= reason.is_some();
-            reasons.extend(reason);
+            let (count, problem) = evaluation.total(total);
+            if let Some(problem) = problem.filter(|it| Some(it) != failure.as_ref()) {
+                reasons.push(format!("The total cannot be checked: {problem}."));
+                failure = Some(problem);
+            }
             count
         });
+        let is_error = failure.is_some();
         evaluation.forget_names();
         Verdict {
             action: self.action,
@@ -100,21 +103,19 @@ impl Evaluation<'_> {
         value.as_bool().ok_or_else(problem)
     }
 
-    /// Returns the count, and the reason if a field failed.
+    /// Returns the count, and the problem if a field failed.
     fn total(&mut self, total: &Total) -> (Option<Count>, Option<String>) {
-        let mut count = match self.count(total) {
-            Ok(count) => count,
-            Err(problem) => {
-                let reason = format!("The call cannot be counted toward the total: {problem}.");
-                return (None, Some(reason));
-            }
-        };
-        let max = self.amount("max", &total.max);
-        let problem = max.as_ref().err();
-        let reason =
-            problem.map(|problem| format!("The limit of the total is unknown: {problem}."));
-        count.max = max.ok();
-        (Some(count), reason)
+        match (self.count(total), self.amount("max", &total.max)) {
+            (Err(problem), _) => (None, Some(problem)),
+            (Ok(count), Err(problem)) => (Some(count), Some(problem)),
+            (Ok(count), Ok(max)) => (
+                Some(Count {
+                    max: Some(max),
+                    ..count
+                }),
+                None,
+            ),
+        }
     }
 
     fn count(&mut self, total: &Total) -> Result<Count, String> {
@@ -162,11 +163,12 @@ impl Evaluation<'_> {
     }
 
     fn evaluate(&self, field: &str, text: &str) -> Result<Value, String> {
-        let value = expression::value_in(text, &self.facts.context, self.work);
+        let value = expression::strict_value(text, &self.facts.context, self.work);
         value.map_err(|error| match (&error, self.undefined_path(text)) {
-            (expression::ExpressionError::Missing, Some(path)) => {
-                format!("there is no {path:.100}")
+            (ExpressionError::Missing, Some(name)) if self.evaluated.contains(&name) => {
+                format!("no {name:.100} was found")
             }
+            (ExpressionError::Missing, Some(path)) => format!("there is no {path:.100}"),
             _ => format!("{field} {error}"),
         })
     }

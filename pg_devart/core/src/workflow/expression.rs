@@ -10,6 +10,8 @@
 //! 3. `evaluation.rs` evaluates at run time. It calls `filter.rs`, `test.rs`, `number.rs` and
 //!    `date.rs` on the values of `operand.rs`.
 //!
+//! Policies use `strict_value`, for which `strict.rs` turns missing values into errors.
+//!
 //! Invariants:
 //!
 //! - Every operation is charged to the `Work` budget, and no value is lazy.
@@ -21,6 +23,7 @@ mod filter;
 mod kinds;
 mod number;
 mod operand;
+mod strict;
 mod syntax;
 mod test;
 
@@ -179,16 +182,20 @@ pub fn list<'c>(
 /// # Errors
 /// When it cannot be evaluated.
 pub fn value<'c>(text: &str, scope: Scope<'c>, work: &'c Work) -> Result<Value, ExpressionError> {
-    let value = Evaluation { scope, work }.evaluate(&syntax::parse(text)?)?;
+    let value = Evaluation::new(scope, work).evaluate(&syntax::parse(text)?)?;
     Ok(value.into_json(work)?)
 }
 
-/// As [`value`], outside a fan-out.
+/// As [`value`], but a missing or null value is an error where a workflow would skip it.
 ///
 /// # Errors
 /// When it cannot be evaluated.
-pub fn value_in(text: &str, context: &Value, work: &Work) -> Result<Value, ExpressionError> {
-    Ok(evaluate(text, context, work)?.into_json(work)?)
+pub fn strict_value(text: &str, context: &Value, work: &Work) -> Result<Value, ExpressionError> {
+    let element = None;
+    let mut evaluation = Evaluation::new(Scope { context, element }, work);
+    evaluation.is_strict = true;
+    let value = evaluation.evaluate(&syntax::parse(text)?)?;
+    Ok(value.into_json(work)?)
 }
 
 fn evaluate<'c>(
@@ -201,7 +208,7 @@ fn evaluate<'c>(
         context,
         element: None,
     };
-    Evaluation { scope, work }.evaluate(&expression)
+    Evaluation::new(scope, work).evaluate(&expression)
 }
 
 #[cfg(test)]

@@ -11,7 +11,8 @@ use super::super::names::Scope;
 use super::super::work::{VISIT, Work};
 use super::number::{self, Operation};
 use super::operand::{Operand, text};
-use super::{ExpressionError, filter, syntax, test};
+use super::{ExpressionError, filter, strict, syntax, test};
+use crate::template;
 
 pub type Given<'c> = Result<Operand<'c>, ExpressionError>;
 
@@ -19,6 +20,8 @@ pub type Given<'c> = Result<Operand<'c>, ExpressionError>;
 pub struct Evaluation<'c> {
     pub scope: Scope<'c>,
     pub work: &'c Work<'c>,
+    /// Whether the rules of `strict.rs` apply.
+    pub is_strict: bool,
 }
 
 /// The arguments of a filter or test.
@@ -65,18 +68,41 @@ impl<'c> Arguments<'c> {
 }
 
 impl<'c> Evaluation<'c> {
+    pub fn new(scope: Scope<'c>, work: &'c Work<'c>) -> Self {
+        Evaluation {
+            scope,
+            work,
+            is_strict: false,
+        }
+    }
+
+    /// Returns the member with this key or index, or `None` if it is missing.
+    pub fn member(
+        &self,
+        of: &Operand<'c>,
+        name: &str,
+    ) -> Result<Option<Operand<'c>>, ExpressionError> {
+        match self.is_strict && of.is_null() {
+            true => Ok(None),
+            false => Ok(of.member(name, self.work)?),
+        }
+    }
+
     pub fn evaluate(&self, expression: &Expr) -> Given<'c> {
         self.work.spend(VISIT)?;
         if let Some(steps) = syntax::path(expression) {
-            let found = self.scope.read(steps.iter().map(|step| &**step));
+            let mut steps = steps.iter().map(|step| &**step);
+            let found = match self.is_strict {
+                true => steps.try_fold(self.scope.context, template::step),
+                false => self.scope.read(steps),
+            };
             return found.map(Operand::from).ok_or(ExpressionError::Missing);
         }
         match expression {
             Expr::Const(it) => constant(&it.value),
             Expr::GetAttr(it) => {
                 let value = self.evaluate(&it.expr)?;
-                value
-                    .member(it.name, self.work)?
+                self.member(&value, it.name)?
                     .ok_or(ExpressionError::Missing)
             }
             Expr::GetItem(it) => self.item(&it.expr, &it.subscript_expr),
@@ -132,7 +158,7 @@ impl<'c> Evaluation<'c> {
             }
             _ => place.into_text(self.work)?,
         };
-        of.member(&name, self.work)?.ok_or(ExpressionError::Missing)
+        self.member(&of, &name)?.ok_or(ExpressionError::Missing)
     }
 
     /// Slices a list or string.
@@ -229,7 +255,7 @@ impl<'c> Evaluation<'c> {
         let mut left = self.evaluate(first)?;
         for (comparison, right) in others {
             let right = self.evaluate(right)?;
-            if !compares(comparison, &left, &right, self.work)? {
+            if !compares(comparison, &left, &right, self)? {
                 return Ok(flag(false));
             }
             left = right;
@@ -254,7 +280,7 @@ impl<'c> Evaluation<'c> {
             ("defined" | "undefined", Err(ExpressionError::Missing)) => Operand::NULL,
             (_, value) => value?,
         };
-        let holds = test::holds(name, &value, self.arguments(arguments)?, self.work);
+        let holds = test::holds(name, &value, self.arguments(arguments)?, self);
         holds.map(flag)
     }
 
@@ -315,9 +341,13 @@ pub fn compares(
     comparison: CompareOpKind,
     left: &Operand,
     right: &Operand,
-    work: &Work,
+    evaluation: &Evaluation,
 ) -> Result<bool, ExpressionError> {
+    let work = evaluation.work;
     let has_order = |holds: fn(Ordering) -> bool| -> Result<bool, ExpressionError> {
+        if evaluation.is_strict {
+            strict::check_order(left, right)?;
+        }
         Ok(left.compare(right, work)?.is_some_and(holds))
     };
     match comparison {

@@ -10,7 +10,7 @@ use serde_json::{Number, Value};
 use super::super::work::VISIT;
 use super::evaluation::{Arguments, Evaluation, Given};
 use super::operand::{Operand, text};
-use super::{ExpressionError, date, number, test};
+use super::{ExpressionError, date, number, strict, test};
 
 pub const NAMES: &[&str] = &[
     "default",
@@ -80,7 +80,9 @@ pub fn apply<'c>(
         }
         "attr" => {
             let name = arguments.require(0, "name")?.into_text(work)?;
-            value.member(&name, work)?.ok_or(ExpressionError::Missing)?
+            scope
+                .member(&value, &name)?
+                .ok_or(ExpressionError::Missing)?
         }
         "lower" | "upper" | "trim" | "replace" | "split" | "string" => {
             of_text(scope, name, value.into_text(work)?, arguments)?
@@ -246,7 +248,8 @@ fn of_list<'c>(
 }
 
 fn sum<'c>(scope: &Evaluation<'c>, start: Operand<'c>, items: List<'c>) -> Given<'c> {
-    let mut known = items.into_iter().filter(|item| !item.is_null());
+    let is_known = |item: &Operand| scope.is_strict || !item.is_null();
+    let mut known = items.into_iter().filter(is_known);
     known.try_fold(start, |sum, item| {
         scope.work.spend(VISIT)?;
         match item.number() {
@@ -295,7 +298,8 @@ fn sorted<'c>(
         Some(_) => read_each(scope, copies(scope, &items)?, attribute)?,
         None => copies(scope, &items)?,
     };
-    let mut kinds = by.iter().filter(|it| !it.is_null()).map(Operand::kind);
+    let known = by.iter().filter(|it| scope.is_strict || !it.is_null());
+    let mut kinds = known.map(Operand::kind);
     let first = kinds.next().unwrap_or("a number");
     if !matches!(first, "a number" | "a text") || kinds.any(|kind| kind != first) {
         let problem = "values to be ordered must be all numbers or all strings".to_owned();
@@ -325,7 +329,8 @@ fn copies<'c>(scope: &Evaluation<'c>, items: &[Operand<'c>]) -> Result<List<'c>,
     Ok(copies.collect::<Result<_, _>>()?)
 }
 
-/// Returns each element's value at the path `attribute`, or null if it is missing.
+/// Returns each element's value at the path `attribute`, or null if it is missing and the
+/// evaluation is not strict.
 fn read_each<'c>(
     scope: &Evaluation<'c>,
     items: List<'c>,
@@ -335,23 +340,39 @@ fn read_each<'c>(
         return Ok(items);
     };
     let path = attribute.into_text(scope.work)?;
-    let items = items.into_iter().map(|item| read(scope, item, &path));
+    let items = items
+        .into_iter()
+        .map(|item| match read(scope, item, &path)? {
+            None if scope.is_strict => Err(strict::missing_attribute(&path)),
+            value => Ok(value.unwrap_or(Operand::NULL)),
+        });
     items.collect()
 }
 
-fn read<'c>(scope: &Evaluation<'c>, item: Operand<'c>, path: &str) -> Given<'c> {
-    path.split('.').try_fold(item, |item, name| {
+fn read<'c>(
+    scope: &Evaluation<'c>,
+    mut item: Operand<'c>,
+    path: &str,
+) -> Result<Option<Operand<'c>>, ExpressionError> {
+    for name in path.split('.') {
         scope.work.spend(VISIT + name.len())?;
-        Ok(item.member(name, scope.work)?.unwrap_or(Operand::NULL))
-    })
+        match scope.member(&item, name)? {
+            Some(member) => item = member,
+            None => return Ok(None),
+        }
+    }
+    Ok(Some(item))
 }
 
 /// Maps each element to an attribute, or through a filter.
 fn map<'c>(scope: &Evaluation<'c>, items: List<'c>, mut arguments: Arguments<'c>) -> Given<'c> {
     let Some(filter) = arguments.take(0, "filter") else {
         let attribute = arguments.require(1, "attribute")?;
-        let otherwise = arguments.take(2, "default").unwrap_or(Operand::NULL);
-        let mut items = read_each(scope, items, Some(attribute))?;
+        let Some(otherwise) = arguments.take(2, "default") else {
+            return Ok(Operand::List(read_each(scope, items, Some(attribute))?));
+        };
+        let lenient = Evaluation::new(scope.scope, scope.work);
+        let mut items = read_each(&lenient, items, Some(attribute))?;
         for item in items.iter_mut().filter(|item| item.is_null()) {
             *item = otherwise.copy(scope.work)?;
         }
@@ -388,14 +409,20 @@ fn select<'c>(
     let question = question.map(|it| it.into_text(work)).transpose()?;
     let arguments = arguments.behind(place + 1);
     let wanted = name.starts_with("select");
+    let values = copies(scope, &items)?.into_iter();
+    let values = values.map(|item| match &attribute {
+        Some(path) => read(scope, item, path),
+        None => Ok(Some(item)),
+    });
+    let values = values.collect::<Result<Vec<_>, _>>()?;
+    if let Some(path) = attribute.filter(|_| scope.is_strict) {
+        strict::check_attribute(&path, question.as_deref(), &values)?;
+    }
     let mut kept = Vec::new();
-    for item in items {
-        let value = match &attribute {
-            Some(path) => read(scope, item.copy(work)?, path)?,
-            None => item.copy(work)?,
-        };
+    for (item, value) in items.into_iter().zip(values) {
+        let value = value.unwrap_or(Operand::NULL);
         let holds = match &question {
-            Some(question) => test::holds(question, &value, arguments.copy(work)?, work)?,
+            Some(question) => test::holds(question, &value, arguments.copy(work)?, scope)?,
             None => value.is_true(),
         };
         if holds == wanted {

@@ -3,9 +3,8 @@
 use minijinja::machinery::ast::CompareOpKind;
 use serde_json::{Number, Value};
 
-use super::super::work::Work;
 use super::ExpressionError;
-use super::evaluation::{Arguments, compares};
+use super::evaluation::{Arguments, Evaluation, compares};
 use super::operand::Operand;
 
 pub const NAMES: &[&str] = &[
@@ -51,7 +50,7 @@ pub fn holds(
     name: &str,
     value: &Operand,
     mut arguments: Arguments,
-    work: &Work,
+    evaluation: &Evaluation,
 ) -> Result<bool, ExpressionError> {
     let comparison = match name {
         "eq" | "equalto" | "==" => Some(CompareOpKind::Eq),
@@ -64,12 +63,17 @@ pub fn holds(
         _ => None,
     };
     if let Some(comparison) = comparison {
-        return compares(comparison, value, &arguments.require(0, "other")?, work);
+        return compares(
+            comparison,
+            value,
+            &arguments.require(0, "other")?,
+            evaluation,
+        );
     }
     let json = value.json();
     let whole = value.number().and_then(Number::as_i64);
     if let Some(text) = value.text() {
-        work.spend(text.len())?;
+        evaluation.work.spend(text.len())?;
     }
     let mut other = || arguments.require(0, "other");
     Ok(match name {
