@@ -152,7 +152,7 @@ async fn a_policy_is_applied_explained_tested_reset_and_removed() -> Result<()> 
     with_file(&admin, "policy test", &bare.replace("args.", "arg."))?
         .refused("p.yaml: line 5: policies.small.require: ");
     with_file(&admin, "policy test", "version: 1")?.refused("has no policies");
-    for command in ["policy test", "config diff"] {
+    for command in ["policy test", "policy apply", "config diff"] {
         with_file(&admin, command, &FILE.replace("100", "args."))?
             .refused("line 9: projects.default.policies.monthly.total.max: ");
     }
@@ -183,6 +183,11 @@ async fn a_policy_is_applied_explained_tested_reset_and_removed() -> Result<()> 
     let pruned = with_file(&admin, "config apply --prune", &edited)?.ok();
     assert_has(&pruned.stderr, &["no-wires: removing a policy"]);
     assert_eq!(admin.json("policy list")?.get(1), None);
+
+    let applied = with_file(&admin, "policy apply", bare)?.ok();
+    assert_has(&applied.stderr, &["small: the pattern gone"]);
+    admin.ok("policy remove monthly")?;
+    assert_eq!(admin.json("policy list")?[0]["name"], "small");
     Ok(())
 }
 

@@ -1,6 +1,9 @@
 //! `devart policy`: conditions on tool calls, and the counts of their totals.
 
+mod apply;
 mod test;
+
+use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::{ArgGroup, Args, Subcommand};
@@ -37,6 +40,17 @@ pub enum Policy {
     List(Format),
     /// Show what a file's policies would have done with recorded calls; changes nothing
     Test(test::Test),
+    /// Add or replace a file's policies in the current project; other policies stay
+    Apply {
+        /// A configuration file, or a file with only a top-level `policies:`
+        file: PathBuf,
+    },
+    /// Remove a policy
+    Remove {
+        /// The policy
+        #[arg(value_parser = name)]
+        name: String,
+    },
     /// List the counts of totals, highest first
     Totals(Totals),
     /// Reset one count of a policy's total, or all of them
@@ -84,6 +98,8 @@ pub async fn run(command: Policy) -> Result<()> {
     match command {
         Policy::List(format) => list(format).await,
         Policy::Test(it) => test::run(&it).await,
+        Policy::Apply { file } => apply::apply(&file).await,
+        Policy::Remove { name } => apply::remove(&name).await,
         Policy::Totals(it) => totals(&it).await,
         Policy::Reset(it) => reset(&it).await,
     }
@@ -95,8 +111,12 @@ async fn list(format: Format) -> Result<()> {
     if !format.json {
         policies = policies.iter().map(policy_row).collect();
     }
-    let advice = "No policies. Add them to a configuration file, and run `devart config apply`.";
+    let advice = "No policies. Write them in a file, and run `devart policy apply FILE`.";
     format.list(policies, POLICIES, advice);
+    print_warnings(&remote).await
+}
+
+async fn print_warnings(remote: &Remote) -> Result<()> {
     for warning in items(remote.get("/api/policy-warnings").await?) {
         let message = one_line(&plain(&warning["message"]));
         warn!("warning: {}: {message}", plain(&warning["policy"]));

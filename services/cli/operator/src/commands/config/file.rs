@@ -99,6 +99,16 @@ impl File {
             None => error,
         }
     }
+
+    /// As [`Self::locate`], for an error whose field is relative to the entry at this path.
+    pub fn locate_below(&self, path: &str, error: Error) -> Error {
+        let place = match field_of(&error) {
+            Some("name" | "definition") => self.place(path),
+            Some(field) => self.place(&format!("{path}.{field}")),
+            None => return error,
+        };
+        error.context(place)
+    }
 }
 
 fn field_of(error: &Error) -> Option<&str> {
