@@ -60,8 +60,8 @@ async fn a_customer_is_found_nowhere_and_others_and_the_bills_are_unchanged() ->
     assert_eq!(totals["project"], json!(["20"]));
     world.erase(subject).await?;
     assert_eq!(world.find("Zorblat").await?, Value::Null);
-    // Counts whose value is the customer are deleted, as is that of the order "Zorblat". Those that
-    // other customers can share lose their values, and do not refill.
+    // Counts whose value is the customer are deleted, as is that of the order "Zorblat". Those of
+    // tasks that were deleted earlier have lost their values, and do not refill.
     totals["customer"] = json!(["Quixote 10"]);
     totals["order"] = json!(["Quixote 1", "1", "1"]);
     assert_eq!(world.value("probe.totals()").await?, totals);

@@ -183,7 +183,8 @@ begin
                 -- These messages omit the value, which can contain secrets.
                 when v_misfit ->> 'path' like '%.webhooks.%.secret' then 'must be a string'
                 when v_misfit ->> 'path' like '%.policies.%' and v_problem ~ '^[[{].*"boolean"'
-                    then 'must be an expression. In YAML, quote one that begins with [ or {'
+                    then 'must be one expression. Join conditions with `and`, and in YAML quote '
+                        'an expression that begins with [ or {'
                 when v_problem like '[%' then 'must not be a list. Write entries as NAME: VALUE'
                 when v_problem like '{%' then 'must not be a mapping'
                 when v_problem like '% is not of type "object"' then 'must be a mapping'

@@ -165,6 +165,9 @@ begin
     when 'tool_calls' then
         perform devart_private.note_erased_tags(p_erasure, array(
             select distinct c.tags from devart.tool_calls c where c.id = any (v_ids)));
+        if p_erasure.kind in ('customer', 'user') then
+            perform devart_private.erase_policy_counts(p_erasure.id, v_ids);
+        end if;
         delete from devart.tool_calls c where c.id = any (v_ids);
     when 'sandboxes' then
         if exists (

@@ -34,7 +34,8 @@ begin
     then
         return p_verdict || jsonb_build_object('reason', concat(
             (p_verdict ->> 'reason') || ' ', 'The call would exceed the limit of ',
-            left(v_total ->> 'max', 100), ' per ' || left(v_total ->> 'per', 100),
+            left(v_total ->> 'max', 100),
+            ' per ' || left(replace(v_total ->> 'per', 'args.', ''), 100),
             ' a ' || nullif(v_total ->> 'period', 'none'), '.'));
     end if;
     return p_verdict;
@@ -45,7 +46,8 @@ $$;
 -- with_count does, each with its count_id.
 create or replace function devart_private.lock_counts(p_project_id uuid, p_verdicts jsonb)
 returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 declare
     v_now constant timestamptz := clock_timestamp();
     v_verdict jsonb;
@@ -84,7 +86,8 @@ create or replace function devart_private.count_tool_call(
     p_call_id uuid, p_key_id uuid, p_verdicts jsonb
 )
 returns void language plpgsql
-set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 declare
     v_stores_values constant boolean := devart_private.key_stores_prompts(p_key_id);
     v_entry devart_private.policy_entries;
@@ -193,6 +196,22 @@ begin
     end if;
     return v_counts;
 end
+$$;
+
+-- Deletes the counts that consist only of calls that an erasure covers, among those of p_call_ids.
+-- Their digests would confirm a guessed value of `per`. Totals by agent or tool, or without `per`,
+-- are shared, and stay.
+create or replace function devart_private.erase_policy_counts(p_erasure_id uuid, p_call_ids uuid[])
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    delete from devart_private.policy_counts c
+    where c.id in (
+        select e.count_id from devart_private.policy_entries e where e.call_id = any (p_call_ids))
+      and case when c.basis ->> 'per' not in ('agent', 'tool') then not exists (
+            select from devart_private.policy_entries e
+            where e.count_id = c.id and not devart_private.is_erased(p_erasure_id, e.call_id)
+        ) and c.used = (
+            select sum(e.amount) from devart_private.policy_entries e where e.count_id = c.id) end
 $$;
 
 -- Deletes up to p_limit counts whose period ended a day ago, and the tests that were abandoned.

@@ -7,7 +7,8 @@ create or replace function devart_private.is_under_policy(
     p_project_id uuid, p_server text, p_tool text, p_task_id uuid, p_digest uuid
 )
 returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 begin
     return exists (
         select from devart.policies p
@@ -41,10 +42,24 @@ exception when sqlstate 'DVPOL' then
 end
 $$;
 
+-- Whether the task was suspended inside this run. The call's next run continues it, and is neither
+-- checked nor counted again.
+create or replace function devart_private.was_suspended(p_run devart.tool_calls)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_run.yielded is true and p_run.outcome = 'unknown' and exists (
+        select from devart.task_events e
+        where e.task_id = p_run.task_id and e.attempt = p_run.attempt
+          and e.to_status in ('AWAITING_APPROVAL', 'WAITING'));
+end
+$$;
+
 -- p_decision is the verdict of decide_tool_call, and p_replays its option replay. Returns it
 -- unchanged unless it is run or an ordinary ask. Otherwise the result is a denial, a rejection, or
 -- run or ask with the member policy, which has:
 --   verdicts, approval_id, runs_each_attempt  for start_under_policies
+--   continues                                 for the same: the id of a run that was_suspended
 --   objections                                for ask_about_tool_call
 --   untrusted                                 the fact of that name, if a policy reads it
 create or replace function devart_private.apply_policies(
@@ -55,7 +70,9 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     -- Such a call does not become `once`, and one approval covers all of its runs.
     v_runs_each_attempt constant boolean := not p_replays and p_decision = '{"verdict": "run"}';
+    v_run devart.tool_calls;
     v_approval devart.approvals;
+    v_rejected jsonb;
     v_policies jsonb;
     v_verdicts jsonb;
     v_checked record;
@@ -65,6 +82,12 @@ begin
     if p_decision ? 'repeats'
        or p_decision ->> 'verdict' not in ('run', 'ask') and not p_decision ? 'is_lost_run' then
         return p_decision;
+    elsif p_call.attempt > 1 and p_decision ->> 'verdict' = 'run' then
+        v_run := devart_private.last_tool_run(p_call);
+        if devart_private.was_suspended(v_run) then
+            return p_decision
+                || jsonb_build_object('policy', jsonb_build_object('continues', v_run.id));
+        end if;
     end if;
     v_policies := devart_private.policies_for(p_call);
     if v_policies @> '[{"reads": {"facts": ["untrusted"]}}]' then
@@ -84,9 +107,15 @@ begin
         return devart_private.reject_tool_call(p_call, v_approval);
     elsif v_approval.consumed_at is not null and not v_runs_each_attempt then
         v_approval := null;
+    elsif v_approval.id is null and p_call.attempt > 1 then
+        v_rejected := devart_private.rejected_objections(p_call);
     end if;
     v_checked := devart_private.check_totals(p_call.project_id, v_verdicts, v_approval,
-        p_decision ->> 'verdict' = 'run' or v_approval.id is not null);
+        v_rejected is null and (p_decision ->> 'verdict' = 'run' or v_approval.id is not null));
+    if v_checked.may_start and v_rejected is not null then
+        v_checked.may_start := false;
+        v_checked.objections := v_rejected;
+    end if;
     v_policy := jsonb_build_object('untrusted', p_call.had_untrusted_input);
     if v_checked.may_start and v_approval.id is null and p_decision ->> 'verdict' = 'ask' then
         return p_decision || jsonb_build_object('policy', v_policy);
@@ -134,8 +163,13 @@ begin
         end if;
     end if;
     v_started := devart_private.start_tool_call(p_call, p_decision - 'policy');
-    perform devart_private.count_tool_call(
-        (v_started ->> 'call_id')::uuid, p_call.key_id, v_policy -> 'verdicts');
+    if v_policy ? 'continues' then
+        update devart_private.policy_entries e set call_id = (v_started ->> 'call_id')::uuid
+        where e.call_id = (v_policy ->> 'continues')::uuid;
+    else
+        perform devart_private.count_tool_call(
+            (v_started ->> 'call_id')::uuid, p_call.key_id, v_policy -> 'verdicts');
+    end if;
     return v_started;
 end
 $$;

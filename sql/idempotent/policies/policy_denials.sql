@@ -5,7 +5,8 @@
 -- effect since.
 create or replace function devart_private.replay_denial(p_call devart.tool_calls)
 returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 declare
     v_denial devart.tool_calls;
 begin

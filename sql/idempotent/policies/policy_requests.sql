@@ -68,6 +68,23 @@ begin
 end
 $$;
 
+-- The objections of the call's latest policy request if that was rejected, or null. After a manual
+-- retry such a call asks again, even if its policies now hold.
+create or replace function devart_private.rejected_objections(p_call devart.tool_calls)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key constant text := devart_private.tool_step_key(p_call) || ':policy';
+begin
+    return (
+        select case when a.status = 'REJECTED' then a.detail -> 'policies' end
+        from devart.approvals a
+        where a.subject_id = p_call.task_id and a.key = v_key
+          and a.decision in ('approve', 'reject', 'revise')
+        order by a.id desc limit 1);
+end
+$$;
+
 -- Whether the approvers were shown each of these objections' policies, as it is defined now.
 create or replace function devart_private.covers_objections(
     p_approval devart.approvals, p_objections jsonb

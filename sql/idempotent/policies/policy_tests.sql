@@ -109,6 +109,20 @@ begin
 end
 $$;
 
+-- Whether a recorded call follows a run of the same call inside which its task was suspended.
+create or replace function devart_private.continues_suspended_run(p_call devart.tool_calls)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce((
+        select devart_private.was_suspended(o) from devart.tool_calls o
+        where o.task_id = p_call.task_id and o.digest = p_call.digest
+          and o.occurrence = p_call.occurrence and o.id < p_call.id
+          and o.outcome in ('running', 'succeeded', 'failed', 'unknown')
+        order by o.id desc limit 1), false);
+end
+$$;
+
 -- How users decided a call that waited: approved, rejected, or null.
 create or replace function devart_private.decision_of_users(p_call devart.tool_calls)
 returns text language plpgsql stable
@@ -186,6 +200,7 @@ begin
                     array(select jsonb_array_elements_text(p -> 'patterns'))));
         end if;
         continue when v_by_tool -> v_subject = '[]';
+        continue when v_call.attempt > 1 and devart_private.continues_suspended_run(v_call);
         if v_call.arguments is null then
             v_counters := v_counters || text 'skipped';
             continue;

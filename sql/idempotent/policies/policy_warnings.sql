@@ -3,11 +3,15 @@
 -- The tools of the project's servers, and those among its latest 100,000 calls of the last 30 days.
 -- effect is that of the latest call that no approval made `once`, and null without such a call.
 create or replace function devart_private.known_tools(p_project_id uuid)
-returns table (server text, tool text, effect devart.step_effect) language sql stable
+returns table (
+    server text, tool text, effect devart.step_effect, first_at timestamptz, last_at timestamptz
+)
+language sql stable
 set search_path = pg_catalog, pg_temp set jit = off as $$
-    select distinct on (k.server, k.tool) k.server, k.tool, k.effect
+    select k.server, k.tool, (array_agg(k.effect order by k.effect is null, k.last_at desc))[1],
+        min(k.first_at), max(k.last_at)
     from (
-        select c.server, c.tool, c.effect, max(c.created_at) as at
+        select c.server, c.tool, c.effect, min(c.created_at), max(c.created_at)
         from (
             select l.server, l.tool, l.created_at,
                 case when l.approval_id is null and l.replay_of is null then l.effect end as effect
@@ -17,10 +21,11 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
             order by l.id desc limit 100000) c
         group by c.server, c.tool, c.effect
         union all
-        select s.name, t.name, null, null
+        select s.name, t.name, null, null, null
         from devart.server_tools t join devart.tool_servers s on s.id = t.server_id
-        where devart_private.service_usable(s.id, p_project_id)) k
-    order by k.server, k.tool, k.effect is null, k.at desc
+        where devart_private.service_usable(s.id, p_project_id)
+    ) k (server, tool, effect, first_at, last_at)
+    group by k.server, k.tool
 $$;
 
 -- p_policies maps names to valid definitions.
@@ -28,7 +33,7 @@ create or replace function devart_private.warnings_of_policies(p_project_id uuid
 returns table (policy text, message text) language sql stable
 set search_path = pg_catalog, pg_temp set jit = off as $$
     with known as materialized (
-        select coalesce(k.server || '/' || k.tool, k.tool) as name, k.effect,
+        select coalesce(k.server || '/' || k.tool, k.tool) as name, k.effect, k.first_at, k.last_at,
             devart_private.policy_subject(k.server, k.tool) as subject
         from devart_private.known_tools(p_project_id) k
     ), pattern as materialized (
@@ -40,6 +45,14 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
         'the pattern %s matches no tool that a server offers or that was called recently. '
         'Check its spelling', p.written)
     from pattern p where not exists (select from known k where k.subject like p.pattern)
+    union all
+    select p.policy, format(
+        'no call has matched the pattern %s since the first call of %s, which no policy covers. '
+        'Check whether the tool was renamed', p.written, left(string_agg(n.name, ', '), 200))
+    from pattern p join known n on n.effect is distinct from 'pure'
+        and n.first_at > (select max(k.last_at) from known k where k.subject like p.pattern)
+    where not exists (select from pattern o where n.subject like o.pattern)
+    group by p.policy, p.written
     union all
     select p.key, format(
         'it reads the results of %s, which no server offers and which was not called recently. '

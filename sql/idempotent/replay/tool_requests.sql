@@ -143,6 +143,8 @@ declare
 begin
     if p_decision ? 'approver' then
         v_request := devart_private.for_customer(v_request);
+    elsif p_call.policies is not null then
+        v_request := devart_private.for_policies(v_request, p_call.policies);
     end if;
     if v_run.id is null then
         return v_request;
@@ -151,6 +153,8 @@ begin
         || jsonb_build_object('earlier_calls', v_runs[cardinality(v_runs) - 19:]);
     v_request.summary := case
         when p_decision ? 'repeats' then devart_private.repetition_in_words(p_decision, v_run)
+        when p_call.policies is not null then left(format(
+            '%s The tool was already called %s in this task.', v_request.summary, v_times), 500)
         when not p_decision ? 'approver'
         then format('%s, which was already called %s in this task', v_request.summary, v_times)
         when v_run.task_id = p_call.task_id then v_request.summary || ' again'
@@ -281,9 +285,8 @@ begin
     p_call.effect := 'once';
     v_request := devart_private.described_tool_request(
         p_call, p_decision - '{policy,effect}'::text[]);
-    if p_call.policies is not null then
-        v_request := devart_private.for_policies(v_request, p_call.policies);
-        v_expires_in := least(v_expires_in, case when v_is_inside_step then v_until - now() end);
+    if p_call.policies is not null and v_is_inside_step then
+        v_expires_in := least(v_expires_in, v_until - now());
     end if;
     if p_decision ->> 'verdict' = 'ask_again' then
         p_call.approval_id := devart_private.ask_about_step(p_call.task_id, v_lease_token, v_key);

@@ -58,6 +58,7 @@ begin
     return format(case when v_run.outcome = 'unknown'
         or v_run.outcome = 'failed' and v_run.effect = 'once' and v_run.had_no_effect is not true
         then 'The outcome of this call of %s is unknown, and it did not run again'
+        when v_run.outcome = 'succeeded' then 'The tool %s did not run again'
         else 'The tool %s did not run' end, p_call.tool);
 end
 $$;

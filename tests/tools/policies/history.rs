@@ -78,6 +78,15 @@ async fn a_history_under_the_same_policies_gets_their_verdicts() -> Result<()> {
     for text in ["pattern refnd", "results of order", "total over get_order"] {
         assert!(warnings.contains(text), "{warnings}");
     }
+    let mut renamed = shop.task("customer => 'grace'").await?;
+    renamed.call("repay", &json!({}), "'once'").await?;
+    let warning = "select min(message) from devart.policy_warnings()";
+    assert!(
+        shop.value(warning)
+            .await?
+            .to_string()
+            .contains("first call of repay")
+    );
     let facts = shop.value("select devart.policy_facts('ref*')").await?;
     assert_eq!(facts["results"]["get_order"][0]["id"], "B");
     assert_eq!(

@@ -90,6 +90,10 @@ async fn a_waiting_call_is_checked_again_when_it_starts() -> Result<()> {
     shop.sql("select devart.delete_policy(name) from devart.policies")
         .await?;
     assert_eq!(work.refund("B-2", 1).await?, "raises");
+    work.retry_by_hand().await?;
+    assert_eq!(work.refund("B-2", 1).await?, "waiting");
+    work.decide("approve").await?;
+    assert_eq!(work.refund("B-2", 1).await?, "run");
     assert_eq!(work.refund("B-3", 1).await?, "run");
     Ok(())
 }

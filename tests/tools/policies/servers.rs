@@ -46,6 +46,8 @@ async fn a_servers_call_asks_or_is_denied_where_it_cannot_wait() -> Result<()> {
     let activity = "select array[calls, approvals, rejections, denials, cardinality(policies)]
         from devart.tool_activity() where server = 'mail' and tool = 'send_email'";
     assert_eq!(world.value(activity).await?, json!([3, 1, 0, 2, 1]));
+    let metrics = world.gateway.http.get("/metrics").await?.text;
+    assert!(metrics.contains("devart_tool_calls_denied_total 3\n"));
 
     // The gateway withdraws a call whose token the server rejected.
     world

@@ -101,6 +101,36 @@ async fn a_call_that_may_have_run_is_never_reported_as_not_run() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_call_that_continues_after_a_wait_inside_it_is_counted_once() -> Result<()> {
+    let shop = Shop::with(monthly("deny")).await?;
+    let mut work = shop.task("customer => 'grace'").await?;
+    let arguments = json!({"dollars": 60});
+    let outer = work.begin("refund", &arguments, "'idempotent'").await?;
+    let id = outer["call_id"].as_str().context("an id")?;
+    work.value(&format!(
+        "select devart.yield_tool_call(TASK, LEASE, '{id}')"
+    ))
+    .await?;
+    assert_eq!(
+        work.call("inner", &json!({}), "approval => true").await?,
+        "waiting"
+    );
+    work.decide("approve").await?;
+    let outer = work.begin("refund", &arguments, "'idempotent'").await?;
+    assert_eq!(outer["verdict"], "run");
+    assert_eq!(shop.used("monthly").await?, 60);
+    let denied = format!(
+        "select devart.test_policies('{}') -> 'denied'",
+        monthly("deny")
+    );
+    assert_eq!(shop.value(&denied).await?, 0);
+    work.finish(&outer, "error => 'No.', had_no_effect => true")
+        .await?;
+    assert_eq!(shop.used("monthly").await?, 0);
+    Ok(())
+}
+
+#[tokio::test]
 async fn counts_outlast_their_policy_and_their_calls_until_an_admin_resets_them() -> Result<()> {
     let shop = Shop::with(monthly("deny")).await?;
     for customer in ["grace", "ada"] {
@@ -135,6 +165,27 @@ async fn counts_outlast_their_policy_and_their_calls_until_an_admin_resets_them(
         where table_name like 'polic%' and concat(before, after) !~ 'grace'";
     let actions = ["insert", "delete", "insert", "reset", "reset", "update"];
     assert_eq!(shop.value(log).await?, json!(actions));
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_erasure_deletes_the_counts_that_no_other_customer_shares() -> Result<()> {
+    let total = |per| json!({"tools": ["refund"], "total": {"per": per, "max": 9}, "else": "deny"});
+    let shop = Shop::with(json!({"order": total("args.order"), "tool": total("tool")})).await?;
+    for (customer, order) in [("grace", "own"), ("grace", "shared"), ("ada", "shared")] {
+        let mut work = shop.task(&format!("customer => '{customer}'")).await?;
+        assert_eq!(work.refund(order, 1).await?, "run");
+        work.complete().await?;
+    }
+    shop.sql("select devart.erase(customer => 'grace')").await?;
+    eventually("the erasure has finished", async || {
+        shop.db.maintain().await.ok()?;
+        let tasks = shop.value("select count(*) from devart.tasks").await.ok()?;
+        (tasks == 1).then_some(())
+    })
+    .await;
+    let counts = "select jsonb_agg(concat(value, ' ', used)) from devart.policy_totals()";
+    assert_eq!(shop.value(counts).await?, json!(["shared 2", "refund 3"]));
     Ok(())
 }
 
