@@ -28,6 +28,7 @@ $$;
 --   busy      it needs a user, but other steps are running: call again when they have finished
 --   pending   only with wait: approval_id is not decided yet, so call again soon
 --   waiting   the lease has ended: the task awaits approval_id, or has failed with error
+-- JIT is off because the guard's query has a high estimate, and compiling it takes 40 ms.
 -- Errors: those of begin_step.
 drop function if exists devart.begin_tool_call(uuid, uuid, text, text, int, text, boolean);
 drop function if exists devart.begin_tool_call(
@@ -48,7 +49,7 @@ returns table (
     task_occurrence int, streamed boolean, denied boolean
 )
 language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set jit = off as $$
 #variable_conflict use_variable
 declare
     v_call devart.tool_calls;

@@ -133,7 +133,8 @@ create or replace function devart_private.begin_server_call(
     p_state jsonb
 )
 returns jsonb language plpgsql security definer
-set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan set jit = off
+as $$
 declare
     v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
     v_tool record;
