@@ -23,6 +23,10 @@ begin
           and p_topic not in ('github.check', 'github.comment', 'github.review') then
         return null;
     end if;
+    if p_topic = 'github.review' then
+        -- The bridge recognizes a posted review by this id. A restore rewinds those of the outbox.
+        p_message := p_message || jsonb_build_object('review_id', gen_random_uuid());
+    end if;
     v_id := devart_private.put_message(p_topic, p_key, p_message || jsonb_build_object(
         'installation_id', p_to.installation_id, 'repository', p_to.name));
     if v_id is not null then

@@ -98,3 +98,25 @@ async fn where_github_gives_no_files_all_is_in_the_body() -> Result<()> {
     );
     Ok(())
 }
+
+#[tokio::test]
+async fn a_review_is_posted_although_a_restore_has_rewound_the_outbox() -> Result<()> {
+    const QUEUE: &str = "
+        select devart_private.message_github('github.review', 'octo/hello#7',
+            jsonb_populate_record(null::devart_private.pull_requests,
+                '{\"name\": \"octo/hello\", \"installation_id\": 1}'),
+            jsonb_build_object('pull_number', 7, 'event', 'COMMENT', 'body', $1::text))";
+    const REWIND: &str = "
+        with forgotten as (delete from devart_private.github_words)
+        select setval(pg_get_serial_sequence('devart_private.outbox', 'id'), 1000)";
+    let world = World::create().await?;
+    let _bridge = world.bridge().await?;
+    for body in ["Before.", "After."] {
+        sqlx::query(REWIND).execute(&world.db.owner).await?;
+        let queued = sqlx::query_scalar::<_, i64>(QUEUE).bind(body);
+        assert_eq!(queued.fetch_one(&world.db.owner).await?, 1001);
+        world.until_all_is_told(0).await;
+    }
+    assert_eq!(world.seen()["reviews"][1]["body"], "After.");
+    Ok(())
+}

@@ -21,6 +21,8 @@ pub struct Reviews(pub Arc<Bridge>);
 
 #[derive(Debug, Deserialize)]
 pub struct Review {
+    /// `None` in a message that was queued before 0.8.0, whose marker has the outbox's id.
+    review_id: Option<String>,
     /// `None` means the current head.
     head_sha: Option<String>,
     event: Event,
@@ -71,7 +73,8 @@ impl OutboxHandler for Reviews {
         let Some(github) = self.0.github(|| format!("a review: {}", message.body)) else {
             return Ok(());
         };
-        let marker = marker("review", delivery.id);
+        let id = message.review_id.clone();
+        let marker = marker("review", id.unwrap_or_else(|| delivery.id.to_string()));
         patiently(|| message.tell(github, place, &marker)).await
     }
 }
