@@ -93,6 +93,26 @@ impl Upgraded {
                 .then_some(())
         };
         eventually("the gateway decrypts the grant", is_rotated).await;
+
+        // The grant adopts the entry's URL, and is found for that URL only.
+        let verdict = async |digest: &str| {
+            let query = format!(
+                "select devart_private.require_connection(
+                     jsonb_populate_record(null::devart.tool_calls, jsonb_build_object(
+                         'project_id', devart.default_project(), 'server', 'notes',
+                         'tags', jsonb_build_object('devart:customer', 'ada'))),
+                     jsonb_build_object('account', 'customer', 'url_digest', {digest})
+                 ) ->> 'verdict' from devart.tool_servers s where s.name = 'notes'"
+            );
+            value(&self.db, &query).await
+        };
+        eventually("the grant is bound to a URL", async || {
+            (verdict("'another'").await.ok()? == "refused").then_some(())
+        })
+        .await;
+        assert_eq!(verdict("s.url_digest").await?, "connect");
+        let connections = admin.get("/api/tool-connections").await?.expect(200);
+        assert_eq!(connections["items"][0]["status"], "connected");
         Ok(())
     }
 

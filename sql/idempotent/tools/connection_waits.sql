@@ -116,9 +116,18 @@ begin
 end
 $$;
 
--- Finds the connection of a call whose task, if any, is locked. p_state has account and public_url.
--- The verdict is connect (with connection_id and grant_id), awaiting_connection (the task is
--- suspended), busy (a step is running), or refused (with error).
+-- A grant for another URL is kept, so that correcting a mistyped entry needs no new consents.
+create or replace function devart_private.has_grant_for(
+    p_of devart_private.tool_connections, p_state jsonb
+)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select p_of.grant_id is not null and (p_of.url_digest <> p_state ->> 'url_digest') is not true
+$$;
+
+-- Finds the connection of a call whose task, if any, is locked. p_state has account, public_url and
+-- url_digest. The verdict is connect (with connection_id and grant_id), awaiting_connection (the
+-- task is suspended), busy (a step is running), or refused (with error).
 create or replace function devart_private.require_connection(
     p_call devart.tool_calls, p_state jsonb
 )
@@ -136,7 +145,7 @@ declare
           and s.result ->> 'reason' in ('declined', 'expired')
           and devart_private.has_not_finished_since(s.task_id, s.finished_at)));
 begin
-    if v_error is null and v_found.grant_id is null then
+    if v_error is null and not devart_private.has_grant_for(v_found, p_state) then
         if p_call.task_id is null then
             v_error := devart_private.missing_connection(
                 v_wanted.connection, p_call.server, p_state ->> 'public_url');
@@ -149,7 +158,7 @@ begin
     end if;
     if v_error is not null then
         return jsonb_build_object('verdict', 'refused', 'error', v_error);
-    elsif v_found.grant_id is null then
+    elsif not devart_private.has_grant_for(v_found, p_state) then
         return devart_private.as_devart(
             'select devart_private.await_connection(($1 ->> 0)::uuid, ($1 ->> 1)::uuid)',
             jsonb_build_array(p_call.task_id, v_found.id));
@@ -227,7 +236,7 @@ returns void language plpgsql strict
 set search_path = pg_catalog, pg_temp as $$
 begin
     update devart.approvals a
-    set detail = a.detail || jsonb_build_object('account', o.name),
+    set detail = a.detail || jsonb_build_object('account', o.name, 'url_digest', c.url_digest),
         summary = left(a.summary, 495 - char_length(n.note)) || n.note
     from devart_private.tool_connections c,
         left(case devart_private.account_kind(c) when 'shared' then 'shared by the project'
@@ -235,5 +244,19 @@ begin
             210) o (name),
         format(' (account: %s)', o.name) n (note)
     where a.id = p_approval_id and c.id = p_connection_id;
+end
+$$;
+
+-- Voids the unused approvals that the call's tool has in its task for another URL of its server.
+create or replace function devart_private.void_approvals_of_other_urls(
+    p_call devart.tool_calls, p_url_digest text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.approvals a set voided_at = now()
+    where a.subject_id = p_call.task_id and a.status = 'APPROVED' and a.consumed_at is null
+      and a.voided_at is null and a.detail ->> 'tool' = devart_private.tool_name(p_call)
+      and a.detail ->> 'url_digest' <> p_url_digest;
 end
 $$;

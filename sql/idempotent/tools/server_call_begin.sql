@@ -118,7 +118,7 @@ $$;
 -- Decides about a call. The first three arguments are those of gateway_caller. p_state has tags,
 -- hold_seconds, resumed, connected (the gateway has a session with the server), connect_error (it
 -- failed to open one), may_wait and awaited_id (the call_id of an earlier verdict running). For a
--- server with OAuth it also has account, public_url and the session's grant_id.
+-- server with OAuth it also has account, public_url, url_digest and the session's grant_id.
 --
 -- Returns an object whose verdict is one of those of begin_tool_call, or:
 --   connect          open a session and ask again, so that a server that is down uses no approval
@@ -200,6 +200,9 @@ begin
     if p_task_id is not null then
         if v_call.effect = 'once' then
             perform devart_private.inherit_effects(p_task_id);
+        end if;
+        if p_state ->> 'url_digest' is not null then
+            perform devart_private.void_approvals_of_other_urls(v_call, p_state ->> 'url_digest');
         end if;
         v_previous := devart_private.previous_tool_call(v_call, p_state @> '{"resumed": true}');
         v_call.asked_by := devart_private.asking_response(v_call);

@@ -169,9 +169,12 @@ begin
 end
 $$;
 
--- Stores a gateway's result: an error, the consent page with its state, or else the grant.
+-- Stores a gateway's result: an error, the consent page with its state, or else the grant,
+-- which is for the tool server's URL with p_url_digest.
+drop function if exists devart_private.advance_tool_authorization(uuid, text, bytea, text, text);
 create or replace function devart_private.advance_tool_authorization(
-    p_id uuid, p_error text, p_sealed bytea, p_url text, p_state text
+    p_id uuid, p_error text, p_sealed bytea, p_url text, p_state text,
+    p_url_digest text default null
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -190,7 +193,8 @@ begin
     where a.id = p_id and a.stage in ('preparing', 'exchanging') returning a.actor into v_actor;
     if found and p_error is null and p_url is null then
         update devart_private.tool_connections c
-        set grant_id = p_id, sealed = p_sealed, locked_until = null, connected_at = now()
+        set grant_id = p_id, sealed = p_sealed, locked_until = null, connected_at = now(),
+            url_digest = p_url_digest, failures = 0
         where c.id = v_of.id;
         perform devart_private.audit_connection(v_of, 'insert', v_actor);
         perform devart_private.end_connection_waits(v_of.id, 'connected');

@@ -82,8 +82,9 @@ begin
     end if;
     return query
     select c.id, s.name, devart_private.account_kind(c), devart_private.account_owner(c), c.user_id,
-        case when c.grant_id is not null then 'connected'
-            when c.connected_at is null then 'requested' else 'expired' end,
+        case when c.grant_id is null and c.connected_at is null then 'requested'
+            when c.grant_id is null or c.url_digest <> s.url_digest then 'expired'
+            when c.failures >= 3 then 'failing' else 'connected' end,
         c.connected_at, (select count(*) from devart.task_waits w where w.connection_id = c.id)
     from devart_private.tool_connections c join devart.tool_servers s on s.id = c.server_id
     where c.project_id = v_project_id and (before is null or c.id < before)

@@ -41,3 +41,22 @@ set search_path = pg_catalog, pg_temp as $$
     where c.grant_id > p_after and substr(c.sealed, 1, length(p_key_id)) <> p_key_id
     order by c.grant_id limit 100
 $$;
+
+-- The newest grants of a server, from which the gateway learns the issuer of its client.
+create or replace function devart_private.newest_tool_grants(p_server text)
+returns table (grant_id uuid, sealed bytea) language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select c.grant_id, c.sealed
+    from devart_private.tool_connections c join devart.tool_servers s on s.id = c.server_id
+    where s.name = p_server and c.grant_id is not null
+    order by c.connected_at desc limit 100
+$$;
+
+-- Counts the requests in a row that got no token which the server accepts.
+create or replace function devart_private.note_tool_grant_use(p_grant_id uuid, p_works boolean)
+returns void language sql security definer
+set search_path = pg_catalog, pg_temp as $$
+    update devart_private.tool_connections c
+    set failures = case when p_works then 0 else least(c.failures + 1, 1000) end
+    where c.grant_id = p_grant_id and (c.failures > 0 or not p_works)
+$$;

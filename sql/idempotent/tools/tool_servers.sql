@@ -20,25 +20,46 @@ begin
 end
 $$;
 
+-- Binds the grants and approvals from before 0.8.0, which have no URL, to their server's.
+create or replace function devart_private.adopt_server_url(p_server_id uuid, p_url_digest text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart_private.tool_connections c set url_digest = p_url_digest
+    where c.server_id = p_server_id and c.grant_id is not null and c.url_digest is null;
+    update devart.approvals a
+    set detail = a.detail || jsonb_build_object('url_digest', p_url_digest)
+    from devart.tool_servers s
+    where s.id = p_server_id and starts_with(a.detail ->> 'tool', s.name || '/')
+      and a.status in ('PENDING', 'APPROVED') and a.consumed_at is null
+      and a.detail ? 'account' and not a.detail ? 'url_digest';
+end
+$$;
+
 -- Records the result of connecting to a server: its tools (an array of name, description and
 -- effect), or else the error. With p_account, each owner may be offered other tools. Their names
 -- are collected for the rules, each with its strictest effect and without its description.
-drop function if exists devart_private.report_tool_server(text, boolean, boolean, jsonb, text);
+drop function if exists
+    devart_private.report_tool_server(text, boolean, boolean, jsonb, text),
+    devart_private.report_tool_server(text, boolean, boolean, jsonb, text, text);
 create or replace function devart_private.report_tool_server(
     p_name text, p_untrusted boolean, p_replay boolean, p_tools jsonb, p_error text,
-    p_account text default null
+    p_account text default null, p_url_digest text default null
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_id uuid := devart_private.tool_server_service(p_name);
 begin
-    insert into devart.tool_servers (id, name, untrusted, replay, last_error, account)
-    values (v_id, p_name, p_untrusted, p_replay, left(p_error, 2000), p_account)
+    perform devart_private.adopt_server_url(v_id, p_url_digest) from devart.tool_servers s
+    where s.id = v_id and s.url_digest is null and p_url_digest is not null;
+    insert into devart.tool_servers as s (
+        id, name, untrusted, replay, last_error, account, url_digest)
+    values (v_id, p_name, p_untrusted, p_replay, left(p_error, 2000), p_account, p_url_digest)
     on conflict (id) do update
         set untrusted = excluded.untrusted, replay = excluded.replay,
             last_error = excluded.last_error, reported_at = excluded.reported_at,
-            account = excluded.account;
+            account = excluded.account, url_digest = coalesce(excluded.url_digest, s.url_digest);
     if p_tools is null then
         return;
     end if;

@@ -2,6 +2,7 @@
 
 mod consent;
 mod owners;
+mod providers;
 mod tokens;
 
 use reqwest::Url;

@@ -18,6 +18,7 @@ from fastmcp.server.dependencies import get_access_token
 from fastmcp.server.middleware import Middleware
 from mcp.server.auth.provider import AccessToken
 from mcp.shared.auth import OAuthClientInformationFull
+from providers import Providers
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 from starlette.types import Message, Receive, Scope, Send
@@ -26,7 +27,8 @@ sys.path.insert(0, str(Path(__file__).parents[3] / "agents/examples/chat"))
 from notes import Accounts, create_server  # type: ignore[import-not-found]
 
 PORTS = [int(port) for port in sys.argv[1:3]]
-accounts = Accounts(f"http://127.0.0.1:{PORTS[1]}", f"http://127.0.0.1:{PORTS[0]}")
+URLS = [f"http://127.0.0.1:{port}" for port in PORTS]
+accounts = Accounts(URLS[1], URLS[0])
 server: FastMCP = create_server(accounts)
 switches: dict[str, Any] = {}
 token_requests: list[dict[str, list[str]]] = []
@@ -62,21 +64,29 @@ async def control(request: Request) -> Response:
         accounts.access_tokens.clear()
     if changes.get("end") == "grants":
         accounts.refresh_tokens.clear()
+    if changes.get("end") == "clients":
+        accounts.clients.clear()
     if "client" in changes:
         await accounts.register_client(OAuthClientInformationFull(**changes["client"]))
     tokens = [it for it in accounts.names if "token" in it]
-    return JSONResponse(
-        {"requests": token_requests, "tokens": tokens, "clients": len(accounts.clients)}
-    )
+    seen = {"requests": token_requests, "tokens": tokens, "clients": len(accounts.clients)}
+    return JSONResponse({**seen, "asked": providers.asked, "url": URLS[1]})
 
 
 server.add_middleware(ListsByAccount())
 server.custom_route("/control", ["POST"])(control)
 inner = server.http_app()
+providers = Providers(inner, URLS[0], URLS[1], switches)
 
 
 async def app(scope: Scope, receive: Receive, send: Send) -> None:
     """Record the requests for tokens, and apply the switches to them."""
+    if scope["type"] == "http" and (response := await providers.respond(Request(scope, receive))):
+        return await response(scope, receive, send)
+    if scope.get("path") == "/authorize" and switches.get("checks_late"):
+        return await Response("Sign in first.")(scope, receive, send)
+    if scope.get("path") == "/v2/mcp":
+        scope["path"] = "/mcp"
     if scope.get("path") != "/token":
         return await inner(scope, receive, send)
     body = await Request(scope, receive).body()

@@ -6,7 +6,7 @@ export const texts = {
   shared: "Shared by the project",
   customer: (name: string) => `Customer ${name}`,
   status: "Status",
-  statuses: { connected: "Connected", requested: "Not connected", expired: "Needs consent again" } as Partial<Record<string, string>>,
+  statuses: { connected: "Connected", requested: "Not connected", expired: "Needs consent again", failing: "Failing" } as Partial<Record<string, string>>,
   waiting: (tasks: number) => (tasks === 1 ? "1 task is waiting" : `${tasks} tasks are waiting`),
   connectedAt: "Connected",
   findCustomer: "Find a customer",

@@ -56,6 +56,7 @@ impl Call {
             tags: self.tags.clone(),
             account,
             public_url: self.server.oauth.as_ref().map(|it| it.public_url.clone()),
+            url_digest: self.server.oauth.as_ref().map(|it| it.url_digest.clone()),
             ..CallState::default()
         })
     }

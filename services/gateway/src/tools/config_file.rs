@@ -313,6 +313,7 @@ mod tests {
                 "oauth.client_id",
             ),
             (r#"{"account": "user", "clientSecret": "x"}"#, "clientId"),
+            (r#"{"account": "user", "issuer": "a.invalid"}"#, "a URL"),
             (
                 r#"{"account": "user", "grant": "client_credentials"}"#,
                 "shared",

@@ -84,9 +84,14 @@ impl Http {
                         scope.unwrap_or_default()
                     )));
                 }
+                Ok(posted) => {
+                    account.note_use(true).await;
+                    return Ok(posted);
+                }
                 other => return other,
             }
         }
+        account.note_use(false).await;
         Err(turned_away(
             "it also refuses a new token. If that lasts, disconnect the account".to_owned(),
         ))

@@ -129,9 +129,9 @@ impl Server {
     /// Reports a server with connections to the database. Its tools cannot be listed without a
     /// connection.
     pub async fn announce(&self) -> sqlx::Result<()> {
-        let (name, account) = (&self.name, self.account_kind());
+        let (name, oauth) = (&self.name, self.oauth.as_deref());
         self.store
-            .report(name, &self.config, account, Ok(&[]))
+            .report(name, &self.config, oauth, Ok(&[]))
             .await?;
         self.is_announced.store(true, Ordering::Relaxed);
         Ok(())
@@ -285,7 +285,8 @@ impl Server {
         if let (Err(cause), Some(_)) = (tools, kind) {
             return Err(unavailable(cause));
         }
-        let reported = self.store.report(name, &self.config, kind, tools).await;
+        let oauth = self.oauth.as_deref();
+        let reported = self.store.report(name, &self.config, oauth, tools).await;
         let session = opened
             .map_err(|cause| unavailable(&cause))
             .inspect_err(|error| tracing::warn!(server = name, "{error}"))?;

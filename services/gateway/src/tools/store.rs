@@ -8,10 +8,11 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 use super::config_file::ServerConfig;
+use super::oauth::OAuth;
 use crate::credential::Credential;
 use crate::tags::Tags;
 
-const REPORT: &str = "select devart_private.report_tool_server($1, $2, $3, $4, $5, $6)";
+const REPORT: &str = "select devart_private.report_tool_server($1, $2, $3, $4, $5, $6, $7)";
 const OFFERED: &str = "select devart_private.gateway_tools($1, $2, $3, $4)";
 const SERVERS: &str = "select devart_private.gateway_tool_servers($1, $2, $3, $4)";
 const BEGIN: &str = "select devart_private.begin_server_call($1, $2, $3, $4, $5, $6, $7)";
@@ -31,6 +32,7 @@ pub struct CallState {
     pub awaited_id: Option<Uuid>,
     pub account: Option<&'static str>,
     pub public_url: Option<String>,
+    pub url_digest: Option<String>,
     /// The grant that the session uses.
     pub grant_id: Option<Uuid>,
 }
@@ -99,7 +101,7 @@ impl Store {
         &self,
         name: &str,
         config: &ServerConfig,
-        account: Option<&str>,
+        oauth: Option<&OAuth>,
         tools: Result<&[Tool], &String>,
     ) -> sqlx::Result<()> {
         let describe = |tool: &Tool| {
@@ -116,7 +118,8 @@ impl Store {
                     .map(|all| Value::from_iter(all.iter().map(describe))),
             )
             .bind(tools.err())
-            .bind(account)
+            .bind(oauth.and_then(OAuth::account))
+            .bind(oauth.map(|it| &it.url_digest))
             .execute(OneTrip::Alone(&self.0))
             .await
             .map(drop)

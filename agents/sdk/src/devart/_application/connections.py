@@ -17,7 +17,7 @@ class Connection:
     """A customer's account at a tool server.
 
     Attributes:
-        status: `connected`, `requested` before the first consent, or `expired`.
+        status: `connected`, `requested` before the first consent, `expired` or `failing`.
     """
 
     id: str

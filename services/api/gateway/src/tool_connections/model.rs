@@ -18,7 +18,8 @@ pub struct ToolConnection {
     /// The user's email address, or the customer.
     pub owner: Option<String>,
     pub user_id: Option<Uuid>,
-    /// `connected`, `requested` before the first consent, or `expired` if it needs a new one.
+    /// `connected`, `requested` before the first consent, `expired` if it needs a new one, or
+    /// `failing` after three requests in a row got no token that the server accepts.
     pub status: String,
     pub connected_at: Option<Timestamp>,
     pub waiting_tasks: i64,

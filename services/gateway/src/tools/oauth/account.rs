@@ -33,6 +33,8 @@ pub struct Account {
     tokens: Mutex<VecDeque<Token>>,
     renewal: tokio::sync::Mutex<()>,
     has_ended: AtomicBool,
+    /// Whether this process has recorded that the grant works.
+    is_working: AtomicBool,
 }
 
 impl Account {
@@ -44,6 +46,7 @@ impl Account {
             tokens: Mutex::default(),
             renewal: tokio::sync::Mutex::default(),
             has_ended: AtomicBool::new(false),
+            is_working: AtomicBool::new(false),
         })
     }
 
@@ -56,13 +59,29 @@ impl Account {
             return Ok(token.secret);
         }
         let token = match self.grant_id {
-            Some(id) => self.stored_token(id, refused, started).await?,
+            Some(id) => match self.stored_token(id, refused, started).await {
+                Ok(token) => token,
+                Err(error) => {
+                    self.note_use(false).await;
+                    return Err(error);
+                }
+            },
             None => Token::of(&self.oauth.exchange_client_credentials().await?),
         };
         let mut tokens = self.tokens();
         tokens.push_front(token.clone());
         tokens.truncate(KEPT_TOKENS);
         Ok(token.secret)
+    }
+
+    /// Records whether the server has accepted a token, for the status of the connection.
+    pub async fn note_use(&self, works: bool) {
+        let was_working = self.is_working.swap(works, Ordering::Relaxed);
+        if let Some(id) = self.grant_id.filter(|_| !(works && was_working))
+            && self.oauth.store.note_use(id, works).await.is_err()
+        {
+            self.is_working.store(false, Ordering::Relaxed);
+        }
     }
 
     /// The newest token, for requests that are not worth a refresh.

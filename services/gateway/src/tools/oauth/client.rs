@@ -2,33 +2,30 @@
 
 use std::sync::Arc;
 
-use anyhow::{Context, Result, anyhow, bail, ensure};
-use axum::http::Request;
-use devart_kit::http_client::root_cause;
+use anyhow::{Context, Result, anyhow, ensure};
 use reqwest::Url;
 use rmcp::transport::auth::{
-    AuthError, AuthorizationManager, AuthorizationMetadata, ClientCredentialsConfig,
-    CredentialStore, InMemoryCredentialStore, InMemoryStateStore, OAuthClientConfig, StateStore,
-    StoredCredentials,
+    AuthError, AuthorizationManager, ClientCredentialsConfig, CredentialStore,
+    InMemoryCredentialStore, InMemoryStateStore, OAuthClientConfig, StateStore,
+    StoredAuthorizationState, StoredCredentials,
 };
 
 use super::OAuth;
+use super::dialect::{Dialect, OFFLINE_ACCESS, is_template_of};
+use super::discovery::{is_same_issuer, issuer_of};
 use super::grant::{Grant, Pending, Registration};
 use super::transport::{Transport, with_resource};
-
-/// The scope that asks for a refresh token.
-const OFFLINE_ACCESS: &str = "offline_access";
 
 fn has_offline_access(scopes: &[String]) -> bool {
     scopes.iter().any(|it| it == OFFLINE_ACCESS)
 }
 
 /// A manager with the stores and the transport that it uses.
-struct Exchange {
-    manager: AuthorizationManager,
+pub struct Exchange {
+    pub manager: AuthorizationManager,
     credentials: InMemoryCredentialStore,
     states: InMemoryStateStore,
-    transport: Arc<Transport>,
+    pub transport: Arc<Transport>,
 }
 
 impl Exchange {
@@ -76,59 +73,55 @@ impl OAuth {
         {
             scopes.push(OFFLINE_ACCESS.to_owned());
         }
-        let is_offline = has_offline_access(&scopes);
-        let scopes = Vec::from_iter(scopes.iter().map(String::as_str));
-        let redirect_uri = format!("{}/api/tool-callbacks/{}", self.public_url, self.name);
-        let mut client = self.client(
-            self.config.client_id.clone().unwrap_or_default(),
-            &redirect_uri,
-        );
-        manager.configure_client(client.clone())?;
-        let is_dynamic = self.config.client_id.is_none();
-        if is_dynamic {
-            // Register a new client for each consent. It cannot have expired unnoticed, and it
-            // always gets the consent page.
-            let registered = manager
-                .register_client("devart", &redirect_uri, &scopes)
-                .await;
-            client = registered.map_err(|error| {
-                anyhow!(
-                    "devart could not register. Create an OAuth client with the redirect URI \
-                     {redirect_uri}, and set oauth.clientId. {error}"
-                )
-            })?;
-        }
-        let mut url = Url::parse(&manager.get_authorization_url(&scopes).await?)?;
-        self.clients.check_scheme(&url)?;
-        let pairs = url.query_pairs().into_owned().collect();
-        let mut pairs = with_resource(pairs, self.config.resource.as_deref());
-        // OpenID Connect requires the prompt for a refresh token. With it, Entra would ask for an
-        // admin's approval that it already has.
-        let is_entra = url
-            .domain()
-            .is_some_and(|it| it.starts_with("login.microsoftonline."));
-        if is_offline && !is_entra {
-            pairs.push(("prompt".to_owned(), "consent".to_owned()));
-        }
-        url.query_pairs_mut().clear().extend_pairs(&pairs);
-        let parameter = |name: &str| {
-            let found = pairs.iter().rfind(|(it, _)| it == name);
-            found.map(|(_, value)| value.clone()).unwrap_or_default()
+        let mut registration = Registration {
+            origin: self.url.origin().ascii_serialization(),
+            metadata,
+            client_id: self.config.client_id.clone().unwrap_or_default(),
+            client_secret: None,
+            is_dynamic: self.config.client_id.is_none(),
+            redirect_uri: format!("{}/api/tool-callbacks/{}", self.public_url, self.name),
+            resource: String::new(),
         };
-        let state = exchange.states.load(&parameter("state")).await?;
+        manager.configure_client(self.client(&registration))?;
+        // Only a consent page tells which resource `rmcp` has discovered.
+        let discovered = Url::parse(&manager.get_authorization_url(&[]).await?)?;
+        let resource = self.config.resource.clone();
+        registration.resource = resource.unwrap_or_else(|| parameter(&discovered, "resource"));
+        if registration.is_dynamic {
+            registration = self.registered(manager, registration, &scopes).await?;
+            manager.configure_client(self.client(&registration))?;
+        }
+        let (url, state) = self.consent_page(&exchange, &registration, &scopes).await?;
         let pending = Pending {
-            state: state.context("the consent page has no state")?,
-            registration: Registration {
-                origin: self.url.origin().ascii_serialization(),
-                metadata,
-                client_id: client.client_id,
-                client_secret: client.client_secret.filter(|_| is_dynamic),
-                is_dynamic,
-                redirect_uri,
-                resource: parameter("resource"),
-            },
+            registration,
+            state,
+            url_digest: Some(self.url_digest.clone()),
         };
         Ok((url, pending))
+    }
+
+    /// A consent page for the exchange's client, and its state.
+    pub(super) async fn consent_page(
+        &self,
+        exchange: &Exchange,
+        registration: &Registration,
+        scopes: &[String],
+    ) -> Result<(Url, StoredAuthorizationState)> {
+        let names = Vec::from_iter(scopes.iter().map(String::as_str));
+        let mut url = Url::parse(&exchange.manager.get_authorization_url(&names).await?)?;
+        self.clients.check_scheme(&url)?;
+        let pairs = url.query_pairs().into_owned().collect();
+        let pairs = with_resource(pairs, Some(&registration.resource));
+        // OpenID Connect requires the prompt for a refresh token. A registered client is shared, so
+        // without it a server could skip the page for a user who has consented before.
+        let needs_prompt = has_offline_access(scopes) || registration.is_dynamic;
+        let further = Dialect::of(&registration.metadata).consent_parameters(needs_prompt);
+        url.query_pairs_mut()
+            .clear()
+            .extend_pairs(&pairs)
+            .extend_pairs(further);
+        let state = exchange.states.load(&parameter(&url, "state")).await?;
+        Ok((url, state.context("the consent page has no state")?))
     }
 
     pub(super) async fn exchange_code(
@@ -136,14 +129,20 @@ impl OAuth {
         Pending {
             registration,
             state,
+            url_digest,
         }: Pending,
         code: &str,
         issuer: Option<&str>,
     ) -> Result<Grant> {
         ensure!(
-            self.is_current(&registration),
+            self.is_current(&registration) && url_digest.is_none_or(|it| it == self.url_digest),
             "its entry has changed. Start again"
         );
+        let expected = issuer_of(&registration.metadata);
+        let issuer = issuer.map(|it| match is_template_of(expected, it) {
+            true => expected,
+            false => it,
+        });
         let (exchange, key) = (self.resume(&registration).await?, state.csrf_token.clone());
         exchange.states.save(&key, state).await?;
         let outcome = exchange
@@ -158,12 +157,18 @@ impl OAuth {
 
     /// Refreshes a grant. Returns `None` if a new consent is required. An error may be temporary.
     pub(super) async fn refresh(&self, grant: Grant) -> Result<Option<Grant>> {
-        let registration = grant.registration;
+        let (registration, mut credentials) = (grant.registration, grant.credentials);
         if !self.is_current(&registration) {
             return Ok(None);
         }
-        let exchange = self.resume(&registration).await?;
-        exchange.credentials.save(grant.credentials).await?;
+        let mut exchange = self.resume(&registration).await?;
+        let dialect = Dialect::of(&registration.metadata);
+        if let Some(scopes) = dialect.refresh_scopes(&credentials.granted_scopes) {
+            // `rmcp` sends only scopes that were granted.
+            credentials.granted_scopes.clone_from(&scopes);
+            exchange.manager.set_refresh_scopes(scopes);
+        }
+        exchange.credentials.save(credentials).await?;
         let outcome = exchange.manager.refresh_token().await;
         let failure = exchange
             .transport
@@ -202,71 +207,41 @@ impl OAuth {
         exchange.tokens(outcome).await
     }
 
-    /// Whether the server's entry still has the origin and the client of a grant.
+    /// Whether the server's entry still has the origin, the client and the issuer of a grant.
     pub(super) fn is_current(&self, registration: &Registration) -> bool {
+        let (configured, issuer) = (&self.config.issuer, issuer_of(&registration.metadata));
         registration.origin == self.url.origin().ascii_serialization()
+            && configured.iter().all(|it| is_same_issuer(it, issuer))
             && (registration.is_dynamic
                 || self.config.client_id.as_ref() == Some(&registration.client_id))
     }
 
-    fn client(&self, id: String, redirect_uri: &str) -> OAuthClientConfig {
-        let kind = if redirect_uri.starts_with("https:") {
+    pub(super) fn client(&self, registration: &Registration) -> OAuthClientConfig {
+        let (id, uri) = (&registration.client_id, &registration.redirect_uri);
+        let kind = if uri.starts_with("https:") {
             "web"
         } else {
             "native"
         };
-        let mut client = OAuthClientConfig::new(id, redirect_uri).with_application_type(kind);
-        client.client_secret.clone_from(&self.config.client_secret);
+        let mut client = OAuthClientConfig::new(id, uri).with_application_type(kind);
+        client.client_secret = match registration.is_dynamic {
+            true => registration.client_secret.clone(),
+            false => self.config.client_secret.clone(),
+        };
         client
     }
 
-    async fn resume(&self, registration: &Registration) -> Result<Exchange> {
+    pub(super) async fn resume(&self, registration: &Registration) -> Result<Exchange> {
         let mut exchange = Exchange::new(self, Some(registration.resource.clone())).await?;
-        let mut client = self.client(registration.client_id.clone(), &registration.redirect_uri);
-        if registration.is_dynamic {
-            client.client_secret.clone_from(&registration.client_secret);
-        }
         exchange.manager.set_metadata(registration.metadata.clone());
-        exchange.manager.configure_client(client)?;
+        exchange
+            .manager
+            .configure_client(self.client(registration))?;
         Ok(exchange)
     }
+}
 
-    async fn discover(&self, manager: &mut AuthorizationManager) -> Result<AuthorizationMetadata> {
-        let metadata = match manager.resolve_metadata().await {
-            Ok(found) if found.source.is_discovered() => found.metadata,
-            Ok(_) => bail!("it publishes no OAuth metadata"),
-            Err(AuthError::AuthorizationServersUnavailable {
-                authorization_servers: issuers,
-                ..
-            }) => {
-                self.metadata_of(issuers.first().map_or("", String::as_str))
-                    .await?
-            }
-            Err(error) => bail!("{}", root_cause(&error)),
-        };
-        manager.set_metadata(metadata.clone());
-        Ok(metadata)
-    }
-
-    /// `rmcp` skips an issuer whose host is a private address, even if the guard allows it.
-    async fn metadata_of(&self, issuer: &str) -> Result<AuthorizationMetadata> {
-        let mut url = Url::parse(issuer).context("it names no authorization server")?;
-        let path = url.path().trim_end_matches('/').to_owned();
-        for path in [
-            format!("/.well-known/oauth-authorization-server{path}"),
-            format!("{path}/.well-known/openid-configuration"),
-        ] {
-            url.set_path(&path);
-            let response = self
-                .clients
-                .send(Request::get(url.as_str()).body(Vec::new())?)
-                .await?;
-            if let Ok(found) = serde_json::from_slice::<AuthorizationMetadata>(response.body())
-                && found.issuer.as_deref() == Some(issuer)
-            {
-                return Ok(found);
-            }
-        }
-        bail!("its authorization server {issuer} publishes no usable metadata")
-    }
+fn parameter(url: &Url, name: &str) -> String {
+    let found = url.query_pairs().filter(|it| it.0 == name).last();
+    found.map(|it| it.1.into_owned()).unwrap_or_default()
 }

@@ -1,18 +1,20 @@
 //! The member `oauth` of a server's entry.
 
 use anyhow::{Result, anyhow, bail, ensure};
+use reqwest::Url;
 use serde_json::Value;
 
 const ACCOUNTS: [&str; 3] = ["shared", "user", "customer"];
 
 /// The accepted members. The last two belong to other clients, and are ignored.
-const MEMBERS: [&str; 8] = [
+const MEMBERS: [&str; 9] = [
     "account",
     "clientId",
     "clientSecret",
     "scopes",
     "grant",
     "resource",
+    "issuer",
     "callbackPort",
     "redirectUri",
 ];
@@ -27,6 +29,8 @@ pub struct OAuthConfig {
     has_client_credentials: bool,
     /// Replaces the parameter of RFC 8707. If it is empty, none is sent.
     pub resource: Option<String>,
+    /// The only issuer to accept, even if the authorization server is named otherwise.
+    pub issuer: Option<String>,
 }
 
 impl OAuthConfig {
@@ -39,7 +43,7 @@ impl OAuthConfig {
         if let Some(name) = members.keys().find(|it| !MEMBERS.contains(&it.as_str())) {
             bail!(
                 "has oauth.{name}, which is none of {}",
-                MEMBERS[..6].join(", ")
+                MEMBERS[..7].join(", ")
             );
         }
         let text = |name: &str| match &oauth[name] {
@@ -71,7 +75,15 @@ impl OAuthConfig {
                 _ => bail!("must set oauth.grant to authorization_code or client_credentials"),
             },
             resource: text("resource")?,
+            issuer: text("issuer")?,
         };
+        ensure!(
+            config
+                .issuer
+                .iter()
+                .all(|it| Url::parse(it).is_ok_and(|it| it.has_host())),
+            "must have a URL as oauth.issuer"
+        );
         ensure!(
             config.client_id.is_some() || config.client_secret.is_none(),
             "has oauth.clientSecret without oauth.clientId"

@@ -15,6 +15,10 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 impl OAuth {
     /// Serves the server's authorizations, forever.
     pub async fn serve_authorizations(self: Arc<Self>, tasks: TaskTracker) {
+        // The grants that name the issuer may have ended by the next consent.
+        while self.pin_issuer(None).await.is_err() {
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
         loop {
             match self.store.take_authorizations(&self.name).await {
                 Ok(taken) => {
@@ -39,7 +43,10 @@ impl OAuth {
                 ..Progress::default()
             }
         });
-        if let Err(error) = self.store.advance(authorization.id, &progress).await {
+        let advanced = self
+            .store
+            .advance(authorization.id, &progress, &self.url_digest);
+        if let Err(error) = advanced.await {
             tracing::warn!(server, %error, "cannot record an authorization: {error}");
         }
     }

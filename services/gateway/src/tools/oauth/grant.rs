@@ -29,6 +29,8 @@ pub struct Registration {
 pub struct Pending {
     pub registration: Registration,
     pub state: StoredAuthorizationState,
+    /// The tool server's URL. `None` if a gateway of 0.7.0 began the authorization.
+    pub url_digest: Option<String>,
 }
 
 #[derive(Serialize, Deserialize)]

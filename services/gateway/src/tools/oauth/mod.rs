@@ -6,10 +6,14 @@ mod account;
 mod client;
 mod config;
 mod consent;
+mod dialect;
+mod discovery;
 mod grant;
 mod keys;
+mod registration;
 mod rotation;
 mod store;
+mod token_response;
 mod transport;
 
 use std::sync::Arc;
@@ -19,6 +23,7 @@ use devart_kit::db::Pool;
 use devart_kit::http_client::GuardedClients;
 use reqwest::Url;
 use secrecy::ExposeSecret;
+use sha2::{Digest, Sha256};
 
 use super::config_file::ServerConfig;
 use super::secrets::Secrets;
@@ -34,6 +39,8 @@ use transport::Clients;
 pub struct OAuth {
     name: String,
     url: Url,
+    /// Identifies the URL in the database, where grants and approvals are bound to it.
+    pub url_digest: String,
     config: OAuthConfig,
     secrets: Secrets,
     /// The API's public URL, without a trailing slash.
@@ -41,6 +48,8 @@ pub struct OAuth {
     keys: Keys,
     clients: Arc<Clients>,
     store: Store,
+    /// Held while a client is registered.
+    registering: tokio::sync::Mutex<()>,
 }
 
 impl OAuth {
@@ -79,6 +88,7 @@ impl OAuth {
         };
         Ok(Some(Arc::new(Self {
             name: name.to_owned(),
+            url_digest: hex::encode(Sha256::digest(url.as_str().trim_end_matches('/'))),
             url,
             config: config.clone(),
             secrets: server.secrets.clone(),
@@ -86,6 +96,7 @@ impl OAuth {
             keys,
             clients: Arc::new(clients),
             store: Store(pool),
+            registering: tokio::sync::Mutex::default(),
         })))
     }
 

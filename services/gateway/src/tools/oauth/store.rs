@@ -32,13 +32,19 @@ impl Store {
             .await
     }
 
-    pub async fn advance(&self, id: Uuid, progress: &Progress) -> sqlx::Result<()> {
-        sqlx::query("select devart_private.advance_tool_authorization($1, $2, $3, $4, $5)")
+    pub async fn advance(
+        &self,
+        id: Uuid,
+        progress: &Progress,
+        url_digest: &str,
+    ) -> sqlx::Result<()> {
+        sqlx::query("select devart_private.advance_tool_authorization($1, $2, $3, $4, $5, $6)")
             .bind(id)
             .bind(&progress.error)
             .bind(&progress.sealed)
             .bind(&progress.url)
             .bind(&progress.state)
+            .bind(url_digest)
             .execute(OneTrip::Alone(&self.0))
             .await
             .map(drop)
@@ -69,6 +75,63 @@ impl Store {
         sqlx::query("select devart_private.save_tool_grant($1, $2, $3)")
             .bind(grant_id)
             .bind(read)
+            .bind(sealed)
+            .execute(OneTrip::Alone(&self.0))
+            .await
+            .map(drop)
+            .map_err(unavailable)
+    }
+
+    /// Records whether a request with this grant got a token that the server accepts.
+    pub async fn note_use(&self, grant_id: Uuid, works: bool) -> Result<()> {
+        sqlx::query("select devart_private.note_tool_grant_use($1, $2)")
+            .bind(grant_id)
+            .bind(works)
+            .execute(OneTrip::Alone(&self.0))
+            .await
+            .map(drop)
+            .map_err(unavailable)
+    }
+
+    /// The server's newest grants, in that order.
+    pub async fn newest(&self, server: &str) -> Result<Vec<(Uuid, Vec<u8>)>> {
+        sqlx::query_as("select * from devart_private.newest_tool_grants($1)")
+            .bind(server)
+            .fetch_all(OneTrip::Alone(&self.0))
+            .await
+            .map_err(unavailable)
+    }
+
+    /// Pins `issuer`, unless there is a pin that it does not replace. Returns the pin.
+    pub async fn pin_issuer(
+        &self,
+        server: &str,
+        client_id: &str,
+        issuer: Option<&str>,
+        replaces: bool,
+    ) -> Result<Option<String>> {
+        sqlx::query_scalar("select devart_private.pin_tool_issuer($1, $2, $3, $4)")
+            .bind(server)
+            .bind(client_id)
+            .bind(issuer)
+            .bind(replaces)
+            .fetch_one(OneTrip::Alone(&self.0))
+            .await
+            .map_err(unavailable)
+    }
+
+    /// The server's encrypted client, and whether it is old.
+    pub async fn read_client(&self, server: &str) -> Result<Option<(Vec<u8>, bool)>> {
+        sqlx::query_as("select * from devart_private.read_tool_client($1)")
+            .bind(server)
+            .fetch_optional(OneTrip::Alone(&self.0))
+            .await
+            .map_err(unavailable)
+    }
+
+    pub async fn save_client(&self, server: &str, sealed: &[u8]) -> Result<()> {
+        sqlx::query("select devart_private.save_tool_client($1, $2)")
+            .bind(server)
             .bind(sealed)
             .execute(OneTrip::Alone(&self.0))
             .await

@@ -11,6 +11,8 @@ use reqwest::{Client, Url};
 use rmcp::transport::auth::{OAuthHttpClient, OAuthHttpClientFuture, OAuthHttpRequest};
 use serde_json::Value;
 
+use super::token_response;
+
 /// Shorter than the lease of a refresh.
 const TIMEOUT: Duration = Duration::from_secs(20);
 const LARGEST_RESPONSE: usize = 1024 * 1024;
@@ -86,6 +88,11 @@ impl Failure {
             _ => false,
         }
     }
+
+    /// Whether the server refused the client, and not only its request.
+    pub fn refuses_client(&self) -> bool {
+        matches!(self.code.as_str(), "invalid_client" | "unauthorized_client")
+    }
 }
 
 /// The requests of one authorization or refresh.
@@ -121,9 +128,12 @@ impl Transport {
         let pairs = serde_urlencoded::from_bytes(request.body())?;
         let pairs = with_resource(pairs, self.resource.as_deref());
         *request.body_mut() = serde_urlencoded::to_string(pairs)?.into();
-        let response = self.clients.send(request).await;
-        let failure = match &response {
-            Ok(response) => failure_of(response),
+        let mut response = self.clients.send(request).await;
+        let failure = match &mut response {
+            Ok(response) => {
+                token_response::normalize(response);
+                failure_of(response)
+            }
             Err(error) => Failure {
                 code: String::new(),
                 names_refresh_token: false,
