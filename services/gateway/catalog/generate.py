@@ -61,7 +61,11 @@ COLUMNS = (
     "price_changes",
     "retires_on",
     "deprecated",
+    "aliases",
+    "media_prices",
 )
+# LiteLLM has the length of Gemini 4's longest reply, which takes several requests.
+LONGEST_GEMINI_PART = 65_536
 DATED = re.compile(r"-(latest|\d{4}-?\d{2}-?\d{2})$")
 
 HEAD = """\
@@ -71,24 +75,27 @@ HEAD = """\
 -- copyright Pydantic Services Inc. Output lengths, service tiers and retirement dates: LiteLLM
 -- {lengths}, https://github.com/BerriAI/litellm, MIT license, copyright Berri AI.
 
--- Newer entries, which update_model_prices has loaded, stay. They get the dates that they lack.
+-- Newer entries, which update_model_prices has loaded, stay. They get the dates, aliases and media
+-- prices that they lack.
 delete from devart.model_catalog where as_of <= '{date}';
 insert into devart.model_catalog as c (
     provider, model, max_output_tokens, input_price, output_price, cached_input_price,
     cache_write_price, cache_write_1h_price, web_search_price, tier_tokens, tier_prices,
-    service_tiers, price_changes, retires_on, deprecated, as_of
+    service_tiers, price_changes, retires_on, deprecated, aliases, media_prices, as_of
 )
 select v.provider, v.model, v.most, v.p1, v.p2, v.p3, v.p4, v.p5, v.search, v.tier,
     v.tier_prices::numeric[], v.service_tiers::jsonb, v.changes::jsonb, v.retires_on::date,
-    v.deprecated, '{date}'
+    v.deprecated, v.aliases::jsonb, v.media::jsonb, '{date}'
 from (values
 """
 TAIL = """
 ) as v (
     provider, model, most, p1, p2, p3, p4, p5, search, tier, tier_prices, service_tiers, changes,
-    retires_on, deprecated)
+    retires_on, deprecated, aliases, media)
 on conflict (provider, model) do update
     set retires_on = coalesce(c.retires_on, excluded.retires_on),
+        aliases = coalesce(c.aliases, excluded.aliases),
+        media_prices = coalesce(c.media_prices, excluded.media_prices),
         price_changes = coalesce(c.price_changes, (
             select jsonb_object_agg(e.key, e.value) from jsonb_each(excluded.price_changes) e
             where e.key::date > c.as_of));
@@ -99,9 +106,9 @@ select devart_private.apply_price_changes();
 
 def literal(value: Any) -> str:
     """Return a column's value as SQL."""
-    if isinstance(value, list):
+    if isinstance(value, list) and not isinstance(value[0], dict):
         value = f"{{{','.join(map(literal, value))}}}"
-    elif isinstance(value, dict):
+    elif isinstance(value, list | dict):
         value = json.dumps(value, separators=(",", ":"))
     if isinstance(value, str):
         return "'" + value.replace("'", "''") + "'"
@@ -159,17 +166,19 @@ def entries(details: dict[str, Any]) -> list[dict[str, Any]]:
         name = PREFIXES[entry["provider"]] + entry["model"]
         detail = details.get(name) or undated.get(DATED.sub("", name), {})
         entry["max_output_tokens"] = detail.get("max_output_tokens") or None
+        if entry["model"].startswith("gemini-") and entry["max_output_tokens"]:
+            entry["max_output_tokens"] = min(entry["max_output_tokens"], LONGEST_GEMINI_PART)
         entry["service_tiers"] = service_tiers(detail)
         entry["retires_on"] = details.get(name, {}).get("deprecation_date")
     return catalog
 
 
 def line(entry: dict[str, Any]) -> str:
-    """Return one row of VALUES, wrapped at 100 columns. JSON may break before a member."""
+    """Return one row of VALUES, wrapped at 100 columns. JSON may break after a comma."""
     values = (entry.get(name) for name in COLUMNS)
     lines = ["("]
     for column in (literal(None if it == {} else it) + "," for it in values):
-        for piece in [column] if len(column) < 98 else re.split(r'(?<=,)(?=")', column):
+        for piece in [column] if len(column) < 98 else re.split(r'(?<=,)(?=["{])', column):
             if len(lines[-1]) + len(piece) > 99:
                 lines.append(" ")
             lines[-1] += piece

@@ -43,8 +43,9 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.listed_prices(
         devart_private.catalog_defaults(p_model.provider, p_model.upstream)) l
     join devart_private.current_prices(p_model.id) p on p.unit = l.unit
-    where l.usd is null
-       or p.usd_per_unit is distinct from (p_model.catalog_prices ->> l.unit)::numeric
+    -- An entry has no fields for the surcharges for media.
+    where l.place <= 6 and (l.usd is null
+        or p.usd_per_unit is distinct from (p_model.catalog_prices ->> l.unit)::numeric)
 $$;
 
 create or replace function devart_private.config_of_projects()

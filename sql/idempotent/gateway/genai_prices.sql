@@ -65,6 +65,39 @@ set search_path = pg_catalog, pg_temp as $$
     having p_prices ->> 'input_mtok' is not null and (select count(*) from thresholds) <= 1
 $$;
 
+-- The catalog's column media_prices for a Gemini model, or {} for another, whose usage has no such
+-- units. Audio without a price of its own costs as much as text.
+create or replace function devart_private.genai_media_column(p_id text, p_prices jsonb)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with prices as (
+        select jsonb_object_agg(p.key, coalesce(p.value -> 'base', p.value)) as usd
+        from jsonb_each(jsonb_strip_nulls(p_prices)) p
+    ), units (unit, media, text) as (
+        select u.* from prices p, lateral (values
+            ('audio_input_token', p.usd -> 'input_audio_mtok', p.usd -> 'input_mtok'),
+            ('audio_cached_token', p.usd -> 'cache_audio_read_mtok', p.usd -> 'cache_read_mtok'),
+            ('audio_output_token', p.usd -> 'output_audio_mtok', p.usd -> 'output_mtok'),
+            ('image_input_token', p.usd -> 'input_image_mtok', p.usd -> 'input_mtok'),
+            ('image_output_token', p.usd -> 'output_image_mtok', p.usd -> 'output_mtok'),
+            ('video_input_token', p.usd -> 'input_video_mtok', p.usd -> 'input_mtok'),
+            ('video_output_token', p.usd -> 'output_video_mtok', p.usd -> 'output_mtok')) u)
+    select case when starts_with(p_id, 'gemini') then jsonb_build_object(
+        'media_prices', jsonb_object_agg(u.unit, trim_scale(round(
+            greatest(u.media::numeric - coalesce(u.text::numeric, 0), 0), 6)))) else '{}' end
+    from units u where u.media is not null or starts_with(u.unit, 'audio')
+$$;
+
+-- The clauses that give a model other names than its id, or null.
+create or replace function devart_private.genai_aliases(p_model jsonb)
+returns jsonb language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_agg(c.clause)
+    from jsonb_array_elements(coalesce(
+        p_model #> '{match,or}', jsonb_build_array(p_model -> 'match'))) as c (clause)
+    where c.clause not in ('null', jsonb_build_object('equals', lower(p_model ->> 'id')))
+$$;
+
 -- A model's catalog columns for today, with its announced price changes. Returns null in the same
 -- cases as genai_price_columns.
 create or replace function devart_private.genai_columns(p_model jsonb)
@@ -73,21 +106,26 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_today constant date := now() at time zone 'UTC';
     v_prices constant jsonb := p_model -> 'prices';
+    v_id constant text := p_model ->> 'id';
+    v_current jsonb := v_prices;
     v_changes jsonb;
 begin
     if jsonb_typeof(v_prices) = 'array' then
-        select jsonb_object_agg(d.day, c.columns) into v_changes
+        v_current := devart_private.genai_prices_on(v_prices, v_today);
+        select jsonb_object_agg(
+            d.day, c.columns || devart_private.genai_media_column(v_id, p.prices))
+        into v_changes
         from (
             select distinct (e.entry #>> '{constraint,start_date}')::date as day
             from jsonb_array_elements(v_prices) as e (entry)) d,
-            devart_private.genai_price_columns(devart_private.genai_prices_on(v_prices, d.day))
-                as c (columns)
+            devart_private.genai_prices_on(v_prices, d.day) as p (prices),
+            devart_private.genai_price_columns(p.prices) as c (columns)
         where d.day > v_today and c.columns is not null;
     elsif jsonb_typeof(v_prices) is distinct from 'object' then
         perform devart_private.refuse_argument('prices', 'must be an object or an array');
     end if;
-    return devart_private.genai_price_columns(case jsonb_typeof(v_prices)
-        when 'array' then devart_private.genai_prices_on(v_prices, v_today) else v_prices end)
+    return devart_private.genai_price_columns(v_current)
+        || devart_private.genai_media_column(v_id, v_current)
         || jsonb_build_object(
             'price_changes', coalesce(v_changes, '{}'),
             'deprecated', nullif((p_model ->> 'deprecated')::boolean, false));
@@ -95,8 +133,9 @@ end
 $$;
 
 -- Entries for the providers that the gateway can call. p_names: objects with a provider and a
--- model. genai-prices lists several names of OpenAI and Anthropic under one id, so each of these
--- names gets the prices of the first model that matches it. Errors: 22023.
+-- model. genai-prices lists several models of OpenAI and Anthropic under one id, although their
+-- limits differ, so each of these names gets an entry with the prices of the first model that
+-- matches it. Errors: 22023.
 create or replace function devart_private.entries_of_genai_prices(p_providers jsonb, p_names jsonb)
 returns setof jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -131,7 +170,9 @@ begin
         loop
             v_columns := devart_private.genai_columns(v_model);
             continue when v_columns is null;
-            return next v_columns || jsonb_build_object('provider', v_provider, 'model', v_name);
+            return next v_columns || jsonb_build_object(
+                'provider', v_provider, 'model', v_name, 'aliases',
+                case when v_name = v_model ->> 'id' then devart_private.genai_aliases(v_model) end);
         end loop;
     end loop;
 exception when data_exception then

@@ -236,6 +236,9 @@ begin
             p_usages[v_at] := devart_private.add_other_models(
                 v_call, p_usages[v_at], v_result -> 'other_models');
         end if;
+        if strpos(v_call.model_used, '*') > 0 and v_result ->> 'billed_usd' is null then
+            p_usages[v_at] := devart_private.mark_guessed_price(v_call, p_usages[v_at]);
+        end if;
         if p_usages[v_at] is null and v_call.id = any (v_open) then
             v_release_ids := v_release_ids || v_call.id;
         else

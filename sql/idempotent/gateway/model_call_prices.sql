@@ -75,8 +75,8 @@ begin
         into prices
         from jsonb_each(prices) p, lateral (
             select coalesce((v_known -> v_tier -> case
-                when p.key = 'output_token' then 1
-                when p.key = 'cached_input_token' then 2
+                when p.key like '%output_token' then 1
+                when p.key like '%cached%token' then 2
                 when p.key like '%token' then 0 end)::numeric, 1) as factor) f;
     end loop;
 end
@@ -171,5 +171,21 @@ begin
     end if;
     update devart.holds h set prices = v_prices where h.id = p_call.id;
     return p_usage;
+end
+$$;
+
+-- Adds the unit unlisted_model_request to the usage of a call that a pattern has priced by a
+-- similar name, so that the call is marked as partly priced and an admin is alerted.
+create or replace function devart_private.mark_guessed_price(
+    p_call devart.model_calls, p_usage jsonb
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_usage || coalesce((
+        select jsonb '{"unlisted_model_request": 1}'
+        from devart.models m, devart_private.catalog_lookup(m.provider, p_call.model_asked) l
+        where m.id = p_call.service_id and m.catalog_prices ?| '{input_token,output_token}'
+          and l.is_guess), '{}');
 end
 $$;

@@ -17,28 +17,89 @@ begin
 end
 $$;
 
--- The catalog's entry for a model, also under its name without a date or -latest. Without a
--- provider, looks among the models of OpenAI and Anthropic. All nulls if there is none.
-create or replace function devart_private.catalog_entry(p_provider text, p_upstream text)
+-- The entry that lists a name, itself or as an alias. All nulls if there is none. As in
+-- genai-prices, the first id in order wins, and a date may lack its dashes.
+create or replace function devart_private.listed_entry(p_providers text[], p_name text)
 returns devart.model_catalog language plpgsql stable
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
 declare
-    v_names constant text[] := array[
-        p_upstream, regexp_replace(p_upstream, '-(latest|[0-9]{4}-?[0-9]{2}-?[0-9]{2})$', ''),
-        -- claude-sonnet-4-20250514 is listed as claude-sonnet-4-0.
-        regexp_replace(p_upstream, '-[0-9]{8}$', '-0'),
-        -- Gemini lists its models with this prefix.
-        substring(p_upstream from '^models/(.*)')];
-    v_providers constant text[] := devart_private.catalog_providers(p_provider);
+    v_dashed constant text := regexp_replace(
+        lower(p_name), '-(20[0-9]{2})([01][0-9])([0-3][0-9])(?=[-:]|$)',
+        e'-\\1-\\2-\\3', 'g');
+    v_provider text;
+    v_name text;
+    v_entry devart.model_catalog;
 begin
-    return (
-        select e.entry from unnest(v_providers) as p (provider), unnest(v_names) as n (model),
-            lateral (
-                select c as entry from devart.model_catalog c
-                where c.provider = p.provider and c.model = n.model limit 1) e
-        order by p.provider = p_provider desc, p.provider = 'azure' desc,
-            n.model = p_upstream desc, p.provider, n.model
-        limit 1);
+    foreach v_name in array lower(p_name) || array_remove(array[v_dashed], lower(p_name)) loop
+        foreach v_provider in array p_providers loop
+            select c.* into v_entry from devart.model_catalog c
+            where c.provider = v_provider and c.model in (p_name, v_name)
+            order by c.model <> p_name limit 1;
+            exit when found;
+            select c.* into v_entry
+            from devart.model_catalog c, jsonb_array_elements(c.aliases) as a (clause)
+            where c.provider = v_provider and c.aliases is not null and coalesce(
+                lower(a.clause ->> 'equals') = v_name,
+                devart_private.genai_matches(a.clause, v_name))
+            order by c.model collate "C" limit 1;
+            exit when found;
+        end loop;
+        exit when v_entry.model is not null;
+    end loop;
+    return v_entry;
+end
+$$;
+
+-- The catalog's entry for a model, with all nulls if there is none. Without a provider, looks among
+-- the models of OpenAI and Anthropic. is_guess: the name is not listed, but is without its date or
+-- -latest.
+create or replace function devart_private.catalog_lookup(
+    p_provider text, p_upstream text, out entry devart.model_catalog, out is_guess boolean
+)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+declare
+    -- Gemini lists its models with this prefix.
+    v_name constant text := regexp_replace(p_upstream, '^models/', '');
+    v_providers constant text[] := devart_private.catalog_providers(p_provider);
+    v_listed devart.model_catalog;
+begin
+    is_guess := false;
+    select e.* into entry
+    from unnest(v_providers) with ordinality as p (provider, place), unnest(array[
+            p_upstream, v_name,
+            regexp_replace(v_name, '-(latest|[0-9]{4}-?[0-9]{2}-?[0-9]{2})$', ''),
+            -- claude-sonnet-4-20250514 is listed as claude-sonnet-4-0.
+            regexp_replace(v_name, '-[0-9]{8}$', '-0')]) with ordinality as n (model, place),
+        lateral (
+            select c.* from devart.model_catalog c
+            where c.provider = p.provider and c.model = n.model limit 1) e
+    order by p.place, n.place limit 1;
+    if v_name is null or entry.provider = v_providers[1] and entry.model in (p_upstream, v_name)
+    then
+        return;
+    end if;
+    v_listed := devart_private.listed_entry(v_providers, v_name);
+    -- An admin's entry for one provider, such as openai_eu, also covers its vendor's other names.
+    if v_listed.model is not null and (
+        entry.provider = p_provider and p_provider not in (v_listed.provider, 'azure')) is not true
+    then
+        -- An alias, such as that of a preview's release, outlives the name that the date is for.
+        if v_listed.model not in (coalesce(entry.model, ''), lower(v_name)) then
+            v_listed.retires_on := null;
+        end if;
+        entry := v_listed;
+    end if;
+    is_guess := entry.model is not null and v_listed.model is null
+        and entry.model not in (p_upstream, v_name);
+end
+$$;
+
+create or replace function devart_private.catalog_entry(p_provider text, p_upstream text)
+returns devart.model_catalog language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (devart_private.catalog_lookup(p_provider, p_upstream)).entry;
 end
 $$;
 
@@ -97,12 +158,12 @@ end
 $$;
 
 -- An entry's prices in US dollars per unit, null where it has none. quoted_per: how many units a
--- list price is quoted for.
+-- list price is quoted for. The surcharges for media come last, from the seventh place.
 create or replace function devart_private.listed_prices(p_entry devart.model_catalog)
 returns table (
     place bigint, unit text, usd numeric, above_units numeric, usd_above numeric, quoted_per numeric
 )
-language plpgsql immutable rows 6
+language plpgsql immutable rows 13
 set search_path = pg_catalog, pg_temp as $$
 begin
     return query
@@ -116,7 +177,14 @@ begin
         array[p_entry.input_price, p_entry.output_price, p_entry.cached_input_price,
               p_entry.cache_write_price, p_entry.cache_write_1h_price,
               p_entry.web_search_price * 1000],
-        p_entry.tier_prices[:5]) with ordinality as u (unit, listed, tier, place);
+        p_entry.tier_prices[:5]) with ordinality as u (unit, listed, tier, place)
+    union all
+    select 6 + m.place, m.unit, round((p_entry.media_prices ->> m.unit)::numeric * 1e-6, 12),
+        null, null, 1e6
+    from unnest(array[
+        'audio_input_token', 'audio_cached_token', 'audio_output_token', 'image_input_token',
+        'image_output_token', 'video_input_token', 'video_output_token'
+    ]) with ordinality as m (unit, place);
 end
 $$;
 
@@ -132,7 +200,8 @@ end
 $$;
 
 -- Sets the model's prices in p_given (per million tokens: input, output, cached input, cache
--- write). If p_reset, the catalog's prices replace all of the others.
+-- write). If p_reset, the catalog's prices replace all of the others, except an admin's
+-- surcharges for media, which no argument could set again.
 create or replace function devart_private.set_model_prices(
     p_id uuid, p_given numeric[], p_entry devart.model_catalog, p_reset boolean
 )
@@ -144,6 +213,10 @@ declare
 begin
     for v_price in select * from devart_private.listed_prices(p_entry) loop
         continue when p_given[v_price.place] is null and not p_reset;
+        continue when v_price.place > 6 and exists (
+            select from devart_private.current_prices(p_id) p
+            where p.unit = v_price.unit
+              and p.usd_per_unit is distinct from (v_copied ->> p.unit)::numeric);
         v_copied := v_copied - v_price.unit;
         if p_given[v_price.place] is not null then
             perform devart.set_service_price(p_id, v_price.unit, p_given[v_price.place] * 1e-6);
@@ -178,5 +251,19 @@ begin
             to_char(e.retires_on, 'YYYY-MM-DD') as t (day)
         where d.model_id = p_model_id and (e.retires_on <= v_today + 90 or e.deprecated)
           and (split_part(d.provider, '_', 1) <> 'azure' or e.provider like 'azure%'));
+end
+$$;
+
+-- A warning if a model has the prices of a similar name, because the catalog lacks its own.
+create or replace function devart_private.model_price_warning(p_model_id uuid)
+returns text language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select format('The catalog does not list %s, so it has the prices of %s. Check them.',
+            m.upstream, (l.entry).model)
+        from devart.models m, devart_private.catalog_lookup(m.provider, m.upstream) l
+        where m.id = p_model_id and m.catalog_prices ?| '{input_token,output_token}'
+          and l.is_guess);
 end
 $$;

@@ -27,7 +27,8 @@ select
     end as last_error,
     case when not g.is_online or m.provider = any (g.providers) then h.last_error_at end
         as last_error_at,
-    devart_private.model_retirement(m.id) as retirement
+    devart_private.model_retirement(m.id) as retirement,
+    devart_private.model_price_warning(m.id) as price_warning
 from devart.models m
 join devart.service_status s on s.id = m.id
 left join devart.service_status f on f.id = s.substitute_service_id

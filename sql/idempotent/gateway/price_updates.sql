@@ -123,7 +123,8 @@ begin
         if to_char(v_day::date, 'YYYY-MM-DD') is distinct from v_day
             or jsonb_typeof(v_change) <> 'object' or v_change - array[
                 'input_price', 'output_price', 'cached_input_price', 'cache_write_price',
-                'cache_write_1h_price', 'web_search_price', 'tier_tokens', 'tier_prices'] <> '{}'
+                'cache_write_1h_price', 'web_search_price', 'tier_tokens', 'tier_prices',
+                'media_prices'] <> '{}'
         then
             perform devart_private.refuse_argument(
                 'price_changes', 'must map dates such as 2027-01-01 to objects of price columns');
@@ -131,6 +132,12 @@ begin
         p_entry := jsonb_populate_record(p_entry, v_change);
         if p_entry.input_price is null or p_entry.output_price is null then
             perform devart_private.refuse_argument('input_price', 'and output_price are required');
+        end if;
+        if jsonb_typeof(p_entry.media_prices) <> 'object' or p_entry.media_prices - array(
+            select l.unit from devart_private.listed_prices(null) l where l.place > 6) <> '{}'
+        then
+            perform devart_private.refuse_argument(
+                'media_prices', 'must map units such as audio_input_token to prices');
         end if;
         perform devart_private.check_price(l.usd, l.above_units, l.usd_above)
         from devart_private.listed_prices(p_entry) l where l.usd is not null;
@@ -196,6 +203,9 @@ begin
             perform devart_private.check_length('provider', v_entry.provider, 64);
             perform devart_private.check_length('model', v_entry.model, 200);
             perform devart_private.check_listed_prices(v_entry);
+            -- An invalid clause would otherwise fail every later lookup.
+            perform devart_private.genai_matches(a.clause, '')
+            from jsonb_array_elements(v_entry.aliases) as a (clause);
             if not to_jsonb(v_entry) ?& array(select jsonb_object_keys(v_json)) then
                 perform devart_private.refuse_argument(
                     'catalog', 'Its members must be columns of devart.model_catalog.');

@@ -410,7 +410,8 @@ grant execute on function
 grant select on devart.models, devart.model_status, devart.model_catalog to authenticated;
 grant select on devart.model_health to authenticated;
 -- model_status calls it with the reader's rights.
-grant execute on function devart_private.model_retirement to authenticated;
+grant execute on function devart_private.model_retirement, devart_private.model_price_warning
+    to authenticated;
 grant select on devart.model_deployments, devart.deployment_status to authenticated;
 grant execute on function devart.add_model_deployment, devart.remove_model_deployment
     to authenticated;
@@ -489,7 +490,9 @@ grant execute on function
     devart_private.withdraw_server_call, devart_private.gateway_tool_connection,
     devart_private.take_tool_authorizations, devart_private.advance_tool_authorization,
     devart_private.read_tool_grant, devart_private.lock_tool_grant, devart_private.save_tool_grant,
-    devart_private.outdated_tool_grants
+    devart_private.outdated_tool_grants, devart_private.newest_tool_grants,
+    devart_private.note_tool_grant_use, devart_private.pin_tool_issuer,
+    devart_private.read_tool_client, devart_private.save_tool_client
     to devart_gateway;
 grant execute on function
     devart.list_tool_connections, devart.authorize_tool, devart.confirm_tool_consent,

@@ -483,6 +483,11 @@ pub const CALLS: &[(&str, &str)] = &[
     ("devart_owner", "select devart_private.lock_tool_grant(g.grant_id, devart_private.read_tool_grant(g.grant_id)),
             devart_private.save_tool_grant(g.grant_id, g.sealed, 'b')
         from devart_private.outdated_tool_grants('b', '00000000-0000-0000-0000-000000000000') g"),
+    ("devart_owner", "select devart_private.note_tool_grant_use(g.grant_id, false),
+            devart_private.pin_tool_issuer('s', 'c', 'http://a.invalid', true),
+            devart_private.save_tool_client('s', 'b'), devart_private.read_tool_client('s'),
+            devart_private.report_tool_server('s', false, true, null, null, 'shared', 'digest')
+        from devart_private.newest_tool_grants('s') g"),
     ("authenticated", "select devart.disconnect_tool(c.id) from devart.list_tool_connections() c"),
     ("devart_owner", "select devart.approve_budget(devart_private.park_task(t.id, null, pg_catalog.jsonb_build_object(
             'service_id', s.id, 'scope_id', s.id, 'needed_usd', 1), false), 2)
@@ -526,6 +531,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("service_role", "select devart.cancel_task(t.id) from devart.tasks t where t.title = 'calls a model'"),
     ("authenticated", "select devart.test_model(m.id), devart.update_model_prices() from devart.models m"),
     ("devart_owner", "select devart_private.report_gateway(m.id, '{}'), devart_private.note_client_left(m.id),
+            devart_private.model_price_warning(m.id),
             devart_private.model_retirement(m.id), devart_private.is_customers_task(m.id),
             devart_private.finish_model_test(m.id, null, null),
             devart_private.use_provider_objects(null, k.key_id, k.key_sha256, '[]', m.id),

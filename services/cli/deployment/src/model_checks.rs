@@ -14,6 +14,9 @@ const DIFFERENT: &str = "select is_override, string_agg(distinct model, ', ')
 const RETIRED: &str = "select name::text, retirement from devart.model_status
     where retirement is not null and status <> 'DISABLED' order by name";
 
+const GUESSED: &str = "select name::text, price_warning from devart.model_status
+    where price_warning is not null and status <> 'DISABLED' order by name";
+
 /// The catalog's age in days. It is the median, so that a few custom entries do not make the
 /// catalog look new.
 const AGE: &str = "select current_date - percentile_disc(0.5) within group (order by as_of)
@@ -56,6 +59,14 @@ async fn problems(db: &mut PgConnection) -> sqlx::Result<Vec<Finding>> {
             env_file::quote(&name)
         ),
     });
+    let guessed: Vec<(String, String)> = sqlx::query_as(GUESSED).fetch_all(&mut *db).await?;
+    let guessed = guessed.into_iter().map(|(name, warning)| Finding::Hint {
+        what: format!("{name}: {}", output::one_line(&warning)),
+        mend: format!(
+            "devart model add {} --input-price USD --output-price USD",
+            env_file::quote(&name)
+        ),
+    });
     let days: Option<i32> = sqlx::query_scalar(AGE).fetch_one(&mut *db).await?;
     let old = days.filter(|it| *it > MOST_DAYS).map(|days| Finding::Hint {
         what: format!("the price catalog is {days} days old"),
@@ -72,5 +83,6 @@ async fn problems(db: &mut PgConnection) -> sqlx::Result<Vec<Finding>> {
             mend: format!("devart model update-prices{option}"),
         }
     });
-    Ok(broken.chain(retired).chain(old).chain(different).collect())
+    let prices = guessed.chain(old).chain(different);
+    Ok(broken.chain(retired).chain(prices).collect())
 }

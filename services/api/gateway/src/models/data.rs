@@ -15,7 +15,7 @@ macro_rules! select_models {
         "select id, name, provider, upstream, max_output_tokens, status::text as status, budget_usd,
              period::text as period, spent_usd, held_usd, fallback, input_price, output_price,
              cached_input_price, cache_write_price, created_at, is_pattern, health, last_error,
-             last_error_at, retirement
+             last_error_at, retirement, price_warning
          from devart.model_status"
     };
 }

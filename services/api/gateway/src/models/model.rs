@@ -45,6 +45,8 @@ pub struct Model {
     pub last_error_at: Option<Timestamp>,
     /// A notice if the catalog lists the model as retired, deprecated, or retiring within 90 days.
     pub retirement: Option<String>,
+    /// A warning if the prices are those of a similar name, because the catalog lacks this one.
+    pub price_warning: Option<String>,
 }
 
 /// Whether a model works, judging by its latest call.

@@ -109,6 +109,7 @@ struct Row {
     health: String,
     last_error: Option<String>,
     retirement: Option<String>,
+    price_warning: Option<String>,
     fallback: Option<String>,
 }
 
@@ -175,7 +176,7 @@ async fn list(db: &mut PgConnection, name: Option<&str>) -> Result<()> {
     let models: Vec<Row> = sqlx::query_as(
         "select name::text, provider, upstream, lower(status::text) as status, input_price,
                 output_price, budget_usd::numeric, period::text, spent_usd::numeric, fallback::text,
-                is_pattern, health, last_error, retirement
+                is_pattern, health, last_error, retirement, price_warning
          from devart.model_status where name = $1 or $1::text is null and (
              devart.current_project() = devart.default_project()
              or devart_private.service_usable(id, devart.current_project()))
@@ -197,12 +198,12 @@ fn print_models(models: Vec<Row>) {
         "status", "health",
     ];
     let problems: Vec<String> = models.iter().filter_map(Row::problem).collect();
-    let retirements: Vec<String> = models.iter().filter_map(Row::retirement).collect();
+    let warnings: Vec<String> = models.iter().flat_map(Row::warnings).collect();
     let mut rows = vec![head.map(str::to_owned).to_vec()];
     rows.extend(models.into_iter().map(Row::cells));
     columns::aligned(&rows).iter().for_each(|it| say!("{it}"));
     problems.iter().for_each(|it| say!("\n{it}"));
-    retirements.iter().for_each(|it| warn!("warning: {it}"));
+    warnings.iter().for_each(|it| warn!("warning: {it}"));
 }
 
 async fn remove(db: &mut PgConnection, name: &str) -> Result<()> {
@@ -222,9 +223,9 @@ impl Row {
         Some(format!("{}: {}", self.name, output::one_line(error)))
     }
 
-    fn retirement(&self) -> Option<String> {
-        let notice = output::one_line(self.retirement.as_deref()?);
-        Some(format!("{}: {notice}", self.name))
+    fn warnings(&self) -> impl Iterator<Item = String> {
+        let notices = self.retirement.iter().chain(&self.price_warning);
+        notices.map(|it| format!("{}: {}", self.name, output::one_line(it)))
     }
 
     fn cells(self) -> Vec<String> {

@@ -132,6 +132,7 @@ fn row(model: &Value) -> Row {
         health: plain(&model["health"]),
         last_error: model["last_error"].as_str().map(str::to_owned),
         retirement: model["retirement"].as_str().map(str::to_owned),
+        price_warning: model["price_warning"].as_str().map(str::to_owned),
         fallback: model["fallback"].as_str().map(str::to_owned),
     }
 }
