@@ -1,6 +1,7 @@
 //! Gemini's own API.
 
 use super::*;
+use crate::support::api::Api;
 use crate::support::http;
 
 const GENERATE: &str = "/v1beta/models/smart:generateContent";
@@ -105,5 +106,69 @@ async fn refusals_have_googles_format_and_a_failed_stream_is_no_success() -> Res
         .expect(402);
     assert_eq!(error["error"]["code"], 402);
     assert_eq!(world.last_call().await["outcome"], "refused");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_task_waits_for_money_if_thinking_would_use_up_its_cap() -> Result<()> {
+    let world = World::start().await?;
+    // Two cents buy 5,000 tokens.
+    world.model("smart", json!({"budget_usd": 0.02})).await?;
+    let (_, client) = world.task().await?;
+    let thinking = |budget: i32| {
+        let config = json!({"thinkingConfig": {"thinking_budget": budget}});
+        with(contents("Hi"), json!({"generationConfig": config}))
+    };
+    for affordable in [-1, 2048] {
+        client
+            .post(GENERATE, thinking(affordable))
+            .await?
+            .expect(200);
+    }
+    let refused = client.post(GENERATE, thinking(8192)).await?;
+    assert_eq!(refused.status, 402);
+    assert_eq!(refused.header("x-devart-task-status"), "AWAITING_APPROVAL");
+    Ok(())
+}
+
+#[tokio::test]
+async fn models_are_listed_and_calls_are_limited_found_and_erased() -> Result<()> {
+    let world = World::start_with(&[("GATEWAY_WAIT_SECONDS", "0")]).await?;
+    world.model("gemini-embedding-2", json!({})).await?;
+    let listed = world.client.get("/v1beta/models").await?.expect(200);
+    let methods = [0, 1].map(|at| &listed["models"][at]["supportedGenerationMethods"][0]);
+    assert_eq!(methods, ["embedContent", "generateContent"]);
+
+    let limit = "select devart.set_rate_limit('agent', id, 2) from devart.agents";
+    world.sql(limit).await?;
+    for (path, text) in [(GENERATE, "Zorblat mock:say=No"), (STREAM, "Hi")] {
+        assert_eq!(world.client.post(path, contents(text)).await?.status, 200);
+    }
+    let calls = world.calls().await;
+    let freeze = "update devart_private.rate_limit_usage
+        set counted_until = counted_until + interval '1 day' * (1 + random())";
+    world.sql(freeze).await?;
+    let limited = world.client.post(GENERATE, contents("Again")).await?;
+    assert_eq!(limited.expect(429)["error"]["status"], "RESOURCE_EXHAUSTED");
+
+    let api = Api::start(&world.db).await?;
+    let admin = api.client(world.db.person("admin").await?);
+    let found = async |text: &str| {
+        let page = admin.get(&format!("/api/model-calls?text={text}")).await?;
+        let page = page.expect(200);
+        let items = page["items"].as_array().context("items")?.iter();
+        anyhow::Ok(items.map(|it| it["id"].clone()).collect::<Value>())
+    };
+    assert_eq!(found("Zorblat").await?, json!([calls[0]["id"]]));
+    // The phrase spans several events.
+    assert_eq!(found("is a mock reply").await?, json!([calls[1]["id"]]));
+    let erase = sqlx::query("select devart.erase(call => $1)");
+    let erase = erase.bind(calls[0]["id"].as_str());
+    erase.execute(&world.db.owner).await?;
+    eventually("the prompt is erased", async || {
+        (found("Zorblat").await.ok()? == json!([])).then_some(())
+    })
+    .await;
+    assert_eq!(found("is a mock reply").await?, json!([calls[1]["id"]]));
     Ok(())
 }

@@ -5,6 +5,7 @@ mod batch_callers;
 mod batches;
 mod billing;
 mod budgets;
+mod catalog;
 mod clients;
 mod crashes;
 mod crowds;

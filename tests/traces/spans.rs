@@ -109,6 +109,37 @@ async fn calls_without_a_task_are_exported_with_content_if_that_is_turned_on() -
 }
 
 #[tokio::test]
+async fn geminis_calls_are_exported_with_their_usage_and_function_calls() -> Result<()> {
+    let (world, collector) = (World::start().await?, Collector::start().await?);
+    let _exporter = exporter(&world.db, &collector.url, "true").await?;
+    add_model(&world.db.owner, "smart", json!({})).await?;
+    let client = world
+        .gateway
+        .http
+        .with_token(&world.db.agent(&[]).await?.key);
+    let prompt = r#"call weather {"city": "Oslo"}"#;
+    let request = json!({
+        "contents": [{"role": "user", "parts": [{"text": prompt}]}],
+        "tools": [{"functionDeclarations": [{"name": "weather"}]}],
+    });
+    let path = "/v1beta/models/smart:generateContent";
+    let usage = client.post(path, request).await?.expect(200)["usageMetadata"].take();
+    all_exported(&world.db).await;
+    let spans = collector.spans().await?;
+
+    let span = spans.first().expect("a span");
+    assert_eq!(span["gen_ai.usage.input_tokens"], usage["promptTokenCount"]);
+    let parsed = |name: &str| span[name].as_str().unwrap_or("null").parse::<Value>();
+    let input = json!([{"role": "user", "parts": [{"type": "text", "content": prompt}]}]);
+    assert_eq!(parsed("gen_ai.input.messages")?, input);
+    let output = &parsed("gen_ai.output.messages")?[0];
+    assert_eq!(output["role"], "assistant");
+    assert_eq!(output["parts"][0]["type"], "tool_call");
+    assert_eq!(output["parts"][0]["name"], "weather");
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_manual_retry_continues_the_trace_and_repeats_no_span() -> Result<()> {
     let (db, collector) = (Database::create().await?, Collector::start().await?);
     db.set("outbox_topics", json!(["notify.trace"])).await?;

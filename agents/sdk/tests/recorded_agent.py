@@ -7,6 +7,7 @@ from typing import Any
 
 from agents import Agent, OpenAIChatCompletionsModel, RunConfig, Runner, function_tool
 from anthropic import Anthropic
+from google import genai
 from openai import AsyncOpenAI, OpenAI
 
 from devart import AgentSDK, Task
@@ -66,6 +67,16 @@ def clients(_: Task) -> object:
         said.append(stream.get_final_text())
     said.append(anthropic.messages.create(**request, max_tokens=2000).content[0].to_json())
     return [said, ask("same"), ask("same"), ask("other")]
+
+
+def gemini(task: Task) -> object:
+    access = sdk.gateway(task)
+    options: Any = {"base_url": access["base_url"]}
+    with genai.Client(api_key=access["api_key"], http_options=options) as google:
+        chunks = google.models.generate_content_stream(model="mock", contents=task.title)
+        said = "".join(chunk.text or "" for chunk in chunks)
+        chat = google.chats.create(model="mock", config={"tools": [look_up]})
+        return [said, chat.send_message('call look_up {"order": 7}').text]
 
 
 def durable(task: Task) -> object:

@@ -56,6 +56,7 @@ def exports(admin: Admin, tmp_path_factory: pytest.TempPathFactory) -> Path:
             await record("support", app.support, "approve")
             await record("streamed", app.support, "approve")
         await record("clients", app.clients)
+        await record("gemini", app.gemini)
         await record("durable", app.durable, "approve", "reject")
 
     supervisor = {"Authorization": f"Bearer {os.environ['DEVART_TOKEN']}"}
@@ -91,6 +92,14 @@ def test_the_clients_get_their_responses_on_every_api(exports: Path, app: Any) -
     prompts = ["other", "same", "same"]
     reordered = recording.run(lambda _: [*map(app.ask, prompts)], allow_unused=True)
     assert reordered == [other, first, second]
+
+
+def test_googles_client_gets_its_responses(exports: Path, app: Any) -> None:
+    recording = Recording(exports / "gemini")
+    assert "shipped" in recording.result[1]
+    assert (recording.run(app.gemini), app.ran) == (recording.result, [])
+    with pytest.raises(RecordMismatch, match=r"at contents\[0\].parts\[0\].text"):
+        recording.run(app.gemini, title="Another title")
 
 
 def test_steps_waits_decisions_and_errors_are_replayed(exports: Path, app: Any) -> None:

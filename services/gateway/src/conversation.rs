@@ -26,7 +26,7 @@ impl Conversation {
         let mut conversation = Self {
             opening: None,
             thread: digest(&request.value("prompt_cache_key")),
-            previous_response: digest(&request.value("previous_response_id"))
+            previous_response: digest(&request.previous_response())
                 .or_else(|| digest(stored.get("id").unwrap_or(&stored))),
         };
         let is_known = conversation.thread.is_some() || conversation.previous_response.is_some();

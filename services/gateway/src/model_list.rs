@@ -12,9 +12,10 @@ use time::format_description::well_known::Rfc3339;
 use crate::credential::Credential;
 use crate::endpoint::Endpoint;
 use crate::error::GatewayError;
-use crate::request;
+use crate::providers::Provider;
 use crate::state::Gateway;
 use crate::store::Model;
+use crate::{gemini, request};
 
 /// All of the caller's models, or the one that serves `name`.
 pub async fn all(
@@ -48,7 +49,7 @@ pub async fn get(
     let format = format_of(&uri, &headers);
     let found = async { find(&gateway, &Credential::of_request(&uri, &headers)?, &name).await };
     match found.await {
-        Ok(model) if format.is_gemini() => Json(gemini_entry(&model)).into_response(),
+        Ok(model) if format.is_gemini() => Json(gemini_entry(&gateway, &model)).into_response(),
         Ok(model) => Json(entry(&model)).into_response(),
         Err(error) => error.respond(format),
     }
@@ -62,7 +63,7 @@ pub async fn list(State(gateway): State<Arc<Gateway>>, uri: Uri, headers: Header
         Err(error) => return error.respond(format),
     };
     if format.is_gemini() {
-        let models: Value = models.iter().map(gemini_entry).collect();
+        let models: Value = models.iter().map(|it| gemini_entry(&gateway, it)).collect();
         return Json(json!({"models": models})).into_response();
     }
     let [first, last] = [models.first(), models.last()].map(|it| it.map(|model| &model.name));
@@ -82,8 +83,17 @@ fn entry(model: &Model) -> Value {
     })
 }
 
-fn gemini_entry(model: &Model) -> Value {
-    json!({"name": format!("models/{}", model.name), "displayName": model.name})
+/// Pickers show only the models with the method that they need, so Anthropic's get none.
+fn gemini_entry(gateway: &Gateway, model: &Model) -> Value {
+    let provider = gateway.providers.get(&model.provider);
+    let methods = match provider.is_some_and(Provider::is_anthropic) {
+        true => Vec::new(),
+        false => gemini::methods(&model.upstream).to_vec(),
+    };
+    json!({
+        "name": format!("models/{}", model.name), "displayName": model.name,
+        "supportedGenerationMethods": methods,
+    })
 }
 
 /// Infers the client's API from the request, for paths that several APIs share. Returns an endpoint

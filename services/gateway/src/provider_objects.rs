@@ -1,4 +1,4 @@
-//! The ids of responses, items, conversations and containers that a provider stores.
+//! The ids of responses, threads, items, conversations and containers that a provider stores.
 
 use serde::Deserialize;
 use serde::de::IgnoredAny;
@@ -39,8 +39,8 @@ fn id(object: &Value) -> Option<Uuid> {
 
 /// The objects that a request refers to.
 pub fn in_request(request: &ModelRequest) -> Vec<Uuid> {
-    let members = ["previous_response_id", "conversation", "container"];
-    let mut ids = members.map(|name| id(&request.value(name))).to_vec();
+    let mut ids = vec![id(&request.previous_response())];
+    ids.extend(["conversation", "container"].map(|name| id(&request.value(name))));
     if request.route.is_responses() {
         for tool in request.tools() {
             ids.extend([id(&tool.container), id(&tool.environment["container_id"])]);
@@ -60,6 +60,9 @@ pub fn in_request(request: &ModelRequest) -> Vec<Uuid> {
 /// The objects that a response has created or added to.
 pub fn in_response(request: &ModelRequest, response: &Value) -> Vec<Uuid> {
     let mut ids = vec![id(&response["container"])];
+    if request.has_thread() {
+        ids.push(id(response));
+    }
     if request.route.is_responses() {
         ids.push(id(&response["conversation"]));
         let output = || items(&response["output"]);

@@ -143,11 +143,10 @@ impl ModelRequest {
                 "`generationConfig` must be an object.",
             ));
         }
-        // Gemini also reads a number in a string, and takes 0 for no value.
+        // Gemini takes 0 for no value.
         let count = |name: &str| {
             let value = gemini::field(&config, name);
-            let number = value.as_f64().or_else(|| value.as_str()?.parse().ok());
-            match number.filter(|it| *it >= 0.0 && it.fract() == 0.0) {
+            match gemini::number(value).filter(|it| *it >= 0.0 && it.fract() == 0.0) {
                 None if !value.is_null() => Err(GatewayError::invalid_request(format!(
                     "`{name}` must be a positive integer."
                 ))),
@@ -156,7 +155,10 @@ impl ModelRequest {
         };
         self.cap = count("maxOutputTokens")?;
         self.choices = count("candidateCount")?.unwrap_or(1);
-        self.least_output = LEAST_OUTPUT;
+        // The cap includes thinking, so it must leave room for text. A budget of -1 is automatic.
+        let budget = gemini::field(gemini::field(&config, "thinkingConfig"), "thinkingBudget");
+        let budget = gemini::number(budget).map_or(0, |it| it as u64);
+        self.least_output = clamp(budget.saturating_add(LEAST_OUTPUT.into()));
         Ok(())
     }
 
@@ -176,6 +178,19 @@ impl ModelRequest {
     /// Whether the body has this text.
     pub fn contains(&self, text: &str) -> bool {
         self.body.contains(text)
+    }
+
+    /// The id of the stored response that it continues, or null.
+    pub fn previous_response(&self) -> Value {
+        match self.route.is_anthropic() {
+            true => self.value("thread")["previous_message_id"].clone(),
+            false => self.value("previous_response_id"),
+        }
+    }
+
+    /// Whether Anthropic stores its response in a thread.
+    pub fn has_thread(&self) -> bool {
+        self.route == Endpoint::Messages && self.has("thread")
     }
 
     pub fn tools(&self) -> Vec<Tool> {

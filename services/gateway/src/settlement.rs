@@ -16,7 +16,7 @@ use crate::state::Gateway;
 use crate::store::Admission;
 use crate::turn::Reply;
 use crate::usage::{self, INPUT, OUTPUT, Usage};
-use crate::{conversation, observe, prefixes, provider_objects, wire};
+use crate::{conversation, gemini, observe, prefixes, provider_objects, wire};
 
 /// How long a settlement that the database refuses is retried. After that the hold is presumed
 /// spent. The time of an outage counts only once the gateway is stopping.
@@ -69,14 +69,19 @@ impl Held {
     /// `output_tokens` is an estimate, used if the provider did not report its final usage.
     pub fn billed(&self, outcome: &'static str, response: &Value, output_tokens: u64) -> Ending {
         let (request, cap) = (&self.request, self.admission.output_cap);
-        let reported = Usage::reported(request.route, response);
+        let reported = match request.route.is_gemini() {
+            true => gemini::usage::reported(request, response),
+            false => Usage::reported(request.route, response),
+        };
+        let sent_cap = gemini::sent_cap(request, &self.admission.upstream, cap);
+        let is_stored = request.route == Endpoint::Responses || request.has_thread();
         let estimated = reported.is_none() || outcome != SUCCEEDED;
         let (prompt_prefix, prefixes) = match reported {
             Some(_) => (prefixes::of(request).pop(), Vec::new()),
             None => (None, prefixes::of(request)),
         };
-        let continues = conversation::digest(&request.value("previous_response_id"))
-            .filter(|_| reported.is_none());
+        let continues =
+            conversation::digest(&request.previous_response()).filter(|_| reported.is_none());
         let mut usage = reported.unwrap_or_else(|| {
             let mut usage = Usage::default();
             usage.add(INPUT, request.input_tokens);
@@ -106,14 +111,11 @@ impl Held {
             usage: Some(usage),
             estimated,
             pin: self.admission.pin,
-            response_digest: match request.route {
-                Endpoint::Responses => conversation::digest(&response["id"]),
-                _ => None,
-            },
-            reply: Some(Reply::of(request.route, response)),
+            response_digest: conversation::digest(&response["id"]).filter(|_| is_stored),
+            reply: Some(Reply::of(request.route, response, is_stored)),
             tiers: usage::tiers(response),
             billed_usd: usage::billed_usd(&response["usage"]),
-            cut_by_cap: cap != request.cap && wire::reached_cap(response),
+            cut_by_cap: sent_cap != request.cap && wire::reached_cap(response),
             ..Ending::default()
         }
     }

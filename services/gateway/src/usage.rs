@@ -81,13 +81,8 @@ impl Usage {
                 usage.add_openai(reported, "input", "output")
             }
             Endpoint::Messages => usage.add_anthropic(reported),
-            Endpoint::GenerateContent | Endpoint::EmbedContent | Endpoint::BatchEmbedContents => {
-                return gemini::usage::reported(response);
-            }
-            Endpoint::CountTokens
-            | Endpoint::InputTokens
-            | Endpoint::CountContent
-            | Endpoint::Conversations => (),
+            // The other routes are free, or Gemini's.
+            _ => (),
         }
         if usage.units.is_empty() {
             return None;

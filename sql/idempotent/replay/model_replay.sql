@@ -291,7 +291,8 @@ create or replace function devart_private.replay_model_call(
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_offered constant jsonb := p_options -> 'offered';
+    -- Null for a request that uses the tools of its thread, which then restrict nothing.
+    v_offered constant jsonb := nullif(p_options -> 'offered', 'null');
     -- Gateways before 0.7.0 do not send the request body and do not handle this refusal.
     v_can_ask constant boolean := p_options ? 'request';
     v_id uuid := devart_private.identical_call(p_call, p_options @> '{"is_retry": true}');

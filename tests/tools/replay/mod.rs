@@ -14,6 +14,7 @@ mod questions;
 mod random;
 mod reasoning;
 mod repetitions;
+mod threads;
 
 use std::collections::HashMap;
 

@@ -9,6 +9,7 @@ mod reply;
 mod reword;
 mod script;
 mod strict;
+mod threads;
 mod tool_plan;
 
 use std::io;
@@ -61,6 +62,7 @@ struct Log {
     refusals: u64,
     quota: Option<Quota>,
     next_body: Option<String>,
+    threads: threads::Threads,
 }
 
 type Shared = Arc<Mutex<Log>>;
@@ -121,6 +123,11 @@ impl MockProvider {
         lock(&self.log).refusals
     }
 
+    /// Forgets all threads, as Anthropic does after five minutes.
+    pub fn expire_threads(&self) {
+        lock(&self.log).threads = threads::Threads::default();
+    }
+
     /// Sets the body of the next response: a JSON object, or else a stream of events.
     pub fn respond_once(&self, body: String) {
         lock(&self.log).next_body = Some(body);
@@ -152,7 +159,10 @@ async fn respond(State(log): State<Shared>, uri: Uri, headers: HeaderMap, body: 
     if uri.path().contains("/models/") {
         return gemini::respond(&log, Received { uri, headers, body });
     }
-    let request: Value = serde_json::from_slice(&body).unwrap_or_default();
+    let mut request: Value = serde_json::from_slice(&body).unwrap_or_default();
+    if let Some(refusal) = lock(&log).threads.restore(&mut request) {
+        return refusal;
+    }
     let input_tokens = body.len().div_ceil(4) as u64;
     let (path, script) = (uri.path().to_owned(), Script::of(&request));
     let failure = script.status.map(|status| failure(status, &headers));
@@ -201,7 +211,12 @@ async fn respond(State(log): State<Shared>, uri: Uri, headers: HeaderMap, body: 
         }
         _ => return StatusCode::NOT_FOUND.into_response(),
     };
-    let reply = Reply::to(&request, format, input_tokens, script);
+    let mut reply = Reply::to(&request, format, input_tokens, script);
+    if request["thread"].is_object() {
+        reply.thread_id = lock(&log)
+            .threads
+            .store(&request, &reply.whole()["content"]);
+    }
     count(&log, 1, input_tokens, 0);
     if request["stream"] == true {
         return stream(log, &reply);

@@ -43,6 +43,8 @@ pub struct Reply {
     input_tokens: u64,
     streams_usage: bool,
     reasoning: Option<Reasoning>,
+    /// The id under which a thread has stored it.
+    pub thread_id: Option<String>,
 }
 
 impl Reply {
@@ -71,6 +73,7 @@ impl Reply {
             input_tokens,
             streams_usage: request["stream_options"]["include_usage"] == true,
             reasoning: None,
+            thread_id: None,
         };
         if reply.script.thinks {
             reply.reasoning = match format {
@@ -113,7 +116,8 @@ impl Reply {
                 })
             }
             Format::Messages => json!({
-                "id": "msg_mock", "type": "message", "role": "assistant",
+                "id": self.thread_id.as_deref().unwrap_or("msg_mock"),
+                "type": "message", "role": "assistant",
                 "content": [self.item(&text)], "stop_reason": self.reason(), "stop_sequence": null,
             }),
         };

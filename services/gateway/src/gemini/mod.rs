@@ -17,6 +17,9 @@ use crate::usage::items;
 pub const CONFIG: [&str; 2] = ["generationConfig", "generation_config"];
 const CAP: [&str; 2] = ["maxOutputTokens", "max_output_tokens"];
 
+/// The most tokens that one request to Gemini 4 yields. A longer reply takes several requests.
+const LONGEST_PART: u32 = 65_536;
+
 /// For each method after the colon in a path: its name, its endpoint, and whether it is streamed.
 const METHODS: [(&str, Endpoint, bool); 5] = [
     ("generateContent", Endpoint::GenerateContent, false),
@@ -85,6 +88,29 @@ pub fn field<'a>(object: &'a Value, name: &str) -> &'a Value {
         }
         &object[snake]
     })
+}
+
+/// A number, which Gemini also reads from a string.
+pub fn number(value: &Value) -> Option<f64> {
+    value.as_f64().or_else(|| value.as_str()?.parse().ok())
+}
+
+/// The cap to send for one that the database has admitted. Gemini 4 counts its cap over all requests
+/// of a reply, so the client's stays if the hold covers a whole request.
+pub fn sent_cap(request: &ModelRequest, upstream: &str, admitted: Option<u32>) -> Option<u32> {
+    let is_covered = admitted == Some(LONGEST_PART) && upstream.contains("gemini-4");
+    match is_covered && request.route.is_gemini() {
+        true => admitted.max(request.cap),
+        false => admitted,
+    }
+}
+
+/// The methods that the gateway serves for a model, as Google's list of models names them.
+pub fn methods(upstream: &str) -> [&'static str; 2] {
+    match upstream.contains("embedding") {
+        true => ["embedContent", "countTokens"],
+        false => ["generateContent", "countTokens"],
+    }
 }
 
 /// The body for the provider. `cap` replaces the client's. Schemas stay byte for byte, since Gemini

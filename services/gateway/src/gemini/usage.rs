@@ -4,16 +4,20 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
+use crate::request::ModelRequest;
 use crate::usage::{INPUT, OUTPUT, Usage, count, items};
 
 /// The usage that a response reports, or `None` if it reports no tokens.
-pub fn reported(response: &Value) -> Option<Usage> {
+pub fn reported(request: &ModelRequest, response: &Value) -> Option<Usage> {
     let (reported, mut usage) = (&response["usageMetadata"], Usage::default());
     let tokens = |name: &str| count(&reported[name]);
     // The prompt includes the cache, but not what built-in tools have added to it.
     let cached = tokens("cachedContentTokenCount").min(tokens("promptTokenCount"));
     usage.add(INPUT, tokens("promptTokenCount") - cached);
-    usage.add(INPUT, tokens("toolUsePromptTokenCount"));
+    let added = tokens("toolUsePromptTokenCount");
+    if added > 0 && !only_searches(request) {
+        usage.add(INPUT, added);
+    }
     usage.add("cached_input_token", cached);
     usage.add(OUTPUT, tokens("candidatesTokenCount"));
     usage.add(OUTPUT, tokens("thoughtsTokenCount"));
@@ -21,25 +25,42 @@ pub fn reported(response: &Value) -> Option<Usage> {
     if usage.units.is_empty() {
         return None;
     }
-    add_media(&mut usage, reported);
+    add_media(&mut usage, reported, !request.route.has_output());
     add_grounding(&mut usage, response);
     Some(usage)
 }
 
+/// Whether Google Search is the only built-in tool. Its results are free. With other tools, the
+/// usage does not say which one added the tokens.
+fn only_searches(request: &ModelRequest) -> bool {
+    let tools = request.value("tools");
+    let kinds = items(&tools).filter_map(Value::as_object).flatten();
+    let kinds = kinds.filter(|(_, tool)| !tool.is_null());
+    let kinds = kinds.map(|(name, _)| name.replace('_', "").to_lowercase());
+    let built_in = Vec::from_iter(kinds.filter(|it| it != "functiondeclarations"));
+    !built_in.is_empty() && built_in.iter().all(|it| it.starts_with("googlesearch"))
+}
+
 /// Adds the media tokens. They are also counted as input or output, so their price is a surcharge.
-fn add_media(usage: &mut Usage, reported: &Value) {
+fn add_media(usage: &mut Usage, reported: &Value, is_embedding: bool) {
     let tokens = |list: &str, modality: &str| {
         let detail = items(&reported[list]).find(|it| it["modality"] == modality);
         detail.map_or(0, |it| count(&it["tokenCount"]))
     };
     let cached = tokens("cacheTokensDetails", "AUDIO");
     // Embeddings have the second spelling.
-    let audio = tokens("promptTokensDetails", "AUDIO").max(tokens("promptTokenDetails", "AUDIO"));
-    usage.add("audio_input_token", audio.saturating_sub(cached));
+    let input = |it| tokens("promptTokensDetails", it).max(tokens("promptTokenDetails", it));
+    usage.add("audio_input_token", input("AUDIO").saturating_sub(cached));
+    // Other models read images and video at the price of text.
+    if is_embedding {
+        usage.add("image_input_token", input("IMAGE"));
+        usage.add("video_input_token", input("VIDEO"));
+    }
     usage.add("audio_cached_token", cached);
     for (unit, modality) in [
         ("audio_output_token", "AUDIO"),
         ("image_output_token", "IMAGE"),
+        ("video_output_token", "VIDEO"),
     ] {
         usage.add(unit, tokens("candidatesTokensDetails", modality));
     }

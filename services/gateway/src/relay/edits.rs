@@ -56,8 +56,7 @@ impl<'a> Edits<'a> {
         is_task: bool,
     ) -> Self {
         let (upstream, is_chat) = (&admission.upstream, request.route == Endpoint::Chat);
-        let mut cap = admission
-            .output_cap
+        let mut cap = gemini::sent_cap(request, upstream, admission.output_cap)
             .filter(|_| request.route != Endpoint::Compact);
         let mut cap_names = request.route.cap_members().to_vec();
         if is_chat {

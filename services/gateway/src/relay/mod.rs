@@ -274,10 +274,17 @@ impl Whole {
         let is_limited = failure.status == StatusCode::TOO_MANY_REQUESTS;
         let is_unusable = matches!(failure.status.as_u16(), 400 | 402 | 403 | 429)
             && account::is_unusable(&failure.body);
+        // An expired thread is the request's fault: the client sends the whole conversation again.
+        let is_expired = failure.status == StatusCode::NOT_FOUND
+            && parsed["error"]["details"]["error_code"] == "thread_not_found";
         let ending = Ending {
             outcome: PROVIDER_ERROR,
             // Health, alerts and replay go by the recorded status.
-            status_code: if is_unusable { Some(402) } else { status_code },
+            status_code: match (is_unusable, is_expired) {
+                (true, _) => Some(402),
+                (_, true) => Some(400),
+                _ => status_code,
+            },
             error: Some(error_message(&failure.body)),
             response: Some(failure.body.clone()),
             // Waiting does not help an account without credit.
@@ -287,8 +294,9 @@ impl Whole {
             ..Ending::default()
         };
         // An expired key or a wrong name concerns only this deployment.
-        let can_move =
-            held.admission.has_alternative && matches!(failure.status.as_u16(), 401..=404 | 408);
+        let can_move = held.admission.has_alternative
+            && !is_expired
+            && matches!(failure.status.as_u16(), 401..=404 | 408);
         let try_fallback =
             is_limited || is_unusable || can_move || !failure.status.is_client_error();
         (ending, failure.into_response(), try_fallback)

@@ -36,9 +36,9 @@ pub struct Turn {
     system: String,
     tools: String,
     results: String,
-    /// The names of its tools, which are not stored.
+    /// The names of its tools, which are not stored. `None` if it uses those of its thread.
     #[serde(skip)]
-    pub offered: Vec<String>,
+    pub offered: Option<Vec<String>>,
 }
 
 /// A response's part of `model_calls.turn`.
@@ -75,23 +75,24 @@ impl Turn {
             ..Self::default()
         };
         let choice = &request["tool_choice"];
-        if route.is_gemini() {
+        let names = if route.is_gemini() {
             turn.format = gemini::format(request);
-            turn.offered = gemini::tool_names(request)
-                .into_iter()
-                .map(storable)
-                .collect();
-        } else if choice != "none" && choice["type"] != "none" {
-            let names = items::tool_names(&request["tools"]);
-            turn.offered = names.into_iter().map(storable).collect();
-        }
+            Some(gemini::tool_names(request))
+        } else if choice == "none" || choice["type"] == "none" {
+            Some(Vec::new())
+        } else if previous_message(request).is_some() && request["tools"].is_null() {
+            None
+        } else {
+            Some(items::tool_names(&request["tools"]))
+        };
+        turn.offered = names.map(|it| it.into_iter().map(storable).collect());
         let is_reply = |it: &Item| matches!(it, Item::Text(_) | Item::Call(_));
         let (earlier, tail) =
             items.split_at(items.iter().rposition(is_reply).map_or(0, |it| it + 1));
         if tail.iter().any(|it| matches!(it, Item::Result { .. })) {
             turn.answer(earlier, tail);
         } else if let Some(last @ Item::Text(parts)) = earlier.last()
-            && !turn.offered.is_empty()
+            && turn.offered.as_ref().is_some_and(|it| !it.is_empty())
             && let Some(id) = parts.iter().find_map(|it| quoted_call_id(it.as_str()?))
         {
             turn.position = Some(key(&keys([last])));
@@ -136,7 +137,7 @@ impl Turn {
         let Some(at) = items.iter().rposition(|it| matches!(it, Item::User(_))) else {
             return;
         };
-        let stored = &request["previous_response_id"];
+        let stored = previous_message(request).unwrap_or(&request["previous_response_id"]);
         let variables = &request["prompt"]["variables"];
         self.position = Some(key(&(keys(&items[at..]), stored, variables)));
         let copies = items.windows(2).filter(|pair| pair[1] == items[at]);
@@ -153,19 +154,18 @@ impl Turn {
 }
 
 impl Reply {
-    /// Reads a response, which is in the route's non-streamed format.
-    pub fn of(route: Endpoint, response: &Value) -> Self {
+    /// Reads a response, which is in the route's non-streamed format. With `is_stored`, a later
+    /// request can continue it by its id.
+    pub fn of(route: Endpoint, response: &Value, is_stored: bool) -> Self {
         let (mut reply, mut all) = (Self::default(), Vec::new());
+        reply.ids.extend(is_stored.then(|| key(&response["id"])));
         match route {
             Endpoint::Chat => {
                 for choice in items::list(&response["choices"]) {
                     items::read(&choice["message"], &mut all);
                 }
             }
-            Endpoint::Responses => {
-                reply.ids.push(key(&response["id"]));
-                items::read(&response["output"], &mut all);
-            }
+            Endpoint::Responses => items::read(&response["output"], &mut all),
             Endpoint::GenerateContent => {
                 for (name, ids) in gemini::calls(response) {
                     reply.ids.extend(ids.iter().map(key));
@@ -182,6 +182,11 @@ impl Reply {
         }
         reply
     }
+}
+
+/// The id of the reply whose thread a request to Anthropic continues.
+fn previous_message(request: &Value) -> Option<&Value> {
+    request.pointer("/thread/previous_message_id")
 }
 
 /// The members and items that stand for messages which the request does not show, or that ask for a

@@ -32,6 +32,7 @@ it("a turn of a conversation does not repeat the earlier turns", () => {
 
 it("every message is new when the provider keeps the history", () => {
   expect(thread(["s u a1", "s u a2"], { previous_response_id: "r" })).toEqual(["s u a1", "u a2"]);
+  expect(thread(["s u a1", "s u a2"], { thread: { type: "continue", previous_message_id: "m" } })).toEqual(["s u a1", "u a2"]);
 });
 
 it.each([

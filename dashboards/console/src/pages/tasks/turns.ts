@@ -52,7 +52,8 @@ export function turnsOf(calls: readonly { request?: unknown; response?: unknown 
     const lastReply = lines.findLastIndex(({ role }) => role === "assistant");
     const start = message ? startOfTurn(lines, message) : 0;
     // The provider keeps the history, so the request has only new messages.
-    const isStored = isObject(request) && !!(request.previous_response_id ?? request.conversation);
+    const threadId = isObject(request) && isObject(request.thread) ? request.thread.previous_message_id : undefined;
+    const isStored = isObject(request) && !!(request.previous_response_id ?? request.conversation ?? threadId);
     let place = isStored ? follow(root, String(index)) : root;
     const keys: string[] = [];
     const sent = lines.filter((line, at) => {
