@@ -1,9 +1,13 @@
 //! Unmodified coding agents, through the runner's presets, the gateway and MCP.
 
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 
 use anyhow::{Context, Result, ensure};
 use devart_common::layout::cache_dir;
+use nix::sys::signal::{Signal, killpg};
+use nix::unistd::Pid;
 use rust_decimal::Decimal;
 use serde_json::json;
 use tokio::process::Command;
@@ -15,6 +19,7 @@ use crate::support::queue;
 use crate::support::wait::eventually;
 
 const CODEX: &str = "@openai/codex@0.177.3";
+const GEMINI: &str = "@google/gemini-cli@0.72.0";
 const OPENCODE: &str = "opencode-ai@1.19.5";
 
 /// Installs an npm package the first time, and returns the folder of its programs.
@@ -149,6 +154,55 @@ async fn codex_continues_its_session_after_approvals() -> Result<()> {
 #[tokio::test]
 async fn opencode_continues_its_session_after_approvals() -> Result<()> {
     continues_its_session("opencode", OPENCODE).await
+}
+
+#[tokio::test]
+async fn gemini_cli_continues_its_session_after_approvals() -> Result<()> {
+    continues_its_session("gemini", GEMINI).await
+}
+
+#[tokio::test]
+async fn gemini_cli_waits_for_budget_and_then_calls_a_tool() -> Result<()> {
+    finishes_after_approval("gemini", GEMINI).await
+}
+
+#[tokio::test]
+async fn gemini_cli_sends_one_email_although_it_is_killed() -> Result<()> {
+    let programs = install("gemini", GEMINI).await?;
+    let world = World::with_mail().await?;
+    let model = json!({"upstream": "mock:tool=send"});
+    add_model(&world.db.owner, "smart", model).await?;
+    let hold = world.folder.write("hold", "")?;
+    // The shell becomes the program, whose process group the runner has created.
+    let pid_file = world.folder.path("pid");
+    let wrapper = format!(
+        "#!/bin/sh\necho $$ >{pid_file}\nexec {}/gemini \"$@\"\n",
+        programs.display()
+    );
+    let wrapper = world.folder.write("gemini", wrapper)?;
+    std::fs::set_permissions(wrapper, Permissions::from_mode(0o755))?;
+    let path = format!("{}:{}", world.folder.path(""), std::env::var("PATH")?);
+    let mut command = world.command(&["--preset", "gemini", "--tools", "mail"])?;
+    let _runner = command.env("PATH", path).spawn()?;
+    let id = world.create(json!({"title": "Send the email"})).await?;
+
+    world.reaches(id, "AWAITING_APPROVAL").await;
+    assert_eq!(world.approve().await?, 1);
+    eventually("the tool runs", async || {
+        (world.emails_sent() == 1).then_some(())
+    })
+    .await;
+    let group = Pid::from_raw(std::fs::read_to_string(pid_file)?.trim().parse()?);
+    killpg(group, Signal::SIGKILL)?;
+    std::fs::remove_file(hold)?;
+
+    let task = world.reaches(id, "DONE").await;
+    assert_eq!(
+        (task.attempt, task.retry_count, world.emails_sent()),
+        (3, 1, 1)
+    );
+    assert_eq!(world.approve().await?, 0);
+    Ok(())
 }
 
 #[tokio::test]

@@ -1,4 +1,4 @@
-//! Agents with tools in seven frameworks, and the examples of the frameworks guide.
+//! Agents with tools in eight frameworks, and the examples of the frameworks guide.
 
 use anyhow::Result;
 
@@ -37,4 +37,9 @@ async fn crewai_pays_once_and_acts_once() -> Result<()> {
 #[tokio::test]
 async fn the_claude_agent_sdk_pays_once_and_acts_once() -> Result<()> {
     passes("claude_agent_sdk").await
+}
+
+#[tokio::test]
+async fn googles_adk_pays_once_and_acts_once() -> Result<()> {
+    passes("google_adk").await
 }

@@ -121,7 +121,10 @@ async fn mistakes_are_named_before_any_task_is_claimed() -> Result<()> {
         .folder
         .write("own.toml", r#"command = ["echo", "${DEVART_MODEL}"]"#)?;
     for (arguments, cause) in [
-        ("--preset codx", "none of aider, claude, codex, opencode"),
+        (
+            "--preset codx",
+            "none of aider, claude, codex, gemini, opencode",
+        ),
         ("-- no-such-program", "not on PATH"),
         ("-- ./script", "chmod +x"),
         ("--env OPENAI_API_KEY=k -- true", "gets a token"),

@@ -8,7 +8,7 @@ pub struct Options {
     /// A capability of the agent; may be repeated
     #[arg(long = "capability", value_name = "CAPABILITY")]
     pub capabilities: Vec<String>,
-    /// codex, claude, opencode, aider, or the path of a preset file
+    /// codex, claude, gemini, opencode, aider, or the path of a preset file
     #[arg(long)]
     pub preset: Option<String>,
     /// The gateway model that a preset uses; not needed if there is only one

@@ -8,10 +8,11 @@ use serde::Deserialize;
 
 use crate::environment::Variables;
 
-const PRESETS: [(&str, &str); 4] = [
+const PRESETS: [(&str, &str); 5] = [
     ("aider", include_str!("../presets/aider.toml")),
     ("claude", include_str!("../presets/claude.toml")),
     ("codex", include_str!("../presets/codex.toml")),
+    ("gemini", include_str!("../presets/gemini.toml")),
     ("opencode", include_str!("../presets/opencode.toml")),
 ];
 
