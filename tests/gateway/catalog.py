@@ -1,6 +1,7 @@
 """Prints the price in genai-prices of every name that it matches, as JSON."""
 
 import json
+import sys
 from collections.abc import Iterator
 from datetime import UTC, datetime
 from typing import Any
@@ -8,9 +9,11 @@ from typing import Any
 from genai_prices.data import providers
 
 # By their ids in genai-prices, the providers as the gateway's users name them.
-NAMES = {"google": "gemini", "x-ai": "xai"} | {
-    it: it
-    for it in "anthropic azure cerebras deepseek fireworks groq mistral openai openrouter together".split()
+NAMES = {
+    **{it: it for it in ("anthropic", "azure", "cerebras", "deepseek", "fireworks", "groq")},
+    **{it: it for it in ("mistral", "openai", "openrouter", "together")},
+    "google": "gemini",
+    "x-ai": "xai",
 }
 SUFFIXES = ("", "-001", "-latest", "-tts", "-20261201", "-2026-12-01")
 
@@ -37,9 +40,9 @@ def expected() -> Iterator[dict[str, object]]:
     now = datetime.now(UTC)
     for provider in (it for it in providers if it.id in NAMES):
         asked = {name for model in provider.models for name in names(model.match)}
-        for model in provider.models:
-            if "regex" in repr(model.match):
-                asked |= {model.id + suffix for suffix in SUFFIXES}
+        for listed in provider.models:
+            if "regex" in repr(listed.match):
+                asked |= {listed.id + suffix for suffix in SUFFIXES}
         for name in sorted(asked):
             model = provider.find_model(name)
             if model is None or "TimeOfDate" in repr(model.prices):
@@ -52,4 +55,4 @@ def expected() -> Iterator[dict[str, object]]:
                 yield {"provider": NAMES[provider.id], "name": name, "usd": usd}
 
 
-print(json.dumps(list(expected())))
+json.dump(list(expected()), sys.stdout)

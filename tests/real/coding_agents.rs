@@ -199,7 +199,7 @@ async fn gemini_cli_sends_one_email_although_it_is_killed() -> Result<()> {
     let task = world.reaches(id, "DONE").await;
     assert_eq!(
         (task.attempt, task.retry_count, world.emails_sent()),
-        (3, 1, 1)
+        (3, 0, 1)
     );
     assert_eq!(world.approve().await?, 0);
     Ok(())

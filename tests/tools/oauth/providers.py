@@ -1,4 +1,4 @@
-"""Fronts for the notes server's accounts that behave like the authorization servers of companies."""
+"""Fronts for the notes server's accounts that behave like real authorization servers."""
 
 from dataclasses import dataclass
 from typing import Any

@@ -1,5 +1,5 @@
 //! The mock's Gemini routes. It reads a request as one to Messages, so that the same scripts work.
-//! Like Gemini 3 it signs each function call, and refuses a call that comes back unsigned.
+//! Like Gemini 3 it signs each function call, and refuses a turn whose calls are unsigned.
 
 use axum::Json;
 use axum::http::{StatusCode, header};
@@ -145,9 +145,12 @@ fn problem(request: &Value, model: &str) -> Option<String> {
             "Invalid JSON payload received. Unknown name \"{name}\": Cannot find field."
         ));
     }
-    let mut parts = list(&request["contents"])
-        .iter()
-        .flat_map(|it| list(&it["parts"]));
+    // Only the current turn is checked, which begins with the user's last text.
+    let contents = list(&request["contents"]);
+    let has_text = |it: &Value| list(&it["parts"]).iter().any(|it| it["text"].is_string());
+    let is_prompt = |it: &Value| it["role"] != "model" && has_text(it);
+    let turn = &contents[contents.iter().rposition(is_prompt).unwrap_or_default()..];
+    let mut parts = turn.iter().flat_map(|it| list(&it["parts"]));
     let is_unsigned = |part: &Value| {
         let signature = either(part, "thoughtSignature", "thought_signature").as_str();
         let signature = signature
