@@ -7467,6 +7467,156 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0835_tool_connections.sql', 'd680eba57612d48538d33e6a30b71b73464cfd3a487424a97b5827ada20b1229');
 commit;
 
+-- ---- sql/incremental/0840_policies.sql ----
+
+begin;
+-- Policies: conditions on tool calls, and the counts of their totals.
+
+set local role devart_owner;
+
+create table devart.policies (
+    id uuid primary key default devart.uuid_v7(),
+    project_id uuid not null,
+    name text not null,
+    definition jsonb not null,
+    -- Derived from the definition: its tools as LIKE patterns, and the facts that it reads.
+    patterns text[] not null constraint policies_patterns_check
+        check (array_ndims(patterns) = 1 and array_lower(patterns, 1) = 1),
+    reads jsonb not null,
+    created_at timestamptz not null default now(),
+    updated_at timestamptz not null default now(),
+    constraint policies_name_key unique (project_id, name)
+);
+
+alter table devart.tool_calls
+    add column policies jsonb,
+    add column denied boolean,
+    add column had_untrusted_input boolean;
+
+-- One row for each value of a total's `per` and each period. It refers to its policy by name,
+-- because it outlasts the policy.
+create table devart_private.policy_counts (
+    id uuid primary key default devart.uuid_v7(),
+    project_id uuid not null,
+    policy text not null,
+    per_digest uuid not null,
+    window_end timestamptz not null,
+    -- The fields of the total that decide which calls share this row.
+    basis jsonb not null,
+    -- Set if the value of `per` is this customer, whose erasure deletes the row.
+    customer text,
+    used numeric not null default 0
+        constraint policy_counts_used_check check (used >= 0 and used < 'Infinity'),
+    -- The limit that applied to the latest call.
+    max numeric constraint policy_counts_max_check check (max >= 0 and max < 'Infinity'),
+    constraint policy_counts_key unique (project_id, policy, per_digest, window_end)
+) with (fillfactor = 85);
+create index policy_counts_customer_idx on devart_private.policy_counts (project_id, customer, id)
+    where customer is not null;
+create index policy_counts_window_idx on devart_private.policy_counts (window_end)
+    where window_end < 'infinity';
+
+-- What a call added to a count. Deleting the call deletes the value of `per`, and leaves the count.
+create table devart_private.policy_entries (
+    call_id uuid not null constraint policy_entries_call_id_fkey
+        references devart.tool_calls (id) on delete cascade,
+    count_id uuid not null constraint policy_entries_count_id_fkey
+        references devart_private.policy_counts (id) on delete cascade,
+    amount numeric not null
+        constraint policy_entries_amount_check check (amount >= 0 and amount < 'Infinity'),
+    per text,
+    primary key (call_id, count_id)
+);
+create index policy_entries_count_idx on devart_private.policy_entries (count_id);
+
+-- An unfinished run of devart.test_policies. It stores nothing from a call but ids and digests.
+create table devart_private.policy_tests (
+    id uuid primary key default gen_random_uuid(),
+    project_id uuid not null,
+    actor text not null,
+    policies jsonb not null,
+    -- The calls that are left have ids after the first of these, and before the second.
+    after_id uuid not null,
+    before_id uuid not null,
+    recorded bigint not null,
+    counters jsonb not null default '{}',
+    examples jsonb not null default '[]',
+    created_at timestamptz not null default now()
+);
+
+create table devart_private.policy_test_counts (
+    test_id uuid not null constraint policy_test_counts_test_id_fkey
+        references devart_private.policy_tests (id) on delete cascade,
+    policy text not null,
+    per_digest uuid not null,
+    window_end timestamptz not null,
+    used numeric not null
+        constraint policy_test_counts_used_check check (used >= 0 and used < 'Infinity'),
+    primary key (test_id, policy, per_digest, window_end)
+);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0840_policies.sql', '98163e14a903007bb41c106d5e321af7c1ab9854bec55b3d9d4d108d65147f94');
+commit;
+
+-- ---- sql/incremental/0850_tool_clients.sql ----
+
+begin;
+-- What OAuth connections are bound to: the tool server's URL, an issuer, and a registered client.
+
+set local role devart_owner;
+
+-- Digests, because a URL may contain a credential. The first gateway that reports a server gives
+-- its URL to the existing grants (adopt_server_url).
+alter table devart.tool_servers add column url_digest text;
+comment on column devart.tool_servers.url_digest is
+    'The SHA-256 of the URL of a server with connections. A grant is used only for its own URL.';
+alter table devart_private.tool_connections
+    add column url_digest text,
+    -- The requests in a row that got no token which the server accepts.
+    add column failures int not null default 0
+        constraint tool_connections_failures_check check (failures between 0 and 1000);
+
+-- The only issuer that may receive the secret of a configured client. Keyed by name, since a server
+-- with client credentials needs a token before it is first reported.
+create table devart_private.tool_issuers (
+    server text not null,
+    client_id text not null,
+    issuer text not null,
+    primary key (server, client_id)
+);
+
+-- The client that the gateway has registered for new consents. Each grant has a copy of its own.
+create table devart_private.tool_clients (
+    server text primary key,
+    -- Encrypted by the gateway.
+    sealed bytea not null,
+    registered_at timestamptz not null default now()
+);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0850_tool_clients.sql', '1d80d75106072b4fa6047b63dbed37efca74d821dc6e2330a7d185ca17e4526c');
+commit;
+
+-- ---- sql/incremental/0851_catalog_aliases.sql ----
+
+begin;
+-- The other names of the catalog's models, and their prices for audio, images and video.
+
+set local role devart_owner;
+
+alter table devart.model_catalog
+    add column aliases jsonb,
+    add column media_prices jsonb;
+comment on column devart.model_catalog.aliases is
+    'The model''s other names, as an array of genai-prices'' clauses: [{"starts_with": "gpt-5-"}].';
+comment on column devart.model_catalog.media_prices is
+    'Surcharges on the price of text, in US dollars per million tokens: {"audio_input_token": 0.5}.';
+
+-- A name that is not listed is compared with every alias of its provider.
+create index model_catalog_aliases_idx on devart.model_catalog (provider) where aliases is not null;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0851_catalog_aliases.sql', 'd6191da77fefc017a20d4b8b55c97593aebb3e010364e55f24a2865130e89240');
+commit;
+
 -- ---- sql/idempotent/projects/current_project.sql ----
 
 begin;
@@ -10131,8 +10281,8 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_deleted constant name[] := '{
         alerts, budget_windows, budgets, erasures, group_roles, lanes, past_stops, pending_members,
-        project_members, project_retention, rate_limits, slack_channels, stops, tool_connections,
-        tool_rules, webhook_endpoints}';
+        policies, policy_counts, policy_tests, project_members, project_retention, rate_limits,
+        slack_channels, stops, tool_connections, tool_rules, webhook_endpoints}';
     v_id uuid;
     v_table record;
     v_has_rows boolean;
@@ -10957,6 +11107,9 @@ set search_path = pg_catalog, pg_temp as $$
         "stops delete": "Ended stop or pause", "erasures insert": "Erased the data of",
         "recovery pause": "Paused restored work:", "recovery resume": "Resumed restored work:",
         "recovery release": "Released restored work:",
+        "policy_counts reset": "Reset counts of policy",
+        "tool_calls approve": "Approved a call of", "tool_calls reject": "Rejected a call of",
+        "tool_calls revise": "Sent back a call of", "tool_calls confirm": "Confirmed a call of",
         "project_retention update": "Changed the retention of project"
     }'::jsonb ->> (p_table || ' ' || p_action), coalesce('{
         "insert": "Added", "update": "Changed", "delete": "Deleted", "request": "Requested",
@@ -10966,7 +11119,7 @@ set search_path = pg_catalog, pg_temp as $$
     }'::jsonb ->> p_action, initcap(p_action)) || ' ' || coalesce('{
         "agent_api_keys": "key", "agent_sandboxes": "sandbox", "github_rules": "GitHub rule",
         "group_roles": "group mapping", "knowledge_base": "document",
-        "model_deployments": "deployment", "project_members": "member",
+        "model_deployments": "deployment", "policies": "policy", "project_members": "member",
         "service_account_keys": "key", "service_prices": "price", "service_registry": "service",
         "slack_channels": "Slack channel", "slack_links": "Slack link of",
         "stops": "stop or pause", "system_settings": "setting",
@@ -11004,7 +11157,7 @@ set search_path = pg_catalog, pg_temp as $$
             then f.value not in ('null', '[]', '"none"') and (f.key in (
                 'role', 'scopes', 'budget_usd', 'period', 'action', 'reason', 'cron', 'events',
                 'requests_per_minute', 'tokens_per_minute', 'calls_in_flight', 'version',
-                'usd_per_unit', 'account')
+                'usd_per_unit', 'account', 'tools', 'else', 'policies', 'counts')
                 or p_entry.table_name = 'tasks' and f.key in ('status', 'created_by'))
         else p_entry.before ->> f.key is distinct from p_entry.after ->> f.key and f.key not in (
             'created_at', 'updated_at', 'updated_by', 'alerted_percent', 'next_alert_usd',
@@ -13977,6 +14130,9 @@ drop function if exists devart.create_task(
 drop function if exists devart.create_task(
     text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
     boolean, text, text, int, text, int, text, text, numeric, uuid[]);
+drop function if exists devart.create_task(
+    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int);
 
 -- Creates one task. Amounts are in US dollars.
 -- - priority: if null, the parent's, or MEDIUM without a parent.
@@ -13984,6 +14140,7 @@ drop function if exists devart.create_task(
 -- - timeout_seconds: the limit for each attempt, regardless of heartbeats. Null means no limit.
 -- - concurrency_key: at most concurrency_limit tasks with this key run at once, by default one.
 -- - replaces, on_question, lease_seconds: for a turn of a conversation (equip_new_turn).
+-- - untrusted: the task's content is untrusted input, so its trust is external.
 -- - idempotency_key: the same key from the same caller returns the first task, as long as it
 --   exists. A child that an agent created is also returned to another agent in a later attempt of
 --   its parent. With a task token, keys are scoped to the task and prefixed with its id.
@@ -14016,7 +14173,8 @@ create or replace function devart.create_task(
     files uuid[] default null,
     replaces uuid default null,
     on_question text default null,
-    lease_seconds int default null
+    lease_seconds int default null,
+    untrusted boolean default false
 )
 returns devart.tasks language plpgsql as $$
 #variable_conflict use_column
@@ -14051,6 +14209,10 @@ begin
                 pg_catalog.jsonb_build_array(
                     create_task.replaces, create_task.on_question, create_task.lease_seconds)::text,
                 'UTF8'));
+        end if;
+        if create_task.untrusted then
+            v_digest := pg_catalog.sha256(
+                v_digest operator(pg_catalog.||) pg_catalog.convert_to('untrusted', 'UTF8'));
         end if;
         -- Prefix a task token's keys with the task id, so that they cannot collide with its
         -- agent's.
@@ -14137,10 +14299,14 @@ begin
     end if;
     if create_task.budget_usd is not null or create_task.files is not null
        or create_task.replaces is not null or create_task.on_question is not null
-       or create_task.lease_seconds is not null then
+       or create_task.lease_seconds is not null or create_task.untrusted then
         perform devart.equip_new_task(
             (v_created.task).id, create_task.budget_usd, create_task.files, create_task.replaces,
-            create_task.on_question, create_task.lease_seconds);
+            create_task.on_question, create_task.lease_seconds, create_task.untrusted);
+        if create_task.untrusted then
+            select t as task into v_created from devart.tasks t
+            where t.id operator(pg_catalog.=) (v_created.task).id;
+        end if;
     end if;
     if pg_catalog.cardinality(create_task.depends_on) operator(pg_catalog.>) 0 then
         -- Insert in id order, which is the lock order.
@@ -17805,6 +17971,7 @@ begin
             'replay_misses', devart_private.replay_misses(v_task.id),
             'replay_changes', devart_private.replay_changes(v_task.id));
     end if;
+    v_why := v_why || jsonb_build_object('denials', devart_private.denials_of_task(v_task));
     return jsonb_build_object(
             'task_id', v_task.id, 'status', v_task.status, 'trust', v_task.trust, 'stops', v_stops)
         || jsonb_strip_nulls(v_why);
@@ -22501,6 +22668,39 @@ set search_path = pg_catalog, pg_temp as $$
     having p_prices ->> 'input_mtok' is not null and (select count(*) from thresholds) <= 1
 $$;
 
+-- The catalog's column media_prices for a Gemini model, or {} for another, whose usage has no such
+-- units. Audio without a price of its own costs as much as text.
+create or replace function devart_private.genai_media_column(p_id text, p_prices jsonb)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with prices as (
+        select jsonb_object_agg(p.key, coalesce(p.value -> 'base', p.value)) as usd
+        from jsonb_each(jsonb_strip_nulls(p_prices)) p
+    ), units (unit, media, text) as (
+        select u.* from prices p, lateral (values
+            ('audio_input_token', p.usd -> 'input_audio_mtok', p.usd -> 'input_mtok'),
+            ('audio_cached_token', p.usd -> 'cache_audio_read_mtok', p.usd -> 'cache_read_mtok'),
+            ('audio_output_token', p.usd -> 'output_audio_mtok', p.usd -> 'output_mtok'),
+            ('image_input_token', p.usd -> 'input_image_mtok', p.usd -> 'input_mtok'),
+            ('image_output_token', p.usd -> 'output_image_mtok', p.usd -> 'output_mtok'),
+            ('video_input_token', p.usd -> 'input_video_mtok', p.usd -> 'input_mtok'),
+            ('video_output_token', p.usd -> 'output_video_mtok', p.usd -> 'output_mtok')) u)
+    select case when starts_with(p_id, 'gemini') then jsonb_build_object(
+        'media_prices', jsonb_object_agg(u.unit, trim_scale(round(
+            greatest(u.media::numeric - coalesce(u.text::numeric, 0), 0), 6)))) else '{}' end
+    from units u where u.media is not null or starts_with(u.unit, 'audio')
+$$;
+
+-- The clauses that give a model other names than its id, or null.
+create or replace function devart_private.genai_aliases(p_model jsonb)
+returns jsonb language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_agg(c.clause)
+    from jsonb_array_elements(coalesce(
+        p_model #> '{match,or}', jsonb_build_array(p_model -> 'match'))) as c (clause)
+    where c.clause not in ('null', jsonb_build_object('equals', lower(p_model ->> 'id')))
+$$;
+
 -- A model's catalog columns for today, with its announced price changes. Returns null in the same
 -- cases as genai_price_columns.
 create or replace function devart_private.genai_columns(p_model jsonb)
@@ -22509,21 +22709,26 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_today constant date := now() at time zone 'UTC';
     v_prices constant jsonb := p_model -> 'prices';
+    v_id constant text := p_model ->> 'id';
+    v_current jsonb := v_prices;
     v_changes jsonb;
 begin
     if jsonb_typeof(v_prices) = 'array' then
-        select jsonb_object_agg(d.day, c.columns) into v_changes
+        v_current := devart_private.genai_prices_on(v_prices, v_today);
+        select jsonb_object_agg(
+            d.day, c.columns || devart_private.genai_media_column(v_id, p.prices))
+        into v_changes
         from (
             select distinct (e.entry #>> '{constraint,start_date}')::date as day
             from jsonb_array_elements(v_prices) as e (entry)) d,
-            devart_private.genai_price_columns(devart_private.genai_prices_on(v_prices, d.day))
-                as c (columns)
+            devart_private.genai_prices_on(v_prices, d.day) as p (prices),
+            devart_private.genai_price_columns(p.prices) as c (columns)
         where d.day > v_today and c.columns is not null;
     elsif jsonb_typeof(v_prices) is distinct from 'object' then
         perform devart_private.refuse_argument('prices', 'must be an object or an array');
     end if;
-    return devart_private.genai_price_columns(case jsonb_typeof(v_prices)
-        when 'array' then devart_private.genai_prices_on(v_prices, v_today) else v_prices end)
+    return devart_private.genai_price_columns(v_current)
+        || devart_private.genai_media_column(v_id, v_current)
         || jsonb_build_object(
             'price_changes', coalesce(v_changes, '{}'),
             'deprecated', nullif((p_model ->> 'deprecated')::boolean, false));
@@ -22531,8 +22736,9 @@ end
 $$;
 
 -- Entries for the providers that the gateway can call. p_names: objects with a provider and a
--- model. genai-prices lists several names of OpenAI and Anthropic under one id, so each of these
--- names gets the prices of the first model that matches it. Errors: 22023.
+-- model. genai-prices lists several models of OpenAI and Anthropic under one id, although their
+-- limits differ, so each of these names gets an entry with the prices of the first model that
+-- matches it. Errors: 22023.
 create or replace function devart_private.entries_of_genai_prices(p_providers jsonb, p_names jsonb)
 returns setof jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -22567,7 +22773,9 @@ begin
         loop
             v_columns := devart_private.genai_columns(v_model);
             continue when v_columns is null;
-            return next v_columns || jsonb_build_object('provider', v_provider, 'model', v_name);
+            return next v_columns || jsonb_build_object(
+                'provider', v_provider, 'model', v_name, 'aliases',
+                case when v_name = v_model ->> 'id' then devart_private.genai_aliases(v_model) end);
         end loop;
     end loop;
 exception when data_exception then
@@ -23462,28 +23670,89 @@ begin
 end
 $$;
 
--- The catalog's entry for a model, also under its name without a date or -latest. Without a
--- provider, looks among the models of OpenAI and Anthropic. All nulls if there is none.
-create or replace function devart_private.catalog_entry(p_provider text, p_upstream text)
+-- The entry that lists a name, itself or as an alias. All nulls if there is none. As in
+-- genai-prices, the first id in order wins, and a date may lack its dashes.
+create or replace function devart_private.listed_entry(p_providers text[], p_name text)
 returns devart.model_catalog language plpgsql stable
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
 declare
-    v_names constant text[] := array[
-        p_upstream, regexp_replace(p_upstream, '-(latest|[0-9]{4}-?[0-9]{2}-?[0-9]{2})$', ''),
-        -- claude-sonnet-4-20250514 is listed as claude-sonnet-4-0.
-        regexp_replace(p_upstream, '-[0-9]{8}$', '-0'),
-        -- Gemini lists its models with this prefix.
-        substring(p_upstream from '^models/(.*)')];
-    v_providers constant text[] := devart_private.catalog_providers(p_provider);
+    v_dashed constant text := regexp_replace(
+        lower(p_name), '-(20[0-9]{2})([01][0-9])([0-3][0-9])(?=[-:]|$)',
+        e'-\\1-\\2-\\3', 'g');
+    v_provider text;
+    v_name text;
+    v_entry devart.model_catalog;
 begin
-    return (
-        select e.entry from unnest(v_providers) as p (provider), unnest(v_names) as n (model),
-            lateral (
-                select c as entry from devart.model_catalog c
-                where c.provider = p.provider and c.model = n.model limit 1) e
-        order by p.provider = p_provider desc, p.provider = 'azure' desc,
-            n.model = p_upstream desc, p.provider, n.model
-        limit 1);
+    foreach v_name in array lower(p_name) || array_remove(array[v_dashed], lower(p_name)) loop
+        foreach v_provider in array p_providers loop
+            select c.* into v_entry from devart.model_catalog c
+            where c.provider = v_provider and c.model in (p_name, v_name)
+            order by c.model <> p_name limit 1;
+            exit when found;
+            select c.* into v_entry
+            from devart.model_catalog c, jsonb_array_elements(c.aliases) as a (clause)
+            where c.provider = v_provider and c.aliases is not null and coalesce(
+                lower(a.clause ->> 'equals') = v_name,
+                devart_private.genai_matches(a.clause, v_name))
+            order by c.model collate "C" limit 1;
+            exit when found;
+        end loop;
+        exit when v_entry.model is not null;
+    end loop;
+    return v_entry;
+end
+$$;
+
+-- The catalog's entry for a model, with all nulls if there is none. Without a provider, looks among
+-- the models of OpenAI and Anthropic. is_guess: the name is not listed, but is without its date or
+-- -latest.
+create or replace function devart_private.catalog_lookup(
+    p_provider text, p_upstream text, out entry devart.model_catalog, out is_guess boolean
+)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+declare
+    -- Gemini lists its models with this prefix.
+    v_name constant text := regexp_replace(p_upstream, '^models/', '');
+    v_providers constant text[] := devart_private.catalog_providers(p_provider);
+    v_listed devart.model_catalog;
+begin
+    is_guess := false;
+    select e.* into entry
+    from unnest(v_providers) with ordinality as p (provider, place), unnest(array[
+            p_upstream, v_name,
+            regexp_replace(v_name, '-(latest|[0-9]{4}-?[0-9]{2}-?[0-9]{2})$', ''),
+            -- claude-sonnet-4-20250514 is listed as claude-sonnet-4-0.
+            regexp_replace(v_name, '-[0-9]{8}$', '-0')]) with ordinality as n (model, place),
+        lateral (
+            select c.* from devart.model_catalog c
+            where c.provider = p.provider and c.model = n.model limit 1) e
+    order by p.place, n.place limit 1;
+    if v_name is null or entry.provider = v_providers[1] and entry.model in (p_upstream, v_name)
+    then
+        return;
+    end if;
+    v_listed := devart_private.listed_entry(v_providers, v_name);
+    -- An admin's entry for one provider, such as openai_eu, also covers its vendor's other names.
+    if v_listed.model is not null and (
+        entry.provider = p_provider and p_provider not in (v_listed.provider, 'azure')) is not true
+    then
+        -- An alias, such as that of a preview's release, outlives the name that the date is for.
+        if v_listed.model not in (coalesce(entry.model, ''), lower(v_name)) then
+            v_listed.retires_on := null;
+        end if;
+        entry := v_listed;
+    end if;
+    is_guess := entry.model is not null and v_listed.model is null
+        and entry.model not in (p_upstream, v_name);
+end
+$$;
+
+create or replace function devart_private.catalog_entry(p_provider text, p_upstream text)
+returns devart.model_catalog language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (devart_private.catalog_lookup(p_provider, p_upstream)).entry;
 end
 $$;
 
@@ -23542,12 +23811,12 @@ end
 $$;
 
 -- An entry's prices in US dollars per unit, null where it has none. quoted_per: how many units a
--- list price is quoted for.
+-- list price is quoted for. The surcharges for media come last, from the seventh place.
 create or replace function devart_private.listed_prices(p_entry devart.model_catalog)
 returns table (
     place bigint, unit text, usd numeric, above_units numeric, usd_above numeric, quoted_per numeric
 )
-language plpgsql immutable rows 6
+language plpgsql immutable rows 13
 set search_path = pg_catalog, pg_temp as $$
 begin
     return query
@@ -23561,7 +23830,14 @@ begin
         array[p_entry.input_price, p_entry.output_price, p_entry.cached_input_price,
               p_entry.cache_write_price, p_entry.cache_write_1h_price,
               p_entry.web_search_price * 1000],
-        p_entry.tier_prices[:5]) with ordinality as u (unit, listed, tier, place);
+        p_entry.tier_prices[:5]) with ordinality as u (unit, listed, tier, place)
+    union all
+    select 6 + m.place, m.unit, round((p_entry.media_prices ->> m.unit)::numeric * 1e-6, 12),
+        null, null, 1e6
+    from unnest(array[
+        'audio_input_token', 'audio_cached_token', 'audio_output_token', 'image_input_token',
+        'image_output_token', 'video_input_token', 'video_output_token'
+    ]) with ordinality as m (unit, place);
 end
 $$;
 
@@ -23577,7 +23853,8 @@ end
 $$;
 
 -- Sets the model's prices in p_given (per million tokens: input, output, cached input, cache
--- write). If p_reset, the catalog's prices replace all of the others.
+-- write). If p_reset, the catalog's prices replace all of the others, except an admin's
+-- surcharges for media, which no argument could set again.
 create or replace function devart_private.set_model_prices(
     p_id uuid, p_given numeric[], p_entry devart.model_catalog, p_reset boolean
 )
@@ -23589,6 +23866,10 @@ declare
 begin
     for v_price in select * from devart_private.listed_prices(p_entry) loop
         continue when p_given[v_price.place] is null and not p_reset;
+        continue when v_price.place > 6 and exists (
+            select from devart_private.current_prices(p_id) p
+            where p.unit = v_price.unit
+              and p.usd_per_unit is distinct from (v_copied ->> p.unit)::numeric);
         v_copied := v_copied - v_price.unit;
         if p_given[v_price.place] is not null then
             perform devart.set_service_price(p_id, v_price.unit, p_given[v_price.place] * 1e-6);
@@ -23623,6 +23904,20 @@ begin
             to_char(e.retires_on, 'YYYY-MM-DD') as t (day)
         where d.model_id = p_model_id and (e.retires_on <= v_today + 90 or e.deprecated)
           and (split_part(d.provider, '_', 1) <> 'azure' or e.provider like 'azure%'));
+end
+$$;
+
+-- A warning if a model has the prices of a similar name, because the catalog lacks its own.
+create or replace function devart_private.model_price_warning(p_model_id uuid)
+returns text language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select format('The catalog does not list %s, so it has the prices of %s. Check them.',
+            m.upstream, (l.entry).model)
+        from devart.models m, devart_private.catalog_lookup(m.provider, m.upstream) l
+        where m.id = p_model_id and m.catalog_prices ?| '{input_token,output_token}'
+          and l.is_guess);
 end
 $$;
 reset role;
@@ -23660,7 +23955,8 @@ select
     end as last_error,
     case when not g.is_online or m.provider = any (g.providers) then h.last_error_at end
         as last_error_at,
-    devart_private.model_retirement(m.id) as retirement
+    devart_private.model_retirement(m.id) as retirement,
+    devart_private.model_price_warning(m.id) as price_warning
 from devart.models m
 join devart.service_status s on s.id = m.id
 left join devart.service_status f on f.id = s.substitute_service_id
@@ -23974,7 +24270,8 @@ begin
         if to_char(v_day::date, 'YYYY-MM-DD') is distinct from v_day
             or jsonb_typeof(v_change) <> 'object' or v_change - array[
                 'input_price', 'output_price', 'cached_input_price', 'cache_write_price',
-                'cache_write_1h_price', 'web_search_price', 'tier_tokens', 'tier_prices'] <> '{}'
+                'cache_write_1h_price', 'web_search_price', 'tier_tokens', 'tier_prices',
+                'media_prices'] <> '{}'
         then
             perform devart_private.refuse_argument(
                 'price_changes', 'must map dates such as 2027-01-01 to objects of price columns');
@@ -23982,6 +24279,12 @@ begin
         p_entry := jsonb_populate_record(p_entry, v_change);
         if p_entry.input_price is null or p_entry.output_price is null then
             perform devart_private.refuse_argument('input_price', 'and output_price are required');
+        end if;
+        if jsonb_typeof(p_entry.media_prices) <> 'object' or p_entry.media_prices - array(
+            select l.unit from devart_private.listed_prices(null) l where l.place > 6) <> '{}'
+        then
+            perform devart_private.refuse_argument(
+                'media_prices', 'must map units such as audio_input_token to prices');
         end if;
         perform devart_private.check_price(l.usd, l.above_units, l.usd_above)
         from devart_private.listed_prices(p_entry) l where l.usd is not null;
@@ -24047,6 +24350,9 @@ begin
             perform devart_private.check_length('provider', v_entry.provider, 64);
             perform devart_private.check_length('model', v_entry.model, 200);
             perform devart_private.check_listed_prices(v_entry);
+            -- An invalid clause would otherwise fail every later lookup.
+            perform devart_private.genai_matches(a.clause, '')
+            from jsonb_array_elements(v_entry.aliases) as a (clause);
             if not to_jsonb(v_entry) ?& array(select jsonb_object_keys(v_json)) then
                 perform devart_private.refuse_argument(
                     'catalog', 'Its members must be columns of devart.model_catalog.');
@@ -24128,2321 +24434,3107 @@ begin;
 -- copyright Pydantic Services Inc. Output lengths, service tiers and retirement dates: LiteLLM
 -- 1.115.1, https://github.com/BerriAI/litellm, MIT license, copyright Berri AI.
 
--- Newer entries, which update_model_prices has loaded, stay. They get the dates that they lack.
-delete from devart.model_catalog where as_of <= '2026-12-30';
+-- Newer entries, which update_model_prices has loaded, stay. They get the dates, aliases and media
+-- prices that they lack.
+delete from devart.model_catalog where as_of <= '2026-12-31';
 insert into devart.model_catalog as c (
     provider, model, max_output_tokens, input_price, output_price, cached_input_price,
     cache_write_price, cache_write_1h_price, web_search_price, tier_tokens, tier_prices,
-    service_tiers, price_changes, retires_on, deprecated, as_of
+    service_tiers, price_changes, retires_on, deprecated, aliases, media_prices, as_of
 )
 select v.provider, v.model, v.most, v.p1, v.p2, v.p3, v.p4, v.p5, v.search, v.tier,
     v.tier_prices::numeric[], v.service_tiers::jsonb, v.changes::jsonb, v.retires_on::date,
-    v.deprecated, '2026-12-30'
+    v.deprecated, v.aliases::jsonb, v.media::jsonb, '2026-12-31'
 from (values
-('anthropic','claude-2',null,8,24,null,null,null,null,null,null,null,null,null,null),
-('anthropic','claude-3-5-haiku-latest',null,0.8,4,0.08,1,1.6,10,null,null,null,null,null,null),
-('anthropic','claude-3-5-sonnet',null,3,15,0.3,3.75,6,10,null,null,null,null,null,null),
-('anthropic','claude-3-7-sonnet-latest',null,3,15,0.3,3.75,6,10,null,null,null,null,null,null),
-('anthropic','claude-3-haiku',null,0.25,1.25,0.03,0.3,0.5,null,null,null,null,null,null,null),
-('anthropic','claude-3-opus-latest',null,15,75,1.5,18.75,30,null,null,null,null,null,null,null),
-('anthropic','claude-3-sonnet',null,3,15,0.3,3.75,6,null,null,null,null,null,null,null),
+('anthropic','claude-2',null,8,24,null,null,null,null,null,null,null,null,null,null,
+ '[{"starts_with":"claude-2"},{"contains":"claude-v2"}]',null),
+('anthropic','claude-3-5-haiku-latest',null,0.8,4,0.08,1,1.6,10,null,null,null,null,null,null,
+ '[{"starts_with":"claude-3-5-haiku"},{"starts_with":"claude-3.5-haiku"}]',null),
+('anthropic','claude-3-5-sonnet',null,3,15,0.3,3.75,6,10,null,null,null,null,null,null,
+ '[{"starts_with":"claude-3-5-sonnet"},{"starts_with":"claude-3.5-sonnet"}]',null),
+('anthropic','claude-3-7-sonnet-latest',null,3,15,0.3,3.75,6,10,null,null,null,null,null,null,
+ '[{"starts_with":"claude-3-7-sonnet"},{"starts_with":"claude-3.7-sonnet"},
+ {"starts_with":"claude-sonnet-3.7"},{"starts_with":"claude-sonnet-3-7"}]',null),
+('anthropic','claude-3-haiku',null,0.25,1.25,0.03,0.3,0.5,null,null,null,null,null,null,null,
+ '[{"starts_with":"claude-3-haiku"}]',null),
+('anthropic','claude-3-opus-latest',null,15,75,1.5,18.75,30,null,null,null,null,null,null,null,
+ '[{"starts_with":"claude-3-opus"}]',null),
+('anthropic','claude-3-sonnet',null,3,15,0.3,3.75,6,null,null,null,null,null,null,null,
+ '[{"starts_with":"claude-3-sonnet"}]',null),
 ('anthropic','claude-fable-5',128000,10,50,1,12.5,20,10,null,null,'{"us":[1.1,1.1,1.1]}',null,null,
- null),
+ null,'[{"regex":"^claude-fable-5-\\d{8}$"}]',null),
 ('anthropic','claude-fable-5-1',128000,10,50,0.25,12.5,20,10,null,null,'{"us":[1.1,1.1,1.1]}',null,
- null,null),
+ null,null,'[{"regex":"^claude-fable-5-1-\\d{8}$"}]',null),
 ('anthropic','claude-fable-5-2',128000,8,40,0.2,10,16,10,null,null,
- '{"fast":[2,2,2],"us":[1.1,1.1,1.1]}',null,null,null),
-('anthropic','claude-haiku-4-5',64000,1,5,0.1,1.25,2,10,null,null,null,null,null,null),
+ '{"fast":[2,2,2],"us":[1.1,1.1,1.1]}',null,null,null,'[{"regex":"^claude-fable-5-2-\\d{8}$"}]',
+ null),
+('anthropic','claude-haiku-4-5',64000,1,5,0.1,1.25,2,10,null,null,null,null,null,null,
+ '[{"starts_with":"claude-haiku-4-5"},{"starts_with":"claude-haiku-4.5"},
+ {"starts_with":"claude-4-5-haiku"},{"starts_with":"claude-4.5-haiku"}]',null),
 ('anthropic','claude-haiku-5-5',128000,0.1,0.5,0.01,0.125,0.2,10,100000,'{0.5,2.5,0.05,0.625,1}',
- '{"us":[1.1,1.1,1.1]}',null,null,null),
+ '{"us":[1.1,1.1,1.1]}',null,null,null,'[{"regex":"^claude-haiku-5-5-\\d{8}$"},
+ {"starts_with":"claude-haiku-5-5@"},{"starts_with":"claude-haiku-5.5"},
+ {"starts_with":"claude-5-5-haiku"},{"starts_with":"claude-5.5-haiku"}]',null),
 ('anthropic','claude-mythos-5-2',128000,8,40,0.2,10,16,10,null,null,
- '{"fast":[2,2,2],"us":[1.1,1.1,1.1]}',null,null,null),
-('anthropic','claude-opus-4-0',null,15,75,1.5,18.75,30,10,null,null,null,null,null,null),
-('anthropic','claude-opus-4-1',null,15,75,1.5,18.75,30,10,null,null,null,null,null,null),
-('anthropic','claude-opus-4-5',64000,5,25,0.5,6.25,10,10,null,null,null,null,'2027-01-22',null),
+ '{"fast":[2,2,2],"us":[1.1,1.1,1.1]}',null,null,null,'[{"regex":"^claude-mythos-5-2-\\d{8}$"}]',
+ null),
+('anthropic','claude-opus-4-0',null,15,75,1.5,18.75,30,10,null,null,null,null,null,null,
+ '[{"starts_with":"claude-opus-4-0"},{"starts_with":"claude-4-opus"},{"equals":"claude-opus-4"},
+ {"equals":"claude-opus-4-20250514"}]',null),
+('anthropic','claude-opus-4-1',null,15,75,1.5,18.75,30,10,null,null,null,null,null,null,
+ '[{"starts_with":"claude-opus-4-1"},{"starts_with":"claude-opus-4.1"}]',null),
+('anthropic','claude-opus-4-5',64000,5,25,0.5,6.25,10,10,null,null,null,null,'2027-01-22',null,
+ '[{"starts_with":"claude-opus-4-5"},{"starts_with":"claude-opus-4.5"},
+ {"starts_with":"claude-4-5-opus"},{"starts_with":"claude-4.5-opus"}]',null),
 ('anthropic','claude-opus-4-6',128000,5,25,0.5,6.25,10,10,null,null,'{"us":[1.1,1.1,1.1]}',null,
- null,null),
+ null,null,'[{"starts_with":"claude-opus-4-6"},{"starts_with":"claude-opus-4.6"},
+ {"starts_with":"claude-4-6-opus"},{"starts_with":"claude-4.6-opus"}]',null),
 ('anthropic','claude-opus-4-7',128000,5,25,0.5,6.25,10,10,null,null,'{"us":[1.1,1.1,1.1]}',null,
- null,null),
+ null,null,'[{"starts_with":"claude-opus-4-7"},{"starts_with":"claude-opus-4.7"},
+ {"starts_with":"claude-4-7-opus"},{"starts_with":"claude-4.7-opus"}]',null),
 ('anthropic','claude-opus-4-8',128000,5,25,0.5,6.25,10,10,null,null,'{"us":[1.1,1.1,1.1]}',null,
- null,null),
+ null,null,'[{"starts_with":"claude-opus-4-8"},{"starts_with":"claude-opus-4.8"},
+ {"starts_with":"claude-4-8-opus"},{"starts_with":"claude-4.8-opus"}]',null),
 ('anthropic','claude-opus-5',128000,5,25,0.5,6.25,10,10,null,null,
- '{"fast":[2.0,2.0,2.0],"us":[1.1,1.1,1.1]}',null,null,null),
+ '{"fast":[2.0,2.0,2.0],"us":[1.1,1.1,1.1]}',null,null,null,'[{"equals":"claude-opus-5-latest"},
+ {"regex":"^claude-opus-5[-@]\\d{8}$"},{"regex":"^claude-opus-5-\\d{4}-\\d{2}-\\d{2}$"},
+ {"starts_with":"claude-opus-5.0"},{"starts_with":"claude-5-opus"},
+ {"starts_with":"claude-5.0-opus"}]',null),
 ('anthropic','claude-opus-5-5',128000,4,20,0.2,5,8,10,null,null,
- '{"fast":[2,2,2],"us":[1.1,1.1,1.1]}',null,null,null),
-('anthropic','claude-opus-5-6',null,4,20,0.2,5,8,10,null,null,null,null,null,null),
-('anthropic','claude-sonnet-4-0',null,3,15,0.3,3.75,6,10,null,null,null,null,null,null),
+ '{"fast":[2,2,2],"us":[1.1,1.1,1.1]}',null,null,null,'[{"regex":"^claude-opus-5-5-\\d{8}$"},
+ {"starts_with":"claude-opus-5.5"},{"starts_with":"claude-5-5-opus"},
+ {"starts_with":"claude-5.5-opus"}]',null),
+('anthropic','claude-opus-5-6',null,4,20,0.2,5,8,10,null,null,null,null,null,null,
+ '[{"regex":"^claude-opus-5-6-\\d{8}$"},{"starts_with":"claude-opus-5-6@"},
+ {"starts_with":"claude-opus-5.6"},{"starts_with":"claude-5-6-opus"},
+ {"starts_with":"claude-5.6-opus"}]',null),
+('anthropic','claude-sonnet-4-0',null,3,15,0.3,3.75,6,10,null,null,null,null,null,null,
+ '[{"starts_with":"claude-sonnet-4-2025"},{"starts_with":"claude-sonnet-4-0"},
+ {"starts_with":"claude-sonnet-4@"},{"equals":"claude-sonnet-4"},
+ {"starts_with":"claude-4-sonnet"}]',null),
 ('anthropic','claude-sonnet-4-5',64000,3,15,0.3,3.75,6,10,200000,'{6,22.5,0.6,7.5,12}',null,null,
- '2026-11-30',null),
+ '2026-11-30',null,'[{"starts_with":"claude-sonnet-4-5"},{"starts_with":"claude-sonnet-4.5"}]',
+ null),
 ('anthropic','claude-sonnet-4-6',128000,3,15,0.3,3.75,6,10,null,null,'{"us":[1.1,1.1,1.1]}',null,
- null,null),
+ null,null,'[{"starts_with":"claude-sonnet-4-6"},{"starts_with":"claude-sonnet-4.6"}]',null),
 ('anthropic','claude-sonnet-5',128000,2,10,0.2,2.5,4,10,null,null,'{"us":[1.1,1.1,1.1]}',null,null,
- null),
+ null,'[{"regex":"^claude-sonnet-5-\\d{8}$"},{"starts_with":"claude-sonnet-5@"},
+ {"starts_with":"claude-sonnet-5.0"},{"starts_with":"claude-5-sonnet"},
+ {"starts_with":"claude-5.0-sonnet"}]',null),
 ('anthropic','claude-sonnet-5-5',128000,2,10,0.1,2.5,4,10,null,null,'{"us":[1.1,1.1,1.1]}',null,
+ null,null,'[{"regex":"^claude-sonnet-5-5-\\d{8}$"},{"starts_with":"claude-sonnet-5-5@"},
+ {"starts_with":"claude-sonnet-5.5"},{"starts_with":"claude-5-5-sonnet"},
+ {"starts_with":"claude-5.5-sonnet"}]',null),
+('anthropic','claude-sonnet-5-6',null,2,10,0.1,2.5,4,10,null,null,null,null,null,null,
+ '[{"regex":"^claude-sonnet-5-6-\\d{8}$"},{"starts_with":"claude-sonnet-5-6@"},
+ {"starts_with":"claude-sonnet-5.6"},{"starts_with":"claude-5-6-sonnet"},
+ {"starts_with":"claude-5.6-sonnet"}]',null),
+('anthropic','claude-v1',null,8,24,null,null,null,null,null,null,null,null,null,null,null,null),
+('azure','ada',null,0.1,0,null,null,null,null,null,null,null,null,'2028-02-09',null,
+ '[{"equals":"text-embedding-ada"},{"equals":"text-embedding-ada-002"},
+ {"equals":"text-embedding-ada-002-v2"}]',null),
+('azure','babbage',null,0.4,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"babbage-002"}]',null),
+('azure','curie',null,2,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"text-curie"},{"equals":"text-curie-001"}]',null),
+('azure','davinci',null,2,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"davinci-002"},{"equals":"text-davinci"},{"equals":"text-davinci-002"}]',null),
+('azure','microsoft-decision-1',null,0.042,0,null,null,null,null,null,null,null,null,null,null,
  null,null),
-('anthropic','claude-sonnet-5-6',null,2,10,0.1,2.5,4,10,null,null,null,null,null,null),
-('anthropic','claude-v1',null,8,24,null,null,null,null,null,null,null,null,null,null),
-('azure','ada',null,0.1,0,null,null,null,null,null,null,null,null,'2028-02-09',null),
-('azure','babbage',null,0.4,0,null,null,null,null,null,null,null,null,null,null),
-('azure','curie',null,2,0,null,null,null,null,null,null,null,null,null,null),
-('azure','davinci',null,2,0,null,null,null,null,null,null,null,null,null,null),
-('azure','microsoft-decision-1',null,0.042,0,null,null,null,null,null,null,null,null,null,null),
-('azure','microsoft-decision-1.1',null,0.042,0,null,null,null,null,null,null,null,null,null,null),
-('azure','o1',100000,15,60,7.5,null,null,null,null,null,null,null,'2026-11-19',null),
-('azure','o1-mini',65536,1.1,4.4,0.55,null,null,null,null,null,null,null,null,null),
-('azure','o1-preview',null,15,60,7.5,null,null,null,null,null,null,null,null,null),
-('azure','o3-2025-04-16',100000,2,8,0.5,null,null,null,null,null,null,null,'2026-11-19',null),
-('azure','o3-mini',100000,1.1,4.4,0.55,null,null,null,null,null,null,null,'2026-11-19',null),
-('azure','o4-mini',100000,1.1,4.4,0.275,null,null,null,null,null,null,null,'2026-11-19',null),
+('azure','microsoft-decision-1.1',null,0.042,0,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('azure','o1',100000,15,60,7.5,null,null,null,null,null,null,null,'2026-11-19',null,
+ '[{"equals":"o1-2024-12-17"}]',null),
+('azure','o1-mini',65536,1.1,4.4,0.55,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"o1-mini-2024-09-12"}]',null),
+('azure','o1-preview',null,15,60,7.5,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"o1-preview-2024-09-12"}]',null),
+('azure','o3-2025-04-16',100000,2,8,0.5,null,null,null,null,null,null,null,'2026-11-19',null,
+ '[{"equals":"o3"}]',null),
+('azure','o3-mini',100000,1.1,4.4,0.55,null,null,null,null,null,null,null,'2026-11-19',null,
+ '[{"equals":"o3-mini-2025-01-31"}]',null),
+('azure','o4-mini',100000,1.1,4.4,0.275,null,null,null,null,null,null,null,'2026-11-19',null,
+ '[{"contains":"o4-mini"},{"contains":"o4-mini-2025-04-16"}]',null),
 ('azure','phi-3-medium-128k-instruct',null,0.17,0.68,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('azure','phi-3-mini-128k-instruct',null,0.13,0.52,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('azure','phi-3.5-mini-128k-instruct',null,0.13,0.52,null,null,null,null,null,null,null,null,null,
- null),
-('azure','phi-4',null,0.125,0.5,null,null,null,null,null,null,null,null,null,null),
-('azure','phi-4-mini-instruct',null,0.075,0.3,null,null,null,null,null,null,null,null,null,null),
+ null,null,null),
+('azure','phi-4',null,0.125,0.5,null,null,null,null,null,null,null,null,null,null,null,null),
+('azure','phi-4-mini-instruct',null,0.075,0.3,null,null,null,null,null,null,null,null,null,null,
+ null,null),
 ('azure','phi-4-multimodal-instruct',null,0.08,0.32,null,null,null,null,null,null,null,null,null,
- null),
-('azure','phi-4-reasoning-plus',null,0.125,0.5,null,null,null,null,null,null,null,null,null,null),
+ null,null,null),
+('azure','phi-4-reasoning-plus',null,0.125,0.5,null,null,null,null,null,null,null,null,null,null,
+ null,null),
 ('azure','text-embedding-3-large',null,0.13,0,null,null,null,null,null,null,null,null,'2028-02-09',
- null),
+ null,null,null),
 ('azure','text-embedding-3-small',null,0.02,0,null,null,null,null,null,null,null,null,'2028-02-09',
+ null,null,null),
+('azure','wizardlm-2-8x22b',null,0.48,0.48,null,null,null,null,null,null,null,null,null,null,null,
  null),
-('azure','wizardlm-2-8x22b',null,0.48,0.48,null,null,null,null,null,null,null,null,null,null),
-('cerebras','gemma-4-31b',40960,0.99,1.49,null,null,null,null,null,null,null,null,null,true),
-('cerebras','gpt-oss-120b',32768,0.35,0.75,null,null,null,null,null,null,null,null,null,null),
-('cerebras','inkling-2-small',null,0.19,1.5,null,null,null,null,null,null,null,null,null,null),
+('cerebras','gemma-4-31b',40960,0.99,1.49,null,null,null,null,null,null,null,null,null,true,
+ '[{"starts_with":"cerebras/gemma-4-31b"},{"starts_with":"cerebras:gemma-4-31b"}]',null),
+('cerebras','gpt-oss-120b',32768,0.35,0.75,null,null,null,null,null,null,null,null,null,null,
+ '[{"starts_with":"cerebras/gpt-oss-120b"},{"starts_with":"cerebras:gpt-oss-120b"}]',null),
+('cerebras','inkling-2-small',null,0.19,1.5,null,null,null,null,null,null,null,null,null,null,null,
+ null),
 ('cerebras','llama-3.3-70b',128000,0.85,1.2,null,null,null,null,null,null,null,null,'2026-02-16',
- true),
-('cerebras','llama3.1-8b',128000,0.1,0.1,null,null,null,null,null,null,null,null,'2026-05-27',true),
-('cerebras','qwen-3-32b',128000,0.4,0.8,null,null,null,null,null,null,null,null,'2026-02-16',true),
-('cerebras','qwen-3.8-27b',32768,0.99,1.49,null,null,null,null,null,null,null,null,null,null),
-('cerebras','zai-glm-4.7',null,2.25,2.75,null,null,null,null,null,null,null,null,null,true),
+ true,'[{"starts_with":"cerebras/llama-3.3-70b"},{"starts_with":"cerebras:llama-3.3-70b"}]',null),
+('cerebras','llama3.1-8b',128000,0.1,0.1,null,null,null,null,null,null,null,null,'2026-05-27',true,
+ '[{"starts_with":"cerebras/llama3.1-8b"},{"starts_with":"cerebras:llama3.1-8b"}]',null),
+('cerebras','qwen-3-32b',128000,0.4,0.8,null,null,null,null,null,null,null,null,'2026-02-16',true,
+ '[{"starts_with":"cerebras/qwen-3-32b"},{"starts_with":"cerebras:qwen-3-32b"}]',null),
+('cerebras','qwen-3.8-27b',32768,0.99,1.49,null,null,null,null,null,null,null,null,null,null,
+ '[{"starts_with":"cerebras/qwen-3.8-27b"},{"starts_with":"cerebras:qwen-3.8-27b"}]',null),
+('cerebras','zai-glm-4.7',null,2.25,2.75,null,null,null,null,null,null,null,null,null,true,
+ '[{"starts_with":"cerebras/zai-glm-4.7"},{"starts_with":"cerebras:zai-glm-4.7"}]',null),
 ('deepseek','deepseek-chat',8192,0.14,0.28,0.0028,null,null,null,null,null,null,null,'2026-07-24',
- null),
+ null,'[{"starts_with":"deepseek-chat:"},{"starts_with":"deepseek-chat-v3."}]',null),
 ('deepseek','deepseek-chat-v3-0324',null,0.27,1.1,0.07,null,null,null,null,null,null,null,null,
- null),
-('deepseek','deepseek-flash',393216,0.3,1.2,0.006,null,null,null,null,null,null,null,null,null),
-('deepseek','deepseek-r1',8192,0.55,2.19,0.14,null,null,null,null,null,null,null,null,null),
+ null,'[{"equals":"deepseek-chat-v3"},{"starts_with":"deepseek-chat-v3-"}]',null),
+('deepseek','deepseek-flash',393216,0.3,1.2,0.006,null,null,null,null,null,null,null,null,null,
+ null,null),
+('deepseek','deepseek-r1',8192,0.55,2.19,0.14,null,null,null,null,null,null,null,null,null,
+ '[{"starts_with":"deepseek-r1"}]',null),
 ('deepseek','deepseek-reasoner',65536,0.14,0.28,0.0028,null,null,null,null,null,null,null,
- '2026-07-24',null),
+ '2026-07-24',null,null,null),
 ('deepseek','deepseek-v3.1-terminus',null,0.27,0.95,0.13,null,null,null,null,null,null,null,null,
- null),
-('deepseek','deepseek-v3.2',163840,0.2288,0.3432,null,null,null,null,null,null,null,null,null,null),
-('deepseek','deepseek-v3.2-exp',null,0.27,0.41,null,null,null,null,null,null,null,null,null,null),
+ null,null,null),
+('deepseek','deepseek-v3.2',163840,0.2288,0.3432,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('deepseek','deepseek-v3.2-exp',null,0.27,0.41,null,null,null,null,null,null,null,null,null,null,
+ null,null),
 ('deepseek','deepseek-v4-flash',393216,0.3,1.2,0.006,null,null,null,null,null,null,null,
- '2026-09-10',null),
-('deepseek','deepseek-v4-pro',393216,1.32,3.96,0.044,null,null,null,null,null,null,null,null,null),
-('fireworks','deepseek-r1-0528',160000,3,8,null,null,null,null,null,null,null,null,null,null),
-('fireworks','deepseek-v3-0324',163840,0.9,0.9,null,null,null,null,null,null,null,null,null,null),
-('fireworks','deepseek-v3p2',163840,0.56,1.68,0.28,null,null,null,null,null,null,null,null,null),
+ '2026-09-10',null,'[{"starts_with":"deepseek-v4-flash"}]',null),
+('deepseek','deepseek-v4-pro',393216,1.32,3.96,0.044,null,null,null,null,null,null,null,null,null,
+ '[{"starts_with":"deepseek-v4-pro"}]',null),
+('fireworks','deepseek-r1-0528',160000,3,8,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/models/deepseek-r1-0528"}]',null),
+('fireworks','deepseek-v3-0324',163840,0.9,0.9,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/models/deepseek-v3-0324"}]',null),
+('fireworks','deepseek-v3p2',163840,0.56,1.68,0.28,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/models/deepseek-v3p2"}]',null),
 ('fireworks','deepseek-v4-flash',384000,0.14,0.28,0.028,null,null,null,null,null,null,null,
- '2026-08-14',null),
+ '2026-08-14',null,'[{"equals":"accounts/fireworks/models/deepseek-v4-flash"},
+ {"equals":"accounts/fireworks/models/deepseek-v4-flash-0731"}]',null),
 ('fireworks','deepseek-v4-pro',131072,1.74,3.48,0.145,null,null,null,null,null,
- '{"priority":[1.0,1.0,1.0]}',null,'2026-08-27',null),
+ '{"priority":[1.0,1.0,1.0]}',null,'2026-08-27',null,
+ '[{"equals":"accounts/fireworks/models/deepseek-v4-pro"}]',null),
 ('fireworks','deepseek-v4p1-flash',393216,0.3,1.2,0.006,null,null,null,null,null,
- '{"priority":[1.25,1.25,1.25]}',null,null,null),
+ '{"priority":[1.25,1.25,1.25]}',null,null,null,
+ '[{"equals":"accounts/fireworks/models/deepseek-v4p1-flash"}]',null),
 ('fireworks','deepseek-v4p1-flash-1017',393216,0.3,1.2,0.006,null,null,null,null,null,
- '{"priority":[1.25,1.25,1.25]}',null,null,null),
+ '{"priority":[1.25,1.25,1.25]}',null,null,null,
+ '[{"equals":"accounts/fireworks/models/deepseek-v4p1-flash-1017"}]',null),
 ('fireworks','deepseek-v4p1-flash-1017-flex',null,0.15,0.6,0.003,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"accounts/fireworks/routers/deepseek-v4p1-flash-1017-flex"}]',null),
 ('fireworks','deepseek-v4p1-flash-1017-ultrafast',null,1.2,4.8,0.024,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"accounts/fireworks/routers/deepseek-v4p1-flash-1017-ultrafast"}]',
+ null),
 ('fireworks','deepseek-v4p1-flash-1017-us',393216,0.45,1.8,0.009,null,null,null,null,null,
- '{"priority":[1.25,1.25,1.25]}',null,null,null),
+ '{"priority":[1.25,1.25,1.25]}',null,null,null,
+ '[{"equals":"accounts/fireworks/routers/deepseek-v4p1-flash-1017-us"}]',null),
 ('fireworks','deepseek-v4p1-flash-1214',null,0.15,0.6,0.003,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"accounts/fireworks/models/deepseek-v4p1-flash-1214"}]',null),
 ('fireworks','deepseek-v4p1-flash-1214-ultrafast',null,0.375,1.5,0.0075,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,
+ '[{"equals":"accounts/fireworks/routers/deepseek-v4p1-flash-1214-ultrafast"}]',null),
 ('fireworks','deepseek-v4p1-flash-1214-us',null,0.1875,0.75,0.00375,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"accounts/fireworks/routers/deepseek-v4p1-flash-1214-us"}]',null),
 ('fireworks','deepseek-v4p1-flash-us',null,0.45,1.8,0.009,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"accounts/fireworks/routers/deepseek-v4p1-flash-us"}]',null),
 ('fireworks','ember-1',null,3,15,0.3,null,null,null,null,null,'{"priority":[1.25,1.25,1.25]}',null,
- null,null),
-('fireworks','gemma-3-27b-it',131072,0.1,0.1,null,null,null,null,null,null,null,null,null,null),
-('fireworks','glm-4p7',202800,0.6,2.2,null,null,null,null,null,null,null,null,null,null),
-('fireworks','glm-5p1',131072,1.4,4.4,0.26,null,null,null,null,null,null,null,null,null),
-('fireworks','glm-5p1-fast',null,2.8,8.8,0.52,null,null,null,null,null,null,null,null,null),
+ null,null,'[{"equals":"accounts/fireworks/models/ember-1"}]',null),
+('fireworks','gemma-3-27b-it',131072,0.1,0.1,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/models/gemma-3-27b-it"}]',null),
+('fireworks','glm-4p7',202800,0.6,2.2,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/models/glm-4p7"}]',null),
+('fireworks','glm-5p1',131072,1.4,4.4,0.26,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/models/glm-5p1"}]',null),
+('fireworks','glm-5p1-fast',null,2.8,8.8,0.52,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/routers/glm-5p1-fast"}]',null),
 ('fireworks','glm-5p2',131072,1.4,4.4,0.14,null,null,null,null,null,
- '{"priority":[1.25,1.25,1.25]}',null,'2026-09-25',null),
-('fireworks','glm-5p2-fast',null,2.1,6.6,0.21,null,null,null,null,null,null,null,null,null),
+ '{"priority":[1.25,1.25,1.25]}',null,'2026-09-25',null,
+ '[{"equals":"accounts/fireworks/models/glm-5p2"}]',null),
+('fireworks','glm-5p2-fast',null,2.1,6.6,0.21,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/routers/glm-5p2-fast"},
+ {"equals":"accounts/fireworks/routers/glm-5p2-fast-us"}]',null),
 ('fireworks','glm-5p3',128000,1.4,4.4,0.26,null,null,null,null,null,
- '{"priority":[1.25,1.25,1.25]}',null,null,null),
-('fireworks','glm-5p3-fast',null,2.1,6.6,0.39,null,null,null,null,null,null,null,null,null),
+ '{"priority":[1.25,1.25,1.25]}',null,null,null,'[{"equals":"accounts/fireworks/models/glm-5p3"}]',
+ null),
+('fireworks','glm-5p3-fast',null,2.1,6.6,0.39,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/routers/glm-5p3-fast"}]',null),
 ('fireworks','glm-5p3-flash',1048576,0.15,0.5,0.03,null,null,null,null,null,
- '{"priority":[1.25,1.25,1.25]}',null,null,null),
+ '{"priority":[1.25,1.25,1.25]}',null,null,null,
+ '[{"equals":"accounts/fireworks/models/glm-5p3-flash"}]',null),
 ('fireworks','glm-5p3-flash-flex',null,0.075,0.25,0.015,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"accounts/fireworks/routers/glm-5p3-flash-flex"}]',null),
 ('fireworks','glm-5p3-flash-ultrafast',null,0.375,1.25,0.075,null,null,null,null,null,null,null,
- null,null),
-('fireworks','glm-5p3-flash-us',null,0.225,0.75,0.045,null,null,null,null,null,null,null,null,null),
-('fireworks','glm-5p3-flex',null,0.7,2.2,0.13,null,null,null,null,null,null,null,null,null),
-('fireworks','glm-5p3-us',null,2.1,6.6,0.39,null,null,null,null,null,null,null,null,null),
-('fireworks','glm-5p4',null,1.4,4.4,0.26,null,null,null,null,null,null,null,null,null),
+ null,null,'[{"equals":"accounts/fireworks/routers/glm-5p3-flash-ultrafast"}]',null),
+('fireworks','glm-5p3-flash-us',null,0.225,0.75,0.045,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/routers/glm-5p3-flash-us"}]',null),
+('fireworks','glm-5p3-flex',null,0.7,2.2,0.13,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/routers/glm-5p3-flex"}]',null),
+('fireworks','glm-5p3-us',null,2.1,6.6,0.39,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/routers/glm-5p3-us"}]',null),
+('fireworks','glm-5p4',null,1.4,4.4,0.26,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/models/glm-5p4"}]',null),
 ('fireworks','gpt-oss-120b',32768,0.15,0.6,0.015,null,null,null,null,null,
- '{"priority":[1.2,1.2,1.2]}',null,'2026-11-07',null),
-('fireworks','gpt-oss-20b',32768,0.07,0.3,0.035,null,null,null,null,null,null,null,null,null),
+ '{"priority":[1.2,1.2,1.2]}',null,'2026-11-07',null,
+ '[{"equals":"accounts/fireworks/models/gpt-oss-120b"}]',null),
+('fireworks','gpt-oss-20b',32768,0.07,0.3,0.035,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/models/gpt-oss-20b"}]',null),
 ('fireworks','hy4-flash',null,0.07,0.281,0.003,null,null,null,null,null,
- '{"priority":[1.25,1.25,1.25]}',null,null,null),
+ '{"priority":[1.25,1.25,1.25]}',null,null,null,
+ '[{"equals":"accounts/fireworks/models/hy4-flash"}]',null),
 ('fireworks','inkling',1048576,1,4.05,0.17,null,null,null,null,null,'{"priority":[1.0,1.0,1.0]}',
- null,'2026-11-20',null),
+ null,'2026-11-20',null,'[{"equals":"accounts/fireworks/models/inkling"}]',null),
 ('fireworks','inkling-2-mini',null,0.15,0.5,0.015,null,null,null,null,null,
- '{"priority":[1.25,1.25,1.25]}',null,null,null),
+ '{"priority":[1.25,1.25,1.25]}',null,null,null,
+ '[{"equals":"accounts/fireworks/models/inkling-2-mini"}]',null),
 ('fireworks','inkling-2-small',null,0.3,1,0.03,null,null,null,null,null,
- '{"priority":[1.25,1.25,1.25]}',null,null,null),
-('fireworks','kimi-k2p5',32768,0.6,3,0.1,null,null,null,null,null,null,null,null,null),
+ '{"priority":[1.25,1.25,1.25]}',null,null,null,
+ '[{"equals":"accounts/fireworks/models/inkling-2-small"}]',null),
+('fireworks','kimi-k2p5',32768,0.6,3,0.1,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/models/kimi-k2p5"}]',null),
 ('fireworks','kimi-k2p6',32768,0.95,4,0.16,null,null,null,null,null,
- '{"priority":[1.578947,1.5,1.375]}',null,'2026-09-25',null),
-('fireworks','kimi-k2p6-fast',null,2,8,0.3,null,null,null,null,null,null,null,null,null),
+ '{"priority":[1.578947,1.5,1.375]}',null,'2026-09-25',null,
+ '[{"equals":"accounts/fireworks/models/kimi-k2p6"}]',null),
+('fireworks','kimi-k2p6-fast',null,2,8,0.3,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/routers/kimi-k2p6-fast"}]',null),
 ('fireworks','kimi-k2p7-code',32768,0.95,4,0.19,null,null,null,null,null,
- '{"priority":[1.5,1.5,1.5]}',null,'2026-09-25',null),
-('fireworks','kimi-k2p7-code-fast',null,1.9,8,0.38,null,null,null,null,null,null,null,null,null),
+ '{"priority":[1.5,1.5,1.5]}',null,'2026-09-25',null,
+ '[{"equals":"accounts/fireworks/models/kimi-k2p7-code"}]',null),
+('fireworks','kimi-k2p7-code-fast',null,1.9,8,0.38,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/routers/kimi-k2p7-code-fast"}]',null),
 ('fireworks','kimi-k3',131072,3,15,0.3,null,null,null,null,null,'{"priority":[1.25,1.25,1.25]}',
- null,null,null),
-('fireworks','kimi-k3-fast',null,4.5,22.5,0.45,null,null,null,null,null,null,null,null,null),
-('fireworks','kimi-k3-us',null,4.5,22.5,0.45,null,null,null,null,null,null,null,null,null),
+ null,null,null,'[{"equals":"accounts/fireworks/models/kimi-k3"}]',null),
+('fireworks','kimi-k3-fast',null,4.5,22.5,0.45,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/routers/kimi-k3-fast"}]',null),
+('fireworks','kimi-k3-us',null,4.5,22.5,0.45,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/routers/kimi-k3-us"}]',null),
 ('fireworks','kimi-k3p1-pro',131072,2,10,0.2,null,null,null,null,null,'{"priority":[1.5,1.5,1.5]}',
- null,null,null),
-('fireworks','kimi-k3p1-pro-ultrafast',null,5,25,0.5,null,null,null,null,null,null,null,null,null),
-('fireworks','kimi-k3p1-pro-us',null,2.5,12.5,0.25,null,null,null,null,null,null,null,null,null),
+ null,null,null,'[{"equals":"accounts/fireworks/models/kimi-k3p1-pro"}]',null),
+('fireworks','kimi-k3p1-pro-ultrafast',null,5,25,0.5,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/routers/kimi-k3p1-pro-ultrafast"}]',null),
+('fireworks','kimi-k3p1-pro-us',null,2.5,12.5,0.25,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/routers/kimi-k3p1-pro-us"}]',null),
 ('fireworks','llama-v3p1-8b-instruct',16384,0.2,0.2,null,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"accounts/fireworks/models/llama-v3p1-8b-instruct"}]',null),
 ('fireworks','llama4-maverick-instruct-basic',131072,0.22,0.88,null,null,null,null,null,null,null,
- null,null,null),
-('fireworks','minimax-m2p1',204800,0.3,1.2,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,'[{"equals":"accounts/fireworks/models/llama4-maverick-instruct-basic"}]',null),
+('fireworks','minimax-m2p1',204800,0.3,1.2,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/models/minimax-m2p1"}]',null),
 ('fireworks','minimax-m2p7',196608,0.3,1.2,0.06,null,null,null,null,null,null,null,'2026-08-27',
- null),
+ null,'[{"equals":"accounts/fireworks/models/minimax-m2p7"}]',null),
 ('fireworks','minimax-m3',512000,0.3,1.2,0.06,null,null,null,null,null,
- '{"priority":[1.5,1.5,1.5]}',null,null,null),
-('fireworks','minimax-m3p1-flash',1048576,0.15,0.6,0.015,null,null,null,null,null,
- '{"priority":[1.5,1.5,1.5]}',null,null,null),
-('fireworks','minimax-m4',null,0.8,3.1,0.05,null,null,null,null,null,null,null,null,null),
-('fireworks','muse-spark-open',null,1.25,4.25,0.15,null,null,null,null,null,
- '{"priority":[1.5,1.5,1.5]}',null,null,null),
-('fireworks','nemotron-3-ultra-nvfp4',32768,0.6,2.4,0.12,null,null,null,null,null,
- '{"priority":[1.25,1.25,1.25]}',null,null,null),
-('fireworks','nemotron-lightning-3p5-30b-a3b',32768,0.05,0.2,0.01,null,null,null,null,null,
- '{"priority":[1.25,1.25,1.25]}',null,null,null),
-('fireworks','qwen2p5-vl-72b-instruct',128000,0.9,0.9,null,null,null,null,null,null,null,null,null,
+ '{"priority":[1.5,1.5,1.5]}',null,null,null,'[{"equals":"accounts/fireworks/models/minimax-m3"}]',
  null),
-('fireworks','qwen3-235b-a22b',131072,0.22,0.88,null,null,null,null,null,null,null,null,null,null),
-('fireworks','qwen3p6-plus',null,0.5,3,0.1,null,null,null,null,null,null,null,null,null),
-('fireworks','qwen3p7-plus',65536,0.4,1.6,0.08,null,null,null,null,null,null,null,null,null),
+('fireworks','minimax-m3p1-flash',1048576,0.15,0.6,0.015,null,null,null,null,null,
+ '{"priority":[1.5,1.5,1.5]}',null,null,null,
+ '[{"equals":"accounts/fireworks/models/minimax-m3p1-flash"}]',null),
+('fireworks','minimax-m4',null,0.8,3.1,0.05,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/models/minimax-m4"}]',null),
+('fireworks','muse-spark-open',null,1.25,4.25,0.15,null,null,null,null,null,
+ '{"priority":[1.5,1.5,1.5]}',null,null,null,
+ '[{"equals":"accounts/fireworks/models/muse-spark-open"}]',null),
+('fireworks','nemotron-3-ultra-nvfp4',32768,0.6,2.4,0.12,null,null,null,null,null,
+ '{"priority":[1.25,1.25,1.25]}',null,null,null,
+ '[{"equals":"accounts/fireworks/models/nemotron-3-ultra-nvfp4"}]',null),
+('fireworks','nemotron-lightning-3p5-30b-a3b',32768,0.05,0.2,0.01,null,null,null,null,null,
+ '{"priority":[1.25,1.25,1.25]}',null,null,null,
+ '[{"equals":"accounts/fireworks/models/nemotron-lightning-3p5-30b-a3b"}]',null),
+('fireworks','qwen2p5-vl-72b-instruct',128000,0.9,0.9,null,null,null,null,null,null,null,null,null,
+ null,'[{"equals":"accounts/fireworks/models/qwen2p5-vl-72b-instruct"}]',null),
+('fireworks','qwen3-235b-a22b',131072,0.22,0.88,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/models/qwen3-235b-a22b"}]',null),
+('fireworks','qwen3p6-plus',null,0.5,3,0.1,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/models/qwen3p6-plus"}]',null),
+('fireworks','qwen3p7-plus',65536,0.4,1.6,0.08,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/models/qwen3p7-plus"}]',null),
 ('fireworks','qwen3p8-max',null,2,6,0.25,null,null,null,null,null,'{"priority":[1.5,1.5,1.5]}',
- null,null,null),
+ null,null,null,'[{"equals":"accounts/fireworks/models/qwen3p8-max"}]',null),
 ('fireworks','qwen4-max',null,1.5,4.5,0.075,null,null,null,null,null,
- '{"priority":[1.25,1.25,1.25]}',null,null,null),
-('fireworks','ultramarine-1-flash',null,0.15,0.5,0.03,null,null,null,null,null,null,null,null,null),
+ '{"priority":[1.25,1.25,1.25]}',null,null,null,
+ '[{"equals":"accounts/fireworks/models/qwen4-max"}]',null),
+('fireworks','ultramarine-1-flash',null,0.15,0.5,0.03,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"accounts/fireworks/models/ultramarine-1-flash"}]',null),
 ('fireworks','ultramarine-1-flash-us',1048576,0.15,0.5,0.03,null,null,null,null,null,
- '{"priority":[1.25,1.25,1.25]}',null,null,null),
-('google','claude-3-5-haiku',null,0.8,4,0.08,1,null,null,null,null,null,null,null,null),
-('google','claude-3-5-sonnet',null,3,15,0.3,3.75,null,null,null,null,null,null,null,null),
-('google','claude-3-7-sonnet',null,3,15,0.3,3.75,null,null,null,null,null,null,null,null),
-('google','claude-3-haiku',null,0.25,1.25,0.03,0.3,null,null,null,null,null,null,null,null),
-('google','claude-3-opus',null,15,75,1.5,18.75,null,null,null,null,null,null,null,null),
-('google','claude-4-opus',null,15,75,1.5,18.75,null,null,null,null,null,null,null,null),
-('google','claude-4-sonnet',null,3,15,0.3,3.75,null,null,null,null,null,null,null,null),
-('google','claude-fable-5',null,10,50,1,12.5,20,null,null,null,null,null,null,null),
-('google','claude-fable-5-1',null,10,50,0.25,12.5,20,null,null,null,null,null,null,null),
-('google','claude-fable-5-2',null,8,40,0.2,10,16,10,null,null,null,null,null,null),
-('google','claude-haiku-4-5',null,1,5,0.1,1.25,2,null,null,null,null,null,null,null),
+ '{"priority":[1.25,1.25,1.25]}',null,null,null,
+ '[{"equals":"accounts/fireworks/routers/ultramarine-1-flash-us"},
+ {"equals":"accounts/fireworks/models/ultramarine-1-flash-us"}]',null),
+('google','claude-3-5-haiku',null,0.8,4,0.08,1,null,null,null,null,null,null,null,null,
+ '[{"contains":"claude-3-5-haiku"}]',null),
+('google','claude-3-5-sonnet',null,3,15,0.3,3.75,null,null,null,null,null,null,null,null,
+ '[{"contains":"claude-3-5-sonnet"}]',null),
+('google','claude-3-7-sonnet',null,3,15,0.3,3.75,null,null,null,null,null,null,null,null,
+ '[{"contains":"claude-3-7-sonnet"}]',null),
+('google','claude-3-haiku',null,0.25,1.25,0.03,0.3,null,null,null,null,null,null,null,null,
+ '[{"contains":"claude-3-haiku"}]',null),
+('google','claude-3-opus',null,15,75,1.5,18.75,null,null,null,null,null,null,null,null,
+ '[{"contains":"claude-3-opus"}]',null),
+('google','claude-4-opus',null,15,75,1.5,18.75,null,null,null,null,null,null,null,null,
+ '[{"contains":"claude-4-opus"},{"contains":"claude-opus-4@"},{"contains":"claude-opus-4-0"},
+ {"contains":"claude-opus-4-1"},{"equals":"claude-opus-4"}]',null),
+('google','claude-4-sonnet',null,3,15,0.3,3.75,null,null,null,null,null,null,null,null,
+ '[{"contains":"claude-4-sonnet"},{"contains":"claude-sonnet-4-0"},{"contains":"claude-sonnet-4@"},
+ {"contains":"claude-sonnet-4-2025"},{"equals":"claude-sonnet-4"},
+ {"equals":"anthropic/claude-sonnet-4"}]',null),
+('google','claude-fable-5',null,10,50,1,12.5,20,null,null,null,null,null,null,null,
+ '[{"ends_with":"claude-fable-5"},{"contains":"claude-fable-5@"}]',null),
+('google','claude-fable-5-1',null,10,50,0.25,12.5,20,null,null,null,null,null,null,null,
+ '[{"ends_with":"claude-fable-5-1"},{"contains":"claude-fable-5-1@"}]',null),
+('google','claude-fable-5-2',null,8,40,0.2,10,16,10,null,null,null,null,null,null,
+ '[{"ends_with":"claude-fable-5-2"},{"contains":"claude-fable-5-2@"}]',null),
+('google','claude-haiku-4-5',null,1,5,0.1,1.25,2,null,null,null,null,null,null,null,
+ '[{"contains":"claude-haiku-4-5"},{"contains":"claude-haiku-4.5"}]',null),
 ('google','claude-haiku-5-5',null,0.1,0.5,0.01,0.125,0.2,null,100000,'{0.5,2.5,0.05,0.625,1}',null,
- null,null,null),
-('google','claude-opus-4-5',null,5,25,0.5,6.25,10,null,null,null,null,null,null,null),
-('google','claude-opus-4-6',null,5,25,0.5,6.25,10,null,null,null,null,null,null,null),
-('google','claude-opus-4-7',null,5,25,0.5,6.25,10,null,null,null,null,null,null,null),
-('google','claude-opus-4-8',null,5,25,0.5,6.25,10,null,null,null,null,null,null,null),
-('google','claude-opus-5',null,5,25,0.5,6.25,10,null,null,null,null,null,null,null),
-('google','claude-opus-5-5',null,4,20,0.2,5,8,null,null,null,null,null,null,null),
-('google','claude-opus-5-6',null,4,20,0.2,5,8,10,null,null,null,null,null,null),
+ null,null,null,'[{"contains":"claude-haiku-5-5"},{"contains":"claude-haiku-5.5"},
+ {"contains":"claude-5-5-haiku"},{"contains":"claude-5.5-haiku"}]',null),
+('google','claude-opus-4-5',null,5,25,0.5,6.25,10,null,null,null,null,null,null,null,
+ '[{"contains":"claude-4-5-opus"},{"contains":"claude-opus-4-5"},{"contains":"claude-4.5-opus"},
+ {"contains":"claude-opus-4.5"}]',null),
+('google','claude-opus-4-6',null,5,25,0.5,6.25,10,null,null,null,null,null,null,null,
+ '[{"contains":"claude-4-6-opus"},{"contains":"claude-opus-4-6"},{"contains":"claude-4.6-opus"},
+ {"contains":"claude-opus-4.6"}]',null),
+('google','claude-opus-4-7',null,5,25,0.5,6.25,10,null,null,null,null,null,null,null,
+ '[{"contains":"claude-4-7-opus"},{"contains":"claude-opus-4-7"},{"contains":"claude-4.7-opus"},
+ {"contains":"claude-opus-4.7"}]',null),
+('google','claude-opus-4-8',null,5,25,0.5,6.25,10,null,null,null,null,null,null,null,
+ '[{"contains":"claude-4-8-opus"},{"contains":"claude-opus-4-8"},{"contains":"claude-4.8-opus"},
+ {"contains":"claude-opus-4.8"}]',null),
+('google','claude-opus-5',null,5,25,0.5,6.25,10,null,null,null,null,null,null,null,
+ '[{"contains":"claude-5-opus"},{"ends_with":"claude-opus-5"},{"contains":"claude-opus-5@"},
+ {"contains":"claude-5.0-opus"},{"contains":"claude-opus-5.0"}]',null),
+('google','claude-opus-5-5',null,4,20,0.2,5,8,null,null,null,null,null,null,null,
+ '[{"contains":"claude-5-5-opus"},{"ends_with":"claude-opus-5-5"},{"contains":"claude-opus-5-5@"},
+ {"contains":"claude-5.5-opus"},{"contains":"claude-opus-5.5"}]',null),
+('google','claude-opus-5-6',null,4,20,0.2,5,8,10,null,null,null,null,null,null,
+ '[{"contains":"claude-opus-5-6"},{"contains":"claude-opus-5.6"},{"contains":"claude-5-6-opus"},
+ {"contains":"claude-5.6-opus"}]',null),
 ('google','claude-sonnet-4-5',null,3,15,0.3,3.75,6,null,200000,'{6,22.5,0.6,7.5,12}',null,null,
- null,null),
-('google','claude-sonnet-4-6',null,3,15,0.3,3.75,6,null,null,null,null,null,null,null),
-('google','claude-sonnet-5-5',null,2,10,0.1,2.5,4,null,null,null,null,null,null,null),
-('google','claude-sonnet-5-6',null,2,10,0.1,2.5,4,10,null,null,null,null,null,null),
-('google','codestral-2',null,0.3,0.9,null,null,null,null,null,null,null,null,null,null),
+ null,null,'[{"contains":"claude-sonnet-4-5"},{"contains":"claude-sonnet-4.5"}]',null),
+('google','claude-sonnet-4-6',null,3,15,0.3,3.75,6,null,null,null,null,null,null,null,
+ '[{"contains":"claude-sonnet-4-6"},{"contains":"claude-sonnet-4.6"}]',null),
+('google','claude-sonnet-5-5',null,2,10,0.1,2.5,4,null,null,null,null,null,null,null,
+ '[{"contains":"claude-sonnet-5-5"},{"contains":"claude-sonnet-5.5"},
+ {"contains":"claude-5-5-sonnet"},{"contains":"claude-5.5-sonnet"}]',null),
+('google','claude-sonnet-5-6',null,2,10,0.1,2.5,4,10,null,null,null,null,null,null,
+ '[{"contains":"claude-sonnet-5-6"},{"contains":"claude-sonnet-5.6"},
+ {"contains":"claude-5-6-sonnet"},{"contains":"claude-5.6-sonnet"}]',null),
+('google','codestral-2',null,0.3,0.9,null,null,null,null,null,null,null,null,null,null,
+ '[{"ends_with":"/codestral-2"}]',null),
 ('google','deepseek-ai/deepseek-v4.1-flash-1017-maas',null,0.3,1.2,0.006,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,
+ '[{"equals":"deepseek-v4.1-flash-1017-maas"},{"ends_with":"/deepseek-v4.1-flash-1017-maas"}]',
+ null),
 ('google','deepseek-ai/deepseek-v4.1-flash-maas',null,0.3,1.2,0.03,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,
+ '[{"equals":"deepseek-v4.1-flash-maas"},{"ends_with":"/deepseek-v4.1-flash-maas"}]',null),
 ('google','gemini-1.0-pro-vision-001',null,0.125,0.375,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,'{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-1.5-flash',null,0.075,0.3,0.01875,null,null,null,128000,
- '{0.15,0.6,0.0375,null,null}',null,null,null,null),
+ '{0.15,0.6,0.0375,null,null}',null,null,null,null,'[{"contains":"gemini-1.5-flash"}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-1.5-pro',null,1.25,5,null,null,null,null,128000,'{2.5,10,null,null,null}',null,
- null,null,null),
-('google','gemini-2.0-flash',null,0.1,0.4,0.025,null,null,35,null,null,null,null,null,true),
-('google','gemini-2.0-flash-lite',null,0.075,0.3,null,null,null,null,null,null,null,null,null,true),
+ null,null,null,'[{"contains":"gemini-1.5-pro"}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+('google','gemini-2.0-flash',null,0.1,0.4,0.025,null,null,35,null,null,null,null,null,true,
+ '[{"ends_with":"gemini-2.0-flash"},{"contains":"gemini-2.0-flash-0"},
+ {"contains":"gemini-2.0-flash-exp"},{"contains":"gemini-2.0-flash-thinking"},
+ {"contains":"gemini-2.0-flash-latest"}]',
+ '{"audio_input_token":0.6,"audio_cached_token":0.15,"audio_output_token":0}'),
+('google','gemini-2.0-flash-lite',null,0.075,0.3,null,null,null,null,null,null,null,null,null,true,
+ '[{"contains":"gemini-2.0-flash-lite"}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-2.5-flash',65536,0.3,2.5,0.03,null,null,35,null,null,
- '{"flex":[0.5,0.5,1.0],"priority":[1.8,1.8,1.8]}',null,'2026-12-01',null),
+ '{"flex":[0.5,0.5,1.0],"priority":[1.8,1.8,1.8]}',null,'2026-12-01',null,
+ '[{"equals":"gemini-2.5-flash-latest"},{"equals":"gemini-2.5-flash-preview-09-2025"}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-2.5-flash-image',32768,0.3,2.5,null,null,null,null,null,null,
- '{"flex":[0.5,0.5,1],"priority":[1.8,1.8,1.8]}',null,'2027-03-15',true),
+ '{"flex":[0.5,0.5,1],"priority":[1.8,1.8,1.8]}',null,'2027-03-15',true,
+ '[{"equals":"gemini-2.5-flash-image-preview"}]','{"audio_input_token":0,"audio_cached_token":0,
+ "audio_output_token":0,"image_output_token":27.5}'),
 ('google','gemini-2.5-flash-lite',65536,0.1,0.4,0.01,null,null,35,null,null,
- '{"flex":[0.5,0.5,1.0],"priority":[1.8,1.8,1.8]}',null,null,null),
+ '{"flex":[0.5,0.5,1.0],"priority":[1.8,1.8,1.8]}',null,null,null,
+ '[{"and":[{"starts_with":"gemini-2.5-flash-lite-preview"},
+ {"regex":"^(?!.*-[tT][tT][sS](?:$|-))"}]}]',
+ '{"audio_input_token":0.2,"audio_cached_token":0.02,"audio_output_token":0}'),
 ('google','gemini-2.5-flash-lite-preview-tts',null,0.5,10,null,null,null,null,null,null,null,null,
- null,null),
-('google','gemini-2.5-flash-preview',null,0.15,0.6,null,null,null,35,null,null,null,null,null,true),
-('google','gemini-2.5-flash-tts',null,0.5,10,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,'{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+('google','gemini-2.5-flash-preview',null,0.15,0.6,null,null,null,35,null,null,null,null,null,true,
+ '[{"contains":"gemini-2.5-flash-preview-05-20"},{"contains":"gemini-2.5-flash-preview-04-17"},
+ {"equals":"gemini-2.5-flash-preview-05-20:thinking"},
+ {"equals":"gemini-2.5-flash-preview:thinking"}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+('google','gemini-2.5-flash-tts',null,0.5,10,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"gemini-2.5-flash-preview-tts"}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-2.5-pro',65536,0.75,3.75,0.075,null,null,35,null,null,
  '{"flex":[0.5,0.5,1.0],"priority":[1.8,1.8,1.8]}','{"2027-01-01":{"input_price":1.5,
- "tier_prices":null,"tier_tokens":null,"output_price":7.5,"web_search_price":35,
- "cached_input_price":0.15}}','2026-12-01',null),
-('google','gemini-2.5-pro-tts',null,1,20,null,null,null,null,null,null,null,null,null,null),
+ "tier_prices":null,"tier_tokens":null,"media_prices":{"audio_input_token":0,
+ "audio_cached_token":0,"audio_output_token":0},"output_price":7.5,"web_search_price":35,
+ "cached_input_price":0.15}}','2026-12-01',null,
+ '[{"and":[{"starts_with":"gemini-2.5-pro"},{"regex":"^(?!.*-[tT][tT][sS](?:$|-))"}]}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+('google','gemini-2.5-pro-tts',null,1,20,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"gemini-2.5-pro-preview-tts"}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-3-flash-preview',65536,0.5,3,0.05,null,null,14,null,null,
- '{"flex":[0.5,0.5,1.0],"priority":[1.8,1.8,1.8]}',null,null,null),
+ '{"flex":[0.5,0.5,1.0],"priority":[1.8,1.8,1.8]}',null,null,null,
+ '[{"starts_with":"gemini-3-flash-preview-"}]',
+ '{"audio_input_token":0.5,"audio_cached_token":0.05,"audio_output_token":0}'),
 ('google','gemini-3-pro-image-preview',32768,2,12,null,null,null,14,null,null,
- '{"flex":[0.5,0.5,1],"priority":[1.8,1.8,1.8]}',null,'2026-06-25',null),
+ '{"flex":[0.5,0.5,1],"priority":[1.8,1.8,1.8]}',null,'2026-06-25',null,
+ '[{"equals":"gemini-3-pro-image"},{"starts_with":"gemini-3-pro-image-preview"}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0,"image_output_token":108}'),
 ('google','gemini-3-pro-preview',null,2,12,0.2,null,null,14,200000,'{4,18,0.4,null,null}',null,
- null,null,true),
+ null,null,true,'[{"starts_with":"gemini-3-pro-preview"},{"equals":"gemini-3-pro-text-preview"}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-3.1-flash-image-preview',65536,0.5,3,null,null,null,14,null,null,null,null,
- '2026-06-25',null),
+ '2026-06-25',null,
+ '[{"equals":"gemini-3.1-flash-image"},{"starts_with":"gemini-3.1-flash-image-preview"}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0,"image_output_token":57}'),
 ('google','gemini-3.1-flash-lite',65536,0.25,1.5,0.025,null,null,14,null,null,
- '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}',null,'2027-05-07',null),
+ '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}',null,'2027-05-07',null,
+ '[{"starts_with":"gemini-3.1-flash-lite-preview"}]',
+ '{"audio_input_token":0.25,"audio_cached_token":0.025,"audio_output_token":0}'),
 ('google','gemini-3.1-flash-lite-image',4096,0.25,1.5,null,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"starts_with":"gemini-3.1-flash-lite-image"}]','{"audio_input_token":0,
+ "audio_cached_token":0,"audio_output_token":0,"image_output_token":28.5}'),
 ('google','gemini-3.1-flash-live-preview',65536,0.75,4.5,null,null,null,14,null,null,null,null,
- null,null),
+ null,null,'[{"starts_with":"gemini-3.1-flash-live-preview"}]','{"audio_input_token":2.25,
+ "image_input_token":0.25,"video_input_token":0.25,"audio_cached_token":0,
+ "audio_output_token":7.5}'),
 ('google','gemini-3.1-flash-tts-preview',16384,1,20,null,null,null,null,null,null,null,null,
- '2026-12-18',null),
+ '2026-12-18',null,null,'{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-3.1-pro-preview',65536,2,12,0.2,null,null,14,200000,'{4,18,0.4,null,null}',
- '{"flex":[0.5,0.5,1.0],"priority":[1.8,1.8,1.8]}',null,null,null),
+ '{"flex":[0.5,0.5,1.0],"priority":[1.8,1.8,1.8]}',null,null,null,
+ '[{"starts_with":"gemini-3.1-pro-preview"},{"equals":"gemini-pro-latest"}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-3.5-flash',65536,1.5,9,0.15,null,null,14,null,null,
- '{"flex":[0.5,0.5,0.533333],"priority":[1.8,1.8,1.8]}',null,null,null),
+ '{"flex":[0.5,0.5,0.533333],"priority":[1.8,1.8,1.8]}',null,null,null,
+ '[{"starts_with":"gemini-3.5-flash-preview"},{"regex":"^gemini-3\\.5-flash-\\d"}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-3.5-flash-lite',65536,0.3,2.5,0.03,null,null,14,null,null,
- '{"flex":[0.5,0.5,0.666667],"priority":[1.8,1.8,1.666667]}',null,null,null),
+ '{"flex":[0.5,0.5,0.666667],"priority":[1.8,1.8,1.666667]}',null,null,null,
+ '[{"starts_with":"gemini-3.5-flash-lite"},{"equals":"gemini-flash-lite-latest"}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-3.5-live-translate-preview',65536,3.5,21,null,null,null,null,null,null,null,null,
- null,null),
-('google','gemini-3.5-transcribe',32768,2,12,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,'{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+('google','gemini-3.5-transcribe',32768,2,12,null,null,null,null,null,null,null,null,null,null,
+ null,'{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-3.5-transcribe-live',65536,3.5,21,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,'{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-3.6-flash',65536,0.75,3.75,0.075,null,null,14,null,null,
  '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}','{"2027-01-01":{"input_price":1.5,
- "tier_prices":null,"tier_tokens":null,"output_price":7.5,"web_search_price":14,
- "cached_input_price":0.15}}',null,null),
+ "tier_prices":null,"tier_tokens":null,"media_prices":{"audio_input_token":0,
+ "audio_cached_token":0,"audio_output_token":0},"output_price":7.5,"web_search_price":14,
+ "cached_input_price":0.15}}',null,null,'[{"starts_with":"gemini-3.6-flash"}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-3.7-flash',65536,0.75,3.75,0.075,null,null,14,null,null,
  '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}','{"2027-01-01":{"input_price":1.5,
- "tier_prices":null,"tier_tokens":null,"output_price":7.5,"web_search_price":14,
- "cached_input_price":0.15}}',null,null),
+ "tier_prices":null,"tier_tokens":null,"media_prices":{"audio_input_token":0,
+ "audio_cached_token":0,"audio_output_token":0},"output_price":7.5,"web_search_price":14,
+ "cached_input_price":0.15}}',null,null,'[{"starts_with":"gemini-3.7-flash"}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-3.8-flash',65536,0.75,3.75,0.075,null,null,14,null,null,
  '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}','{"2027-01-01":{"input_price":1.5,
- "tier_prices":null,"tier_tokens":null,"output_price":7.5,"web_search_price":14,
- "cached_input_price":0.15}}',null,null),
+ "tier_prices":null,"tier_tokens":null,"media_prices":{"audio_input_token":0,
+ "audio_cached_token":0,"audio_output_token":0},"output_price":7.5,"web_search_price":14,
+ "cached_input_price":0.15}}',null,null,'[{"and":[{"starts_with":"gemini-3.8-flash"},
+ {"regex":"^(?!.*-[tT][tT][sS](?:$|-))"}]},{"equals":"gemini-flash-latest"}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-3.8-flash-lite-tts',16384,0.5,6,null,null,null,null,null,null,
- '{"flex":[0.5,0.5,1],"priority":[1.8,1.8,1.8]}',
- '{"2027-01-01":{"input_price":1,"tier_prices":null,"tier_tokens":null,"output_price":12}}',null,
- null),
+ '{"flex":[0.5,0.5,1],"priority":[1.8,1.8,1.8]}','{"2027-01-01":{"input_price":1,
+ "tier_prices":null,"tier_tokens":null,"media_prices":{"audio_input_token":0,
+ "audio_cached_token":0,"audio_output_token":0},"output_price":12}}',null,null,null,
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-3.8-flash-tts',16384,0.5,9,null,null,null,null,null,null,
- '{"flex":[0.5,0.5,1],"priority":[1.8,1.8,1.8]}',
- '{"2027-01-01":{"input_price":1,"tier_prices":null,"tier_tokens":null,"output_price":18}}',null,
- null),
-('google','gemini-3.8-live',65536,0.75,4.5,null,null,null,14,null,null,null,null,null,null),
-('google','gemini-4-argon',1048576,4,20,0.2,null,null,14,null,null,
- '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}',null,'2026-12-15',null),
-('google','gemini-4-carbon',1048576,4,20,0.2,null,null,14,null,null,
- '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}',null,null,null),
-('google','gemini-4-hydrogen',1048576,1.5,7.5,0.075,null,null,14,null,null,
- '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}',null,null,null),
-('google','gemini-4-live',65536,0.75,4.5,null,null,null,14,null,null,null,null,null,null),
-('google','gemini-4-neon',1048576,3,15,0.15,null,null,14,null,null,
- '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}',null,null,null),
-('google','gemini-decision-1',null,0.1,0,null,null,null,null,null,null,null,null,null,null),
-('google','gemini-decision-2',null,0.1,0,null,null,null,null,null,null,null,null,null,null),
+ '{"flex":[0.5,0.5,1],"priority":[1.8,1.8,1.8]}','{"2027-01-01":{"input_price":1,
+ "tier_prices":null,"tier_tokens":null,"media_prices":{"audio_input_token":0,
+ "audio_cached_token":0,"audio_output_token":0},"output_price":18}}',null,null,null,
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+('google','gemini-3.8-live',65536,0.75,4.5,null,null,null,14,null,null,null,null,null,null,
+ '[{"starts_with":"gemini-3.8-live"}]','{"audio_input_token":2.25,"image_input_token":0.25,
+ "video_input_token":0.25,"audio_cached_token":0,"audio_output_token":7.5}'),
+('google','gemini-4-argon',65536,4,20,0.2,null,null,14,null,null,
+ '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}',null,'2026-12-15',null,
+ '[{"starts_with":"gemini-4-argon-preview"},{"regex":"^gemini-4-argon-\\d"}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+('google','gemini-4-carbon',65536,4,20,0.2,null,null,14,null,null,
+ '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}',null,null,null,
+ '[{"starts_with":"gemini-4-carbon-preview"},{"regex":"^gemini-4-carbon-\\d"}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+('google','gemini-4-hydrogen',65536,1.5,7.5,0.075,null,null,14,null,null,
+ '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}',null,null,null,
+ '[{"starts_with":"gemini-4-hydrogen-preview"},{"regex":"^gemini-4-hydrogen-\\d"}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+('google','gemini-4-live',65536,0.75,4.5,null,null,null,14,null,null,null,null,null,null,null,
+ '{"audio_input_token":2.25,"image_input_token":0.25,"video_input_token":0.25,
+ "audio_cached_token":0,"audio_output_token":7.5}'),
+('google','gemini-4-neon',65536,3,15,0.15,null,null,14,null,null,
+ '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}',null,null,null,
+ '[{"starts_with":"gemini-4-neon-preview"},{"regex":"^gemini-4-neon-\\d"}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+('google','gemini-decision-1',null,0.1,0,null,null,null,null,null,null,null,null,null,null,null,
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+('google','gemini-decision-2',null,0.1,0,null,null,null,null,null,null,null,null,null,null,null,
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-embedding-001',null,0.15,0,null,null,null,null,null,null,null,null,'2028-05-14',
- null),
-('google','gemini-embedding-2',null,0.2,0,null,null,null,null,null,null,null,null,null,null),
+ null,null,'{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+('google','gemini-embedding-2',null,0.2,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"gemini-embedding-2-preview"}]','{"audio_input_token":6.3,"image_input_token":0.25,
+ "video_input_token":11.8,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-flash-1.5',null,0.075,0.3,0.01875,null,null,null,128000,
- '{0.15,0.6,0.0375,null,null}',null,null,null,null),
+ '{0.15,0.6,0.0375,null,null}',null,null,null,null,null,
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-flash-1.5-8b',null,0.0375,0.15,0.01,null,null,null,128000,
- '{0.075,0.3,0.02,null,null}',null,null,null,null),
-('google','gemini-helium',null,1.5,7.5,0.075,null,null,14,null,null,null,null,null,null),
-('google','gemini-live-2.5-flash',null,0.5,2,null,null,null,null,null,null,null,null,null,null),
-('google','gemini-nano-banana-2.1',32768,1.5,7.5,null,null,null,14,null,null,null,null,null,null),
+ '{0.075,0.3,0.02,null,null}',null,null,null,null,null,
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+('google','gemini-helium',null,1.5,7.5,0.075,null,null,14,null,null,null,null,null,null,
+ '[{"starts_with":"gemini-helium-preview"},{"regex":"^gemini-helium-\\d"}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+('google','gemini-live-2.5-flash',null,0.5,2,null,null,null,null,null,null,null,null,null,null,
+ '[{"starts_with":"gemini-live-2.5-flash"},{"starts_with":"gemini-2.5-flash-native-audio-preview"},
+ {"equals":"gemini-2.5-flash-native-audio-latest"}]','{"audio_input_token":2.5,
+ "image_input_token":2.5,"video_input_token":2.5,"audio_cached_token":0,"audio_output_token":10}'),
+('google','gemini-nano-banana-2.1',32768,1.5,7.5,null,null,null,14,null,null,null,null,null,null,
+ null,'{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0,
+ "image_output_token":22.5}'),
 ('google','gemini-omni-1.1-flash',65536,1.5,9,null,null,null,null,null,null,null,null,'2026-12-10',
- null),
-('google','gemini-omni-1.2-flash',65536,1.5,9,null,null,null,null,null,null,null,null,null,null),
+ null,null,
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0,"video_output_token":8.5}'),
+('google','gemini-omni-1.2-flash',65536,1.5,9,null,null,null,null,null,null,null,null,null,null,
+ null,
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0,"video_output_token":3}'),
 ('google','gemini-omni-flash-preview',65536,1.5,9,null,null,null,null,null,null,null,null,
- '2026-10-22',null),
+ '2026-10-22',null,'[{"starts_with":"gemini-omni-flash-preview"}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0,"video_output_token":8.5}'),
 ('google','gemini-pro',65536,0.125,0.375,null,null,null,null,null,null,
- '{"flex":[0.5,0.5,1.0],"priority":[1.8,1.8,1.8]}',null,null,null),
+ '{"flex":[0.5,0.5,1.0],"priority":[1.8,1.8,1.8]}',null,null,null,'[{"equals":"gemini-1.0-pro"}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-pro-1.5',null,1.25,5,0.3125,null,null,null,128000,'{2.5,10,0.625,null,null}',
- null,null,null,null),
+ null,null,null,null,null,'{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-robotics-er-2-preview',65536,1,5,0.1,null,null,14,null,null,null,
- '{"2027-01-01":{"input_price":2,"tier_prices":null,"tier_tokens":null,"output_price":10,
- "web_search_price":14,"cached_input_price":0.2}}',null,null),
+ '{"2027-01-01":{"input_price":2,"tier_prices":null,"tier_tokens":null,
+ "media_prices":{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0},
+ "output_price":10,"web_search_price":14,"cached_input_price":0.2}}',null,null,null,
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-robotics-er-2-streaming-preview',65536,1,5,null,null,null,14,null,null,null,
- '{"2027-01-01":{"input_price":2,"tier_prices":null,"tier_tokens":null,"output_price":10,
- "web_search_price":14}}',null,null),
-('google','gemma-2-27b-it',null,0.65,0.65,null,null,null,null,null,null,null,null,null,null),
+ '{"2027-01-01":{"input_price":2,"tier_prices":null,"tier_tokens":null,
+ "media_prices":{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0},
+ "output_price":10,"web_search_price":14}}',null,null,null,
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+('google','gemma-2-27b-it',null,0.65,0.65,null,null,null,null,null,null,null,null,null,null,null,
+ null),
 ('google','gemma-4-26b-a4b-it-maas',null,0.15,0.6,0.015,null,null,null,null,null,null,null,null,
- null),
-('google','genie-4',65536,1.5,9,null,null,null,null,null,null,null,null,null,null),
+ null,null,null),
+('google','genie-4',65536,1.5,9,null,null,null,null,null,null,null,null,null,null,null,null),
 ('google','grok-4.20-non-reasoning',null,1.25,2.5,0.2,null,null,null,200000,
- '{2.5,5,0.4,null,null}',null,null,null,null),
+ '{2.5,5,0.4,null,null}',null,null,null,null,'[{"ends_with":"/grok-4.20-non-reasoning"}]',null),
 ('google','grok-4.3',null,1.25,2.5,0.2,null,null,null,200000,'{2.5,5,0.4,null,null}',null,null,
- null,null),
-('google','grok-4.6',null,2,6,0.5,null,null,null,200000,'{4,12,1,null,null}',null,null,null,null),
-('google','grok-4.7',null,2,6,0.5,null,null,null,200000,'{4,12,1,null,null}',null,null,null,null),
+ null,null,'[{"ends_with":"/grok-4.3"}]',null),
+('google','grok-4.6',null,2,6,0.5,null,null,null,200000,'{4,12,1,null,null}',null,null,null,null,
+ '[{"ends_with":"/grok-4.6"}]',null),
+('google','grok-4.7',null,2,6,0.5,null,null,null,200000,'{4,12,1,null,null}',null,null,null,null,
+ '[{"ends_with":"/grok-4.7"}]',null),
 ('google','llama-4-maverick-17b-128e-instruct-maas',null,0.35,1.15,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,'[{"ends_with":"/llama-4-maverick-17b-128e-instruct-maas"}]',null),
 ('google','llama-4-scout-17b-16e-instruct-maas',null,0.25,0.7,null,null,null,null,null,null,null,
- null,null,null),
-('google','mistral-medium-3',null,0.4,2,null,null,null,null,null,null,null,null,null,null),
-('google','mistral-small-2503',null,0.1,0.3,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,'[{"ends_with":"/llama-4-scout-17b-16e-instruct-maas"}]',null),
+('google','mistral-medium-3',null,0.4,2,null,null,null,null,null,null,null,null,null,null,
+ '[{"ends_with":"/mistral-medium-3"}]',null),
+('google','mistral-small-2503',null,0.1,0.3,null,null,null,null,null,null,null,null,null,null,
+ '[{"ends_with":"/mistral-small-2503"}]',null),
 ('google','muse-ember-1.0',null,0.1,0.5,0.004,null,null,null,200000,'{0.3,1.5,0.012,null,null}',
- null,null,null,null),
-('google','muse-ember-1.1',null,0.07,0.35,0.002,null,null,null,null,null,null,null,null,null),
-('google','muse-spark-1.3',null,1.25,4.25,0.15,null,null,null,null,null,null,null,null,null),
-('google','muse-wonder-1.0',null,4,20,0.2,null,null,null,null,null,null,null,null,null),
+ null,null,null,null,'[{"ends_with":"/muse-ember-1.0"}]',null),
+('google','muse-ember-1.1',null,0.07,0.35,0.002,null,null,null,null,null,null,null,null,null,
+ '[{"ends_with":"/muse-ember-1.1"}]',null),
+('google','muse-spark-1.3',null,1.25,4.25,0.15,null,null,null,null,null,null,null,null,null,
+ '[{"ends_with":"/muse-spark-1.3"}]',null),
+('google','muse-wonder-1.0',null,4,20,0.2,null,null,null,null,null,null,null,null,null,
+ '[{"ends_with":"/muse-wonder-1.0"}]',null),
 ('google','openai/gpt-oss-120b-maas',null,0.09,0.36,null,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"gpt-oss-120b-maas"},{"ends_with":"/gpt-oss-120b-maas"}]',null),
 ('google','xai/grok-4.20-reasoning',null,1.25,2.5,0.2,null,null,null,200000,
- '{2.5,5,0.4,null,null}',null,null,null,null),
-('google','zai-org/glm-5.2-maas',null,1.4,4.4,0.14,null,null,null,null,null,null,null,null,null),
+ '{2.5,5,0.4,null,null}',null,null,null,null,
+ '[{"equals":"grok-4.20-reasoning"},{"ends_with":"/grok-4.20-reasoning"}]',null),
+('google','zai-org/glm-5.2-maas',null,1.4,4.4,0.14,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"glm-5.2-maas"},{"ends_with":"/glm-5.2-maas"}]',null),
 ('groq','deepseek-r1-distill-llama-70b',null,0.75,0.99,null,null,null,null,null,null,null,null,
- null,null),
-('groq','gemma-7b-it',null,0.07,0.07,null,null,null,null,null,null,null,null,null,null),
-('groq','gemma2-9b-it',null,0.2,0.2,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null),
+('groq','gemma-7b-it',null,0.07,0.07,null,null,null,null,null,null,null,null,null,null,null,null),
+('groq','gemma2-9b-it',null,0.2,0.2,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"gemma2-9b"}]',null),
 ('groq','llama-3.1-405b-reasoning',null,0.59,0.79,null,null,null,null,null,null,null,null,null,
- null),
-('groq','llama-3.1-70b-versatile',null,0.59,0.79,null,null,null,null,null,null,null,null,null,null),
-('groq','llama-3.1-8b-instant',null,0.05,0.08,null,null,null,null,null,null,null,null,null,null),
+ null,null,null),
+('groq','llama-3.1-70b-versatile',null,0.59,0.79,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('groq','llama-3.1-8b-instant',null,0.05,0.08,null,null,null,null,null,null,null,null,null,null,
+ null,null),
 ('groq','llama-3.2-11b-text-preview',null,0.18,0.18,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('groq','llama-3.2-11b-vision-preview',null,0.18,0.18,null,null,null,null,null,null,null,null,null,
- null),
-('groq','llama-3.2-1b-preview',null,0.04,0.04,null,null,null,null,null,null,null,null,null,null),
-('groq','llama-3.2-3b-preview',null,0.06,0.06,null,null,null,null,null,null,null,null,null,null),
+ null,null,null),
+('groq','llama-3.2-1b-preview',null,0.04,0.04,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('groq','llama-3.2-3b-preview',null,0.06,0.06,null,null,null,null,null,null,null,null,null,null,
+ null,null),
 ('groq','llama-3.2-90b-text-preview',null,0.9,0.9,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('groq','llama-3.2-90b-vision-preview',null,0.9,0.9,null,null,null,null,null,null,null,null,null,
+ null,null,null),
+('groq','llama-3.3-70b-specdec',null,0.59,0.99,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('groq','llama-3.3-70b-versatile',null,0.59,0.79,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('groq','llama-guard-3-8b',null,0.2,0.2,null,null,null,null,null,null,null,null,null,null,null,
  null),
-('groq','llama-3.3-70b-specdec',null,0.59,0.99,null,null,null,null,null,null,null,null,null,null),
-('groq','llama-3.3-70b-versatile',null,0.59,0.79,null,null,null,null,null,null,null,null,null,null),
-('groq','llama-guard-3-8b',null,0.2,0.2,null,null,null,null,null,null,null,null,null,null),
-('groq','llama2-70b-4096',null,0.7,0.8,null,null,null,null,null,null,null,null,null,null),
-('groq','llama3-70b-8192',null,0.59,0.79,null,null,null,null,null,null,null,null,null,null),
-('groq','llama3-8b-8192',null,0.05,0.08,null,null,null,null,null,null,null,null,null,null),
+('groq','llama2-70b-4096',null,0.7,0.8,null,null,null,null,null,null,null,null,null,null,null,null),
+('groq','llama3-70b-8192',null,0.59,0.79,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('groq','llama3-8b-8192',null,0.05,0.08,null,null,null,null,null,null,null,null,null,null,null,
+ null),
 ('groq','llama3-groq-70b-8192-tool-use-preview',null,0.89,0.89,null,null,null,null,null,null,null,
- null,null,null),
-('groq','llama3-groq-8b-8192-tool-use-preview',null,0.19,0.19,null,null,null,null,null,null,null,
- null,null,null),
-('groq','meta-llama/llama-4-maverick-17b-128e-instruct',null,0.2,0.6,null,null,null,null,null,null,
- null,null,null,null),
-('groq','meta-llama/llama-4-scout-17b-16e-instruct',null,0.11,0.34,null,null,null,null,null,null,
- null,null,null,null),
-('groq','meta-llama/llama-guard-4-12b',null,0.2,0.2,null,null,null,null,null,null,null,null,null,
- null),
-('groq','meta-llama/llama-prompt-guard-2-22m',512,0.03,0.03,null,null,null,null,null,null,null,
- null,null,null),
-('groq','meta-llama/llama-prompt-guard-2-86m',512,0.04,0.04,null,null,null,null,null,null,null,
- null,null,null),
-('groq','mistral-saba-24b',null,0.79,0.79,null,null,null,null,null,null,null,null,null,null),
-('groq','mixtral-8x7b-32768',null,0.24,0.24,null,null,null,null,null,null,null,null,null,null),
-('groq','moonshotai/kimi-k2-instruct',null,1,3,0.5,null,null,null,null,null,null,null,null,null),
-('groq','openai/gpt-oss-120b',65536,0.33,0.71,0.17,null,null,null,null,null,null,null,null,null),
-('groq','openai/gpt-oss-20b',65536,0.17,0.36,0.09,null,null,null,null,null,null,null,null,null),
-('groq','openai/gpt-oss-safeguard-20b',65536,0.17,0.36,0.09,null,null,null,null,null,null,null,
- null,null),
-('groq','qwen/qwen3-32b',null,0.29,0.59,null,null,null,null,null,null,null,null,null,null),
-('groq','qwen/qwen3.6-27b',null,0.6,3,null,null,null,null,null,null,null,null,null,true),
-('groq','qwen/qwen3.8-27b',16384,0.8,4,null,null,null,null,null,null,null,null,null,null),
-('mistral','codestral',128000,0.3,0.9,null,null,null,null,null,null,null,null,null,null),
-('mistral','codestral-2508',128000,0.3,0.9,0.03,null,null,null,null,null,null,null,'2026-12-31',
- null),
-('mistral','codestral-embed-2505',null,0.15,0,0.015,null,null,null,null,null,null,null,null,null),
-('mistral','deepseek-v4-1-flash-1017',131072,0.3,1.2,0.007,null,null,null,null,null,null,null,null,
- null),
-('mistral','devstral-2512',null,0.4,2,0.04,null,null,null,null,null,null,null,null,true),
-('mistral','devstral-small',256000,0.1,0.3,null,null,null,null,null,null,null,null,null,true),
-('mistral','magistral-medium',262144,2,5,null,null,null,null,null,null,null,null,null,true),
-('mistral','magistral-small',262144,0.5,1.5,null,null,null,null,null,null,null,null,null,true),
-('mistral','ministral-14b-2512',262144,0.2,0.2,0.02,null,null,null,null,null,null,null,null,null),
-('mistral','ministral-3b',131072,0.04,0.04,null,null,null,null,null,null,null,null,null,null),
-('mistral','ministral-3b-2512',131072,0.1,0.1,0.01,null,null,null,null,null,null,null,null,null),
-('mistral','ministral-8b',262144,0.1,0.1,null,null,null,null,null,null,null,null,null,null),
-('mistral','ministral-8b-2512',262144,0.15,0.15,0.015,null,null,null,null,null,null,null,null,null),
-('mistral','ministral-8b-latest',262144,0.15,0.15,0.015,null,null,null,null,null,null,null,null,
- null),
-('mistral','mistral-5-flash',null,0.21,0.6,0.025,null,null,null,null,null,null,null,null,null),
-('mistral','mistral-5-nano',null,0.105,0.3,0.0125,null,null,null,null,null,null,null,null,null),
-('mistral','mistral-7b',null,0.25,0.25,null,null,null,null,null,null,null,null,null,null),
-('mistral','mistral-embed',null,0.1,0.1,null,null,null,null,null,null,null,null,null,null),
-('mistral','mistral-large',1048576,2,6,null,null,null,null,null,null,null,null,null,null),
-('mistral','mistral-large-2512',262144,0.5,1.5,0.05,null,null,null,null,null,null,null,
- '2027-04-30',null),
-('mistral','mistral-large-4',1048576,0.7,2.1,0.07,null,null,null,null,null,null,null,null,null),
-('mistral','mistral-medium-2312',null,2.7,8.1,null,null,null,null,null,null,null,null,null,null),
-('mistral','mistral-medium-3-1',null,0.4,2,0.04,null,null,null,null,null,null,null,null,null),
-('mistral','mistral-medium-3-5',262144,1.5,7.5,0.15,null,null,null,null,null,null,null,
- '2027-04-30',null),
-('mistral','mistral-medium-latest',262144,1.5,7.5,0.15,null,null,null,null,null,null,null,
- '2027-04-30',null),
-('mistral','mistral-nemo',null,0.15,0.15,null,null,null,null,null,null,null,null,null,null),
-('mistral','mistral-saba',null,0.2,0.6,null,null,null,null,null,null,null,null,null,null),
-('mistral','mistral-small-24b-instruct-2501',null,0.05,0.08,null,null,null,null,null,null,null,
- null,null,null),
-('mistral','mistral-small-2603',262144,0.15,0.6,0.015,null,null,null,null,null,null,null,null,null),
-('mistral','mistral-small-3.1-24b-instruct',null,0.351,0.555,null,null,null,null,null,null,null,
- null,null,null),
-('mistral','mistral-small-3.2-24b-instruct',null,0.1,0.3,null,null,null,null,null,null,null,null,
- null,null),
-('mistral','mistral-small-latest',262144,0.15,0.6,0.015,null,null,null,null,null,null,null,null,
- null),
-('mistral','mistral-tiny',8191,0.25,0.25,null,null,null,null,null,null,null,null,null,true),
-('mistral','mixtral-8x22b-instruct',null,2,6,null,null,null,null,null,null,null,null,null,null),
-('mistral','mixtral-8x7b',null,0.7,0.7,null,null,null,null,null,null,null,null,null,null),
-('mistral','pixtral-12b',null,0.15,0.15,null,null,null,null,null,null,null,null,null,null),
-('mistral','pixtral-large',128000,2,6,null,null,null,null,null,null,null,null,null,null),
-('mistral','voxtral-small-24b-2507',null,0.1,0.3,0.01,null,null,null,null,null,null,null,null,null),
-('mistral','zai-glm-5-3',131072,1.4,4.4,0.14,null,null,null,null,null,null,null,null,null),
-('mistral','zai-glm-5-3-flash',131072,0.15,0.5,0.03,null,null,null,null,null,null,null,null,null),
-('mistral','zai-glm-5-4',128000,1.4,4.4,0.14,null,null,null,null,null,null,null,null,null),
-('openai','ada',null,0.4,0.4,null,null,null,null,null,null,null,null,null,null),
-('openai','babbage',null,0.5,0.5,null,null,null,null,null,null,null,null,null,null),
-('openai','babbage-002',4096,0.4,0.4,null,null,null,null,null,null,null,null,'2026-09-28',null),
-('openai','chat-latest',128000,5,30,0.5,null,null,null,null,null,null,null,null,null),
-('openai','chatgpt-4o-latest',null,5,15,null,null,null,null,null,null,null,null,null,null),
-('openai','chatgpt-image-latest',null,5,10,1.25,null,null,null,null,null,null,null,'2026-12-01',
- null),
-('openai','codex-mini',null,1.5,6,0.375,null,null,null,null,null,null,null,null,null),
-('openai','computer-use',null,3,12,null,null,null,null,null,null,null,null,null,null),
-('openai','computer-use-preview',1024,3,12,null,null,null,null,null,null,null,null,'2026-07-23',
- null),
-('openai','computer-use-preview-2025-03-11',1024,3,12,null,null,null,null,null,null,null,null,
- '2026-07-23',null),
-('openai','curie',null,2,2,null,null,null,null,null,null,null,null,null,null),
-('openai','davinci',null,20,20,null,null,null,null,null,null,null,null,null,null),
-('openai','davinci-002',4096,2,2,null,null,null,null,null,null,null,null,'2026-09-28',null),
-('openai','ft:gpt-3.5-turbo',4096,3,6,null,null,null,null,null,null,null,null,'2026-10-23',null),
-('openai','ft:gpt-3.5-turbo-',null,3,6,null,null,null,null,null,null,null,null,null,null),
-('openai','ft:gpt-3.5-turbo-0125',4096,3,6,null,null,null,null,null,null,null,null,'2026-10-23',
- null),
-('openai','ft:gpt-3.5-turbo-0613',4096,3,6,null,null,null,null,null,null,null,null,'2026-10-23',
- null),
-('openai','ft:gpt-3.5-turbo-1106',4096,3,6,null,null,null,null,null,null,null,null,'2026-09-28',
- null),
-('openai','ft:gpt-4-0613',4096,30,60,null,null,null,null,null,null,null,null,'2026-10-23',null),
-('openai','ft:gpt-4o',16384,3.75,15,null,null,null,null,null,null,null,null,null,null),
-('openai','ft:gpt-4o-mini',16384,0.3,1.2,null,null,null,null,null,null,null,null,null,null),
-('openai','gpt-3.5-0301',null,1.5,2,null,null,null,null,null,null,null,null,null,null),
-('openai','gpt-3.5-turbo',4096,0.5,1.5,null,null,null,null,null,null,null,null,'2026-10-23',null),
-('openai','gpt-3.5-turbo-0125',4096,0.5,1.5,null,null,null,null,null,null,null,null,'2026-10-23',
- null),
-('openai','gpt-3.5-turbo-0613',null,1.5,2,null,null,null,null,null,null,null,null,null,null),
-('openai','gpt-3.5-turbo-1106',4096,1,2,null,null,null,null,null,null,null,null,'2026-09-28',null),
-('openai','gpt-3.5-turbo-16k',4096,3,4,null,null,null,null,null,null,null,null,'2026-10-23',null),
-('openai','gpt-3.5-turbo-instruct',4096,1.5,2,null,null,null,null,null,null,null,null,'2026-09-28',
- null),
-('openai','gpt-4',4096,30,60,null,null,null,null,null,null,null,null,'2026-10-23',null),
-('openai','gpt-4-0613',4096,30,60,null,null,null,null,null,null,null,null,'2026-10-23',null),
-('openai','gpt-4-1106-preview',4096,10,30,null,null,null,null,null,null,null,null,'2026-10-23',
- null),
-('openai','gpt-4-32k',null,60,120,null,null,null,null,null,null,null,null,null,null),
-('openai','gpt-4-turbo',4096,10,30,null,null,null,null,null,null,null,null,'2026-10-23',null),
-('openai','gpt-4-vision-preview',null,10,30,null,null,null,null,null,null,null,null,null,null),
-('openai','gpt-4.1',32768,2,8,0.5,null,null,10,null,null,'{"priority":[1.75,1.75,1.75]}',null,
- '2027-01-14',null),
-('openai','gpt-4.1-mini',32768,0.4,1.6,0.1,null,null,10,null,null,'{"priority":[1.75,1.75,1.75]}',
- null,'2027-01-14',null),
-('openai','gpt-4.1-nano',32768,0.1,0.4,0.025,null,null,null,null,null,'{"priority":[2.0,2.0,2.0]}',
- null,'2026-10-23',null),
-('openai','gpt-4.5-preview',null,75,150,37.5,null,null,null,null,null,null,null,null,null),
-('openai','gpt-4o',16384,2.5,10,1.25,null,null,10,null,null,'{"priority":[1.7,1.7,1.7]}',null,
- '2027-01-14',null),
-('openai','gpt-4o-2024-05-13',4096,5,15,null,null,null,10,null,null,
- '{"priority":[1.75,1.75,1.75]}',null,'2026-10-23',null),
-('openai','gpt-4o-audio-preview',16384,2.5,10,null,null,null,null,null,null,null,null,null,null),
-('openai','gpt-4o-mini',16384,0.15,0.6,0.075,null,null,10,null,null,
- '{"priority":[1.666667,1.666667,1.666667]}',null,'2027-01-14',null),
-('openai','gpt-4o-mini-2024-07-18.ft-',null,0.3,1.2,null,null,null,null,null,null,null,null,null,
- null),
-('openai','gpt-4o-mini-audio-preview',16384,0.15,0.6,null,null,null,null,null,null,null,null,null,
- null),
-('openai','gpt-4o-mini-realtime-preview',4096,0.6,2.4,0.3,null,null,null,null,null,null,null,null,
- null),
-('openai','gpt-4o-mini-search-preview',16384,0.15,0.6,0.075,null,null,10,null,null,null,null,null,
- null),
-('openai','gpt-4o-mini-search-preview-2025-03-11',16384,0.15,0.6,0.075,null,null,10,null,null,null,
- null,'2026-07-23',null),
-('openai','gpt-4o-mini-transcribe',2000,1.25,5,null,null,null,null,null,null,null,null,
- '2027-02-26',null),
-('openai','gpt-4o-mini-tts',null,0.6,12,null,null,null,null,null,null,null,null,'2027-01-06',null),
-('openai','gpt-4o-realtime-preview',null,5,20,2.5,null,null,null,null,null,null,null,null,null),
-('openai','gpt-4o-search-preview',16384,2.5,10,null,null,null,null,null,null,null,null,null,null),
-('openai','gpt-4o-transcribe',2000,2.5,10,null,null,null,null,null,null,null,null,'2027-02-26',
- null),
-('openai','gpt-4o-transcribe-diarize',2000,2.5,10,null,null,null,null,null,null,null,null,
- '2027-02-26',null),
-('openai','gpt-4o:extended',null,6,18,null,null,null,null,null,null,null,null,null,null),
-('openai','gpt-5',128000,1.25,10,0.125,null,null,10,null,null,
- '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}',null,'2026-12-11',null),
-('openai','gpt-5-chat',16384,1.25,10,0.125,null,null,10,null,null,null,null,'2026-07-23',null),
-('openai','gpt-5-chat-latest',16384,1.25,10,0.125,null,null,10,null,null,null,null,'2026-07-23',
- null),
-('openai','gpt-5-codex',128000,1.25,10,0.125,null,null,10,null,null,null,null,'2026-07-23',null),
-('openai','gpt-5-image',null,10,10,1.25,null,null,null,null,null,null,null,null,null),
-('openai','gpt-5-image-mini',null,2.5,2,0.25,null,null,null,null,null,null,null,null,null),
-('openai','gpt-5-mini',128000,0.25,2,0.025,null,null,10,null,null,
- '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}',null,'2026-12-11',null),
-('openai','gpt-5-nano',128000,0.05,0.4,0.005,null,null,10,null,null,'{"flex":[0.5,0.5,0.5]}',null,
- '2026-12-11',null),
-('openai','gpt-5-pro',272000,15,120,null,null,null,10,null,null,null,null,'2026-12-11',null),
-('openai','gpt-5-search-api',128000,1.25,10,0.125,null,null,null,null,null,null,null,null,null),
-('openai','gpt-5.1',128000,1.25,10,0.125,null,null,10,null,null,
- '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}',null,'2027-04-01',null),
-('openai','gpt-5.1-chat-latest',16384,1.25,10,0.125,null,null,10,null,null,null,null,'2026-07-23',
- null),
-('openai','gpt-5.1-codex',128000,1.25,10,0.125,null,null,10,null,null,null,null,'2026-07-23',null),
-('openai','gpt-5.1-codex-max',128000,1.25,10,0.125,null,null,10,null,null,null,null,'2026-07-23',
- null),
-('openai','gpt-5.1-codex-mini',128000,0.25,2,0.025,null,null,null,null,null,null,null,'2026-07-23',
- null),
-('openai','gpt-5.2',128000,1.75,14,0.175,null,null,10,null,null,
- '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}',null,null,null),
-('openai','gpt-5.2-chat-latest',16384,1.75,14,0.175,null,null,10,null,null,null,null,'2026-08-10',
- null),
-('openai','gpt-5.2-codex',128000,1.75,14,0.175,null,null,10,null,null,null,null,'2026-07-23',null),
-('openai','gpt-5.2-pro',128000,21,168,null,null,null,10,null,null,null,null,null,null),
-('openai','gpt-5.3',null,1.75,14,0.175,null,null,null,null,null,null,null,null,null),
-('openai','gpt-5.3-chat-latest',16384,1.75,14,0.175,null,null,null,null,null,null,null,
- '2026-08-10',null),
-('openai','gpt-5.3-codex',128000,1.75,14,0.175,null,null,null,null,null,
- '{"priority":[2.0,2.0,2.0]}',null,'2027-04-01',null),
-('openai','gpt-5.4',128000,2.5,15,0.25,null,null,10,272000,'{5,22.5,0.5,null,null}',
- '{"flex":[0.5,0.5,0.52],"priority":[2.0,2.0,2.0]}',null,null,null),
-('openai','gpt-5.4-image-2',null,8,15,2,null,null,null,null,null,null,null,null,null),
-('openai','gpt-5.4-mini',128000,0.75,4.5,0.075,null,null,10,null,null,
- '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}',null,null,null),
-('openai','gpt-5.4-nano',128000,0.2,1.25,0.02,null,null,10,null,null,'{"flex":[0.5,0.5,0.5]}',null,
- '2027-04-01',null),
-('openai','gpt-5.4-pro',128000,30,180,null,null,null,10,272000,'{60,270,null,null,null}',
- '{"flex":[0.5,0.5,1]}',null,null,null),
-('openai','gpt-5.5',128000,5,30,0.5,null,null,10,272000,'{10,45,1,null,null}',
- '{"flex":[0.5,0.5,0.5],"priority":[2.5,2.5,2.5]}',null,null,null),
-('openai','gpt-5.5-cyber',null,12.5,75,1.25,null,null,null,null,null,null,null,null,null),
-('openai','gpt-5.5-cyber-preview',null,12.5,75,1.25,null,null,null,null,null,null,null,
- '2027-02-01',null),
-('openai','gpt-5.5-pro',128000,30,180,null,null,null,10,272000,'{60,270,null,null,null}',
- '{"flex":[0.5,0.5,1]}',null,null,null),
-('openai','gpt-5.6',128000,5,30,0.5,6.25,null,10,272000,'{10,45,1,12.5,null}',
- '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}',null,null,null),
-('openai','gpt-5.6-cyber',128000,12.5,75,1.25,15.625,null,null,null,null,null,null,null,null),
-('openai','gpt-5.6-luna',128000,0.2,1.2,0.02,0.25,null,10,272000,'{0.4,1.8,0.04,0.5,null}',
- '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}',null,null,null),
-('openai','gpt-5.6-sol',128000,5,30,0.5,6.25,null,10,272000,'{10,45,1,12.5,null}',
- '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}',null,null,null),
-('openai','gpt-5.6-terra',128000,2,12,0.2,2.5,null,10,272000,'{4,18,0.4,5,null}',
- '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}',null,null,null),
-('openai','gpt-6-astra',128000,10,50,1,12.5,null,10,272000,'{20,75,2,25,null}',
- '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0],"ultrafast":[6.0,6.0,6.0]}',null,null,null),
-('openai','gpt-6-astra-healthcare',128000,10,50,1,null,null,null,272000,'{20,75,2,null,null}',
- '{"priority":[2.0,2.0,2.0]}',null,null,null),
-('openai','gpt-6-astra-law',128000,10,50,1,null,null,null,272000,'{20,75,2,null,null}',null,null,
- null,null),
-('openai','gpt-6-cyber',128000,20,100,2,25,null,null,272000,'{40,150,4,50,null}',null,null,null,
- null),
-('openai','gpt-6-luna',128000,0.1,0.5,0.01,0.125,null,10,272000,'{0.2,0.75,0.02,0.25,null}',
- '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}',null,null,null),
-('openai','gpt-6-luna-healthcare',null,0.1,0.5,0.01,0.125,null,null,272000,
- '{0.2,0.75,0.02,0.25,null}',null,null,null,null),
-('openai','gpt-6-rosalind',128000,10,50,1,12.5,null,null,272000,'{20,75,2,25,null}',null,null,null,
- null),
-('openai','gpt-6-sol',128000,2,10,0.2,2.5,null,10,272000,'{4,15,0.4,5,null}',
- '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}',null,null,null),
-('openai','gpt-6.1-sol',128000,2,10,0.1,2.5,null,10,272000,'{4,15,0.2,5,null}',
- '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0],"ultrafast":[6.0,6.0,6.0]}',null,null,null),
-('openai','gpt-6.1-sol-healthcare',128000,2,10,0.1,null,null,null,272000,'{4,15,0.2,null,null}',
- '{"priority":[2.0,2.0,2.0]}',null,null,null),
-('openai','gpt-6.1-terra',128000,1,5,0.05,1.25,null,10,272000,'{2,7.5,0.1,2.5,null}',
- '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}',null,null,null),
-('openai','gpt-6.1-terra-healthcare',null,1,5,0.05,1.25,null,null,272000,'{2,7.5,0.1,2.5,null}',
- null,null,null,null),
-('openai','gpt-6.2-astra',128000,8,40,0.4,10,null,10,272000,'{16,60,0.8,20,null}',
- '{"priority":[2.0,2.0,2.0],"ultrafast":[3.0,3.0,3.0]}',null,null,null),
-('openai','gpt-6.2-astra-healthcare',128000,8,40,0.4,10,null,null,272000,'{16,60,0.8,20,null}',
- '{"priority":[2.0,2.0,2.0]}',null,null,null),
-('openai','gpt-6.2-astra-law',128000,8,40,0.4,10,null,null,272000,'{16,60,0.8,20,null}',null,null,
- null,null),
-('openai','gpt-6.2-cyber',null,40,200,2,50,null,null,272000,'{80,300,4,100,null}',null,null,null,
- null),
-('openai','gpt-6.2-sol',128000,2,10,0.1,2.5,null,10,272000,'{4,15,0.2,5,null}',
- '{"priority":[2.0,2.0,2.0],"ultrafast":[3.0,3.0,3.0]}',null,null,null),
-('openai','gpt-6.2-sol-healthcare',128000,2,10,0.1,2.5,null,null,272000,'{4,15,0.2,5,null}',
- '{"priority":[2.0,2.0,2.0]}',null,null,null),
-('openai','gpt-6.3-astra',128000,8,40,0.4,10,null,10,272000,'{16,60,0.8,20,null}',
- '{"priority":[2.0,2.0,2.0]}',null,null,null),
-('openai','gpt-6.3-astra-healthcare',null,8,40,0.4,10,null,null,272000,'{16,60,0.8,20,null}',null,
- null,null,null),
-('openai','gpt-6.3-astra-law',null,8,40,0.4,10,null,null,272000,'{16,60,0.8,20,null}',null,null,
- null,null),
-('openai','gpt-audio',16384,2.5,10,null,null,null,null,null,null,null,null,'2027-01-20',null),
-('openai','gpt-audio-1.5',16384,2.5,10,null,null,null,null,null,null,null,null,null,null),
-('openai','gpt-audio-mini',16384,0.6,2.4,null,null,null,null,null,null,null,null,'2027-01-20',null),
-('openai','gpt-chat-latest',null,5,30,0.5,null,null,null,null,null,null,null,null,null),
-('openai','gpt-image-1',null,5,40,1.25,null,null,null,null,null,null,null,'2026-10-23',null),
-('openai','gpt-image-1-mini',null,2,8,0.2,null,null,null,null,null,null,null,'2026-12-01',null),
-('openai','gpt-image-1.5',null,5,10,1.25,null,null,null,null,null,null,null,'2026-12-01',null),
-('openai','gpt-image-2',null,5,30,1.25,null,null,null,null,null,null,null,'2027-02-10',null),
-('openai','gpt-image-2.5-flare',null,5,30,1.25,null,null,null,null,null,null,null,null,null),
-('openai','gpt-image-2.5-sunburst',null,5,30,1.25,null,null,null,null,null,null,null,null,null),
-('openai','gpt-oss-120b',null,0.039,0.18,null,null,null,null,null,null,null,null,null,null),
-('openai','gpt-oss-20b',null,0.029,0.14,null,null,null,null,null,null,null,null,null,null),
-('openai','gpt-oss-safeguard-20b',null,0.075,0.3,0.037,null,null,null,null,null,null,null,null,
- null),
-('openai','gpt-realtime',4096,4,16,0.4,null,null,null,null,null,null,null,'2027-01-20',null),
-('openai','gpt-realtime-1.5',4096,4,16,0.4,null,null,null,null,null,null,null,null,null),
-('openai','gpt-realtime-2',32000,4,24,0.4,null,null,null,null,null,null,null,'2027-06-01',null),
-('openai','gpt-realtime-2.1',32000,4,24,0.4,null,null,null,null,null,null,null,null,null),
-('openai','gpt-realtime-2.1-mini',32000,0.6,2.4,0.06,null,null,null,null,null,null,null,null,null),
-('openai','gpt-realtime-mini',4096,0.6,2.4,0.06,null,null,null,null,null,null,null,'2027-01-20',
- null),
-('openai','gpt-rosalind-discovery',null,5,25,0.5,null,null,null,null,null,null,null,null,null),
-('openai','gpt-rosalind-research',null,5,25,0.5,null,null,null,null,null,null,null,null,null),
-('openai','o1',100000,15,60,7.5,null,null,null,null,null,null,null,'2026-10-23',null),
-('openai','o1-mini',null,1.1,4.4,0.55,null,null,null,null,null,null,null,null,null),
-('openai','o1-preview',null,15,60,7.5,null,null,null,null,null,null,null,null,null),
-('openai','o1-pro',100000,150,600,null,null,null,null,null,null,null,null,'2026-10-23',null),
-('openai','o3',100000,2,8,0.5,null,null,10,null,null,
- '{"flex":[0.5,0.5,0.5],"priority":[1.75,1.75,1.75]}',null,'2026-12-11',null),
-('openai','o3-deep-research',100000,10,40,2.5,null,null,10,null,null,null,null,'2026-07-23',null),
-('openai','o3-mini',100000,1.1,4.4,0.55,null,null,null,null,null,null,null,'2026-10-23',null),
-('openai','o3-pro',100000,20,80,null,null,null,null,null,null,null,null,'2026-12-11',null),
-('openai','o4-mini',100000,1.1,4.4,0.275,null,null,10,null,null,
- '{"flex":[0.5,0.5,0.501818],"priority":[1.818182,1.818182,1.818182]}',null,'2026-10-23',null),
-('openai','o4-mini-deep-research',100000,2,8,0.5,null,null,10,null,null,null,null,'2026-07-23',
- null),
-('openai','text-davinci-002',null,20,20,null,null,null,null,null,null,null,null,null,null),
-('openai','text-davinci-003',null,20,20,null,null,null,null,null,null,null,null,null,null),
-('openai','text-embedding-3-large',null,0.13,0,null,null,null,null,null,null,null,null,null,null),
-('openai','text-embedding-3-small',null,0.02,0,null,null,null,null,null,null,null,null,null,null),
-('openai','text-embedding-ada-002',null,0.1,0,null,null,null,null,null,null,null,null,null,null),
-('openai','text-embedding-ada-002-v2',null,0.1,0,null,null,null,null,null,null,null,null,null,null),
-('openrouter','01-ai/yi-large',null,3,3,null,null,null,null,null,null,null,null,null,null),
-('openrouter','aetherwiing/mn-starcannon-12b',null,0.8,1.2,null,null,null,null,null,null,null,null,
- null,null),
-('openrouter','ai21/jamba-1-5-large',null,2,8,null,null,null,null,null,null,null,null,null,null),
-('openrouter','ai21/jamba-1-5-mini',null,0.2,0.4,null,null,null,null,null,null,null,null,null,null),
-('openrouter','ai21/jamba-1.6-large',null,2,8,null,null,null,null,null,null,null,null,null,null),
-('openrouter','ai21/jamba-1.6-mini',null,0.2,0.4,null,null,null,null,null,null,null,null,null,null),
-('openrouter','ai21/jamba-instruct',null,0.5,0.7,null,null,null,null,null,null,null,null,null,null),
-('openrouter','ai21/jamba-large-1.7',null,2,8,null,null,null,null,null,null,null,null,null,null),
-('openrouter','aion-labs/aion-1.0',null,4,8,null,null,null,null,null,null,null,null,null,null),
-('openrouter','aion-labs/aion-1.0-mini',null,0.7,1.4,null,null,null,null,null,null,null,null,null,
- null),
-('openrouter','aion-labs/aion-2.0',null,0.8,1.6,0.2,null,null,null,null,null,null,null,null,null),
-('openrouter','aion-labs/aion-3.0',null,3,6,0.75,null,null,null,null,null,null,null,null,null),
-('openrouter','aion-labs/aion-3.0-mini',null,0.7,1.4,0.18,null,null,null,null,null,null,null,null,
- null),
-('openrouter','aion-labs/aion-3.5',null,3,6,0.75,null,null,null,null,null,null,null,null,null),
-('openrouter','aion-labs/aion-3.5-mini',null,0.7,1.4,0.18,null,null,null,null,null,null,null,null,
- null),
-('openrouter','aion-labs/aion-rp-llama-3.1-8b',null,0.8,1.6,null,null,null,null,null,null,null,
- null,null,null),
-('openrouter','alfredpros/codellama-7b-instruct-solidity',null,0.8,1.2,null,null,null,null,null,
  null,null,null,null,null),
+('groq','llama3-groq-8b-8192-tool-use-preview',null,0.19,0.19,null,null,null,null,null,null,null,
+ null,null,null,null,null),
+('groq','meta-llama/llama-4-maverick-17b-128e-instruct',null,0.2,0.6,null,null,null,null,null,null,
+ null,null,null,null,null,null),
+('groq','meta-llama/llama-4-scout-17b-16e-instruct',null,0.11,0.34,null,null,null,null,null,null,
+ null,null,null,null,null,null),
+('groq','meta-llama/llama-guard-4-12b',null,0.2,0.2,null,null,null,null,null,null,null,null,null,
+ null,null,null),
+('groq','meta-llama/llama-prompt-guard-2-22m',512,0.03,0.03,null,null,null,null,null,null,null,
+ null,null,null,null,null),
+('groq','meta-llama/llama-prompt-guard-2-86m',512,0.04,0.04,null,null,null,null,null,null,null,
+ null,null,null,null,null),
+('groq','mistral-saba-24b',null,0.79,0.79,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('groq','mixtral-8x7b-32768',null,0.24,0.24,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('groq','moonshotai/kimi-k2-instruct',null,1,3,0.5,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"moonshotai/kimi-k2-instruct-0905"}]',null),
+('groq','openai/gpt-oss-120b',65536,0.33,0.71,0.17,null,null,null,null,null,null,null,null,null,
+ null,null),
+('groq','openai/gpt-oss-20b',65536,0.17,0.36,0.09,null,null,null,null,null,null,null,null,null,
+ null,null),
+('groq','openai/gpt-oss-safeguard-20b',65536,0.17,0.36,0.09,null,null,null,null,null,null,null,
+ null,null,null,null),
+('groq','qwen/qwen3-32b',null,0.29,0.59,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('groq','qwen/qwen3.6-27b',null,0.6,3,null,null,null,null,null,null,null,null,null,true,null,null),
+('groq','qwen/qwen3.8-27b',16384,0.8,4,null,null,null,null,null,null,null,null,null,null,null,null),
+('mistral','codestral',128000,0.3,0.9,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"codestral-latest"},{"equals":"codestral-2501"}]',null),
+('mistral','codestral-2508',128000,0.3,0.9,0.03,null,null,null,null,null,null,null,'2026-12-31',
+ null,null,null),
+('mistral','codestral-embed-2505',null,0.15,0,0.015,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"codestral-embed"}]',null),
+('mistral','deepseek-v4-1-flash-1017',131072,0.3,1.2,0.007,null,null,null,null,null,null,null,null,
+ null,null,null),
+('mistral','devstral-2512',null,0.4,2,0.04,null,null,null,null,null,null,null,null,true,null,null),
+('mistral','devstral-small',256000,0.1,0.3,null,null,null,null,null,null,null,null,null,true,
+ '[{"equals":"devstral-small-2505"},{"equals":"devstral-small-2507"},
+ {"equals":"devstral-small-latest"},{"equals":"labs-devstral-small-2512"}]',null),
+('mistral','magistral-medium',262144,2,5,null,null,null,null,null,null,null,null,null,true,
+ '[{"starts_with":"magistral-medium"}]',null),
+('mistral','magistral-small',262144,0.5,1.5,null,null,null,null,null,null,null,null,null,true,
+ '[{"starts_with":"magistral-small-"}]',null),
+('mistral','ministral-14b-2512',262144,0.2,0.2,0.02,null,null,null,null,null,null,null,null,null,
+ null,null),
+('mistral','ministral-3b',131072,0.04,0.04,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('mistral','ministral-3b-2512',131072,0.1,0.1,0.01,null,null,null,null,null,null,null,null,null,
+ null,null),
+('mistral','ministral-8b',262144,0.1,0.1,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"ministral-8b-2410"}]',null),
+('mistral','ministral-8b-2512',262144,0.15,0.15,0.015,null,null,null,null,null,null,null,null,null,
+ null,null),
+('mistral','ministral-8b-latest',262144,0.15,0.15,0.015,null,null,null,null,null,null,null,null,
+ null,null,null),
+('mistral','mistral-5-flash',null,0.21,0.6,0.025,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"mistral-5-0-flash"}]',null),
+('mistral','mistral-5-nano',null,0.105,0.3,0.0125,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"mistral-5-0-nano"}]',null),
+('mistral','mistral-7b',null,0.25,0.25,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"open-mistral-7b"}]',null),
+('mistral','mistral-embed',null,0.1,0.1,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"mistral-embed-2312"}]',null),
+('mistral','mistral-large',1048576,2,6,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"mistral-large-latest"},{"equals":"mistral-large-2407"},
+ {"equals":"mistral-large-2411"}]',null),
+('mistral','mistral-large-2512',262144,0.5,1.5,0.05,null,null,null,null,null,null,null,
+ '2027-04-30',null,null,null),
+('mistral','mistral-large-4',1048576,0.7,2.1,0.07,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"mistral-large-4-0"}]',null),
+('mistral','mistral-medium-2312',null,2.7,8.1,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('mistral','mistral-medium-3-1',null,0.4,2,0.04,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"mistral-medium"},{"equals":"mistral-medium-2505"},{"equals":"mistral-medium-2508"}]',
+ null),
+('mistral','mistral-medium-3-5',262144,1.5,7.5,0.15,null,null,null,null,null,null,null,
+ '2027-04-30',null,'[{"equals":"mistral-medium-3.5"},{"equals":"mistral-medium-3"},
+ {"equals":"mistral-medium-2604"}]',null),
+('mistral','mistral-medium-latest',262144,1.5,7.5,0.15,null,null,null,null,null,null,null,
+ '2027-04-30',null,null,null),
+('mistral','mistral-nemo',null,0.15,0.15,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"open-mistral-nemo"}]',null),
+('mistral','mistral-saba',null,0.2,0.6,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"mistral-saba-latest"}]',null),
+('mistral','mistral-small-24b-instruct-2501',null,0.05,0.08,null,null,null,null,null,null,null,
+ null,null,null,null,null),
+('mistral','mistral-small-2603',262144,0.15,0.6,0.015,null,null,null,null,null,null,null,null,null,
+ null,null),
+('mistral','mistral-small-3.1-24b-instruct',null,0.351,0.555,null,null,null,null,null,null,null,
+ null,null,null,null,null),
+('mistral','mistral-small-3.2-24b-instruct',null,0.1,0.3,null,null,null,null,null,null,null,null,
+ null,null,'[{"equals":"mistral-small-2506"}]',null),
+('mistral','mistral-small-latest',262144,0.15,0.6,0.015,null,null,null,null,null,null,null,null,
+ null,null,null),
+('mistral','mistral-tiny',8191,0.25,0.25,null,null,null,null,null,null,null,null,null,true,null,
+ null),
+('mistral','mixtral-8x22b-instruct',null,2,6,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"open-mixtral-8x22b"}]',null),
+('mistral','mixtral-8x7b',null,0.7,0.7,null,null,null,null,null,null,null,null,null,null,
+ '[{"starts_with":"mixtral-8x7b"},{"equals":"open-mixtral-8x7b"}]',null),
+('mistral','pixtral-12b',null,0.15,0.15,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"pixtral-12b-latest"}]',null),
+('mistral','pixtral-large',128000,2,6,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"pixtral-large-latest"},{"equals":"pixtral-large-2411"}]',null),
+('mistral','voxtral-small-24b-2507',null,0.1,0.3,0.01,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"voxtral-small-2507"},{"equals":"voxtral-small-latest"}]',null),
+('mistral','zai-glm-5-3',131072,1.4,4.4,0.14,null,null,null,null,null,null,null,null,null,null,
+ null),
+('mistral','zai-glm-5-3-flash',131072,0.15,0.5,0.03,null,null,null,null,null,null,null,null,null,
+ null,null),
+('mistral','zai-glm-5-4',128000,1.4,4.4,0.14,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openai','ada',null,0.4,0.4,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"text-ada-001"}]',null),
+('openai','babbage',null,0.5,0.5,null,null,null,null,null,null,null,null,null,null,null,null),
+('openai','babbage-002',4096,0.4,0.4,null,null,null,null,null,null,null,null,'2026-09-28',null,
+ null,null),
+('openai','chat-latest',128000,5,30,0.5,null,null,null,null,null,null,null,null,null,null,null),
+('openai','chatgpt-4o-latest',null,5,15,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openai','chatgpt-image-latest',null,5,10,1.25,null,null,null,null,null,null,null,'2026-12-01',
+ null,null,null),
+('openai','codex-mini',null,1.5,6,0.375,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"codex-mini-latest"}]',null),
+('openai','computer-use',null,3,12,null,null,null,null,null,null,null,null,null,null,
+ '[{"starts_with":"computer-use"}]',null),
+('openai','computer-use-preview',1024,3,12,null,null,null,null,null,null,null,null,'2026-07-23',
+ null,null,null),
+('openai','computer-use-preview-2025-03-11',1024,3,12,null,null,null,null,null,null,null,null,
+ '2026-07-23',null,null,null),
+('openai','curie',null,2,2,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"text-curie-001"}]',null),
+('openai','davinci',null,20,20,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"text-davinci-001"}]',null),
+('openai','davinci-002',4096,2,2,null,null,null,null,null,null,null,null,'2026-09-28',null,null,
+ null),
+('openai','ft:gpt-3.5-turbo',4096,3,6,null,null,null,null,null,null,null,null,'2026-10-23',null,
+ null,null),
+('openai','ft:gpt-3.5-turbo-',null,3,6,null,null,null,null,null,null,null,null,null,null,
+ '[{"starts_with":"ft:gpt-3.5-turbo"}]',null),
+('openai','ft:gpt-3.5-turbo-0125',4096,3,6,null,null,null,null,null,null,null,null,'2026-10-23',
+ null,null,null),
+('openai','ft:gpt-3.5-turbo-0613',4096,3,6,null,null,null,null,null,null,null,null,'2026-10-23',
+ null,null,null),
+('openai','ft:gpt-3.5-turbo-1106',4096,3,6,null,null,null,null,null,null,null,null,'2026-09-28',
+ null,null,null),
+('openai','ft:gpt-4-0613',4096,30,60,null,null,null,null,null,null,null,null,'2026-10-23',null,
+ null,null),
+('openai','ft:gpt-4o',16384,3.75,15,null,null,null,null,null,null,null,null,null,null,
+ '[{"starts_with":"ft:gpt-4o-2024-"}]',null),
+('openai','ft:gpt-4o-mini',16384,0.3,1.2,null,null,null,null,null,null,null,null,null,null,
+ '[{"starts_with":"ft:gpt-4o-mini-2024-"}]',null),
+('openai','gpt-3.5-0301',null,1.5,2,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"gpt-3.5-turbo-0301"}]',null),
+('openai','gpt-3.5-turbo',4096,0.5,1.5,null,null,null,null,null,null,null,null,'2026-10-23',null,
+ '[{"equals":"gpt-35-turbo"},{"equals":"gpt-3.5-turbo-0125"}]',null),
+('openai','gpt-3.5-turbo-0125',4096,0.5,1.5,null,null,null,null,null,null,null,null,'2026-10-23',
+ null,null,null),
+('openai','gpt-3.5-turbo-0613',null,1.5,2,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openai','gpt-3.5-turbo-1106',4096,1,2,null,null,null,null,null,null,null,null,'2026-09-28',null,
+ null,null),
+('openai','gpt-3.5-turbo-16k',4096,3,4,null,null,null,null,null,null,null,null,'2026-10-23',null,
+ '[{"equals":"gpt-3.5-turbo-16k-0613"},{"equals":"gpt-35-turbo-16k-0613"},
+ {"equals":"gpt-35-turbo-16k"}]',null),
+('openai','gpt-3.5-turbo-instruct',4096,1.5,2,null,null,null,null,null,null,null,null,'2026-09-28',
+ null,'[{"starts_with":"gpt-3.5-turbo-instruct"},{"equals":"gpt-3.5-turbo-instruct-0914"}]',null),
+('openai','gpt-4',4096,30,60,null,null,null,null,null,null,null,null,'2026-10-23',null,
+ '[{"equals":"gpt-4-0314"},{"equals":"gpt-4-0613"},{"starts_with":"ft:gpt-4-0"}]',null),
+('openai','gpt-4-0613',4096,30,60,null,null,null,null,null,null,null,null,'2026-10-23',null,null,
+ null),
+('openai','gpt-4-1106-preview',4096,10,30,null,null,null,null,null,null,null,null,'2026-10-23',
+ null,null,null),
+('openai','gpt-4-32k',null,60,120,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"gpt-4-32k-0314"},{"equals":"gpt-4-32k-0613"}]',null),
+('openai','gpt-4-turbo',4096,10,30,null,null,null,null,null,null,null,null,'2026-10-23',null,
+ '[{"equals":"gpt-4-turbo-2024-04-09"},{"equals":"gpt-4-turbo-0125-preview"},
+ {"equals":"gpt-4-0125-preview"},{"equals":"gpt-4-1106-preview"},
+ {"equals":"gpt-4-turbo-preview"}]',null),
+('openai','gpt-4-vision-preview',null,10,30,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"gpt-4-1106-vision-preview"}]',null),
+('openai','gpt-4.1',32768,2,8,0.5,null,null,10,null,null,'{"priority":[1.75,1.75,1.75]}',null,
+ '2027-01-14',null,'[{"equals":"gpt-4.1-2025-04-14"}]',null),
+('openai','gpt-4.1-mini',32768,0.4,1.6,0.1,null,null,10,null,null,'{"priority":[1.75,1.75,1.75]}',
+ null,'2027-01-14',null,'[{"equals":"gpt-4.1-mini-2025-04-14"}]',null),
+('openai','gpt-4.1-nano',32768,0.1,0.4,0.025,null,null,null,null,null,'{"priority":[2.0,2.0,2.0]}',
+ null,'2026-10-23',null,'[{"equals":"gpt-4.1-nano-2025-04-14"}]',null),
+('openai','gpt-4.5-preview',null,75,150,37.5,null,null,null,null,null,null,null,null,null,
+ '[{"starts_with":"gpt-4.5-preview"}]',null),
+('openai','gpt-4o',16384,2.5,10,1.25,null,null,10,null,null,'{"priority":[1.7,1.7,1.7]}',null,
+ '2027-01-14',null,'[{"equals":"gpt-4o-2024-08-06"},{"equals":"gpt-4o-2024-11-20"}]',null),
+('openai','gpt-4o-2024-05-13',4096,5,15,null,null,null,10,null,null,
+ '{"priority":[1.75,1.75,1.75]}',null,'2026-10-23',null,null,null),
+('openai','gpt-4o-audio-preview',16384,2.5,10,null,null,null,null,null,null,null,null,null,null,
+ '[{"starts_with":"gpt-4o-audio-preview"}]',null),
+('openai','gpt-4o-mini',16384,0.15,0.6,0.075,null,null,10,null,null,
+ '{"priority":[1.666667,1.666667,1.666667]}',null,'2027-01-14',null,
+ '[{"equals":"gpt-4o-mini-2024-07-18"},{"equals":"gpt-4o-mini-search-preview"},
+ {"equals":"gpt-4o-mini-search-preview-2025-03-11"}]',null),
+('openai','gpt-4o-mini-2024-07-18.ft-',null,0.3,1.2,null,null,null,null,null,null,null,null,null,
+ null,'[{"starts_with":"gpt-4o-mini-2024-07-18.ft-"}]',null),
+('openai','gpt-4o-mini-audio-preview',16384,0.15,0.6,null,null,null,null,null,null,null,null,null,
+ null,'[{"starts_with":"gpt-4o-mini-audio"}]',null),
+('openai','gpt-4o-mini-realtime-preview',4096,0.6,2.4,0.3,null,null,null,null,null,null,null,null,
+ null,'[{"starts_with":"gpt-4o-mini-realtime"}]',null),
+('openai','gpt-4o-mini-search-preview',16384,0.15,0.6,0.075,null,null,10,null,null,null,null,null,
+ null,null,null),
+('openai','gpt-4o-mini-search-preview-2025-03-11',16384,0.15,0.6,0.075,null,null,10,null,null,null,
+ null,'2026-07-23',null,null,null),
+('openai','gpt-4o-mini-transcribe',2000,1.25,5,null,null,null,null,null,null,null,null,
+ '2027-02-26',null,null,null),
+('openai','gpt-4o-mini-tts',null,0.6,12,null,null,null,null,null,null,null,null,'2027-01-06',null,
+ null,null),
+('openai','gpt-4o-realtime-preview',null,5,20,2.5,null,null,null,null,null,null,null,null,null,
+ '[{"starts_with":"gpt-4o-realtime"}]',null),
+('openai','gpt-4o-search-preview',16384,2.5,10,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"gpt-4o-search-preview-2025-03-11"}]',null),
+('openai','gpt-4o-transcribe',2000,2.5,10,null,null,null,null,null,null,null,null,'2027-02-26',
+ null,'[{"equals":"gpt-4o-transcribe-diarize"}]',null),
+('openai','gpt-4o-transcribe-diarize',2000,2.5,10,null,null,null,null,null,null,null,null,
+ '2027-02-26',null,null,null),
+('openai','gpt-4o:extended',null,6,18,null,null,null,null,null,null,null,null,null,null,null,null),
+('openai','gpt-5',128000,1.25,10,0.125,null,null,10,null,null,
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}',null,'2026-12-11',null,
+ '[{"equals":"gpt-5-2025-08-07"},{"equals":"gpt-5-chat"},{"equals":"gpt-5-chat-latest"},
+ {"equals":"gpt-5-codex"}]',null),
+('openai','gpt-5-chat',16384,1.25,10,0.125,null,null,10,null,null,null,null,'2026-07-23',null,null,
+ null),
+('openai','gpt-5-chat-latest',16384,1.25,10,0.125,null,null,10,null,null,null,null,'2026-07-23',
+ null,null,null),
+('openai','gpt-5-codex',128000,1.25,10,0.125,null,null,10,null,null,null,null,'2026-07-23',null,
+ null,null),
+('openai','gpt-5-image',null,10,10,1.25,null,null,null,null,null,null,null,null,null,null,null),
+('openai','gpt-5-image-mini',null,2.5,2,0.25,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openai','gpt-5-mini',128000,0.25,2,0.025,null,null,10,null,null,
+ '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}',null,'2026-12-11',null,
+ '[{"equals":"gpt-5-mini-2025-08-07"}]',null),
+('openai','gpt-5-nano',128000,0.05,0.4,0.005,null,null,10,null,null,'{"flex":[0.5,0.5,0.5]}',null,
+ '2026-12-11',null,'[{"starts_with":"gpt-5-nano-"}]',null),
+('openai','gpt-5-pro',272000,15,120,null,null,null,10,null,null,null,null,'2026-12-11',null,
+ '[{"equals":"gpt-5-pro-2025-10-06"}]',null),
+('openai','gpt-5-search-api',128000,1.25,10,0.125,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openai','gpt-5.1',128000,1.25,10,0.125,null,null,10,null,null,
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}',null,'2027-04-01',null,
+ '[{"equals":"gpt-5.1-2025-11-13"},{"equals":"gpt-5.1-codex"},{"equals":"gpt-5.1-codex-max"},
+ {"equals":"gpt-5.1-chat"},{"equals":"gpt-5.1-chat-latest"},{"equals":"gpt-5-1"},
+ {"equals":"gpt-5-1-2025-11-13"},{"equals":"gpt-5-1-codex"},{"equals":"gpt-5-1-codex-max"},
+ {"equals":"gpt-5-1-chat"},{"equals":"gpt-5-1-chat-latest"}]',null),
+('openai','gpt-5.1-chat-latest',16384,1.25,10,0.125,null,null,10,null,null,null,null,'2026-07-23',
+ null,null,null),
+('openai','gpt-5.1-codex',128000,1.25,10,0.125,null,null,10,null,null,null,null,'2026-07-23',null,
+ null,null),
+('openai','gpt-5.1-codex-max',128000,1.25,10,0.125,null,null,10,null,null,null,null,'2026-07-23',
+ null,null,null),
+('openai','gpt-5.1-codex-mini',128000,0.25,2,0.025,null,null,null,null,null,null,null,'2026-07-23',
+ null,'[{"equals":"gpt-5.1-mini"},{"equals":"gpt-5-1-codex-mini"},{"equals":"gpt-5-1-mini"}]',null),
+('openai','gpt-5.2',128000,1.75,14,0.175,null,null,10,null,null,
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}',null,null,null,
+ '[{"equals":"gpt-5.2-2025-12-11"},{"equals":"gpt-5-2"},{"equals":"gpt-5-2-2025-12-11"},
+ {"equals":"gpt-5.2-chat"},{"equals":"gpt-5.2-chat-latest"},{"equals":"gpt-5-2-chat"},
+ {"equals":"gpt-5-2-chat-latest"},{"equals":"gpt-5.2-codex"},{"equals":"gpt-5-2-codex"}]',null),
+('openai','gpt-5.2-chat-latest',16384,1.75,14,0.175,null,null,10,null,null,null,null,'2026-08-10',
+ null,null,null),
+('openai','gpt-5.2-codex',128000,1.75,14,0.175,null,null,10,null,null,null,null,'2026-07-23',null,
+ null,null),
+('openai','gpt-5.2-pro',128000,21,168,null,null,null,10,null,null,null,null,null,null,
+ '[{"equals":"gpt-5.2-pro-2025-12-11"},{"equals":"gpt-5-2-pro-2025-12-11"}]',null),
+('openai','gpt-5.3',null,1.75,14,0.175,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"gpt-5-3"},{"equals":"gpt-5.3-chat"},{"equals":"gpt-5.3-chat-latest"},
+ {"equals":"gpt-5-3-chat"},{"equals":"gpt-5-3-chat-latest"}]',null),
+('openai','gpt-5.3-chat-latest',16384,1.75,14,0.175,null,null,null,null,null,null,null,
+ '2026-08-10',null,null,null),
+('openai','gpt-5.3-codex',128000,1.75,14,0.175,null,null,null,null,null,
+ '{"priority":[2.0,2.0,2.0]}',null,'2027-04-01',null,'[{"equals":"gpt-5-3-codex"}]',null),
+('openai','gpt-5.4',128000,2.5,15,0.25,null,null,10,272000,'{5,22.5,0.5,null,null}',
+ '{"flex":[0.5,0.5,0.52],"priority":[2.0,2.0,2.0]}',null,null,null,
+ '[{"equals":"gpt-5.4-2026-03-05"},{"equals":"gpt-5-4"},{"equals":"gpt-5-4-2026-03-05"}]',null),
+('openai','gpt-5.4-image-2',null,8,15,2,null,null,null,null,null,null,null,null,null,null,null),
+('openai','gpt-5.4-mini',128000,0.75,4.5,0.075,null,null,10,null,null,
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}',null,null,null,
+ '[{"equals":"gpt-5.4-mini-2026-03-17"},{"equals":"gpt-5-4-mini"},
+ {"equals":"gpt-5-4-mini-2026-03-17"}]',null),
+('openai','gpt-5.4-nano',128000,0.2,1.25,0.02,null,null,10,null,null,'{"flex":[0.5,0.5,0.5]}',null,
+ '2027-04-01',null,'[{"equals":"gpt-5.4-nano-2026-03-17"},{"equals":"gpt-5-4-nano"},
+ {"equals":"gpt-5-4-nano-2026-03-17"}]',null),
+('openai','gpt-5.4-pro',128000,30,180,null,null,null,10,272000,'{60,270,null,null,null}',
+ '{"flex":[0.5,0.5,1]}',null,null,null,'[{"equals":"gpt-5.4-pro-2026-03-05"},
+ {"equals":"gpt-5-4-pro"},{"equals":"gpt-5-4-pro-2026-03-05"}]',null),
+('openai','gpt-5.5',128000,5,30,0.5,null,null,10,272000,'{10,45,1,null,null}',
+ '{"flex":[0.5,0.5,0.5],"priority":[2.5,2.5,2.5]}',null,null,null,
+ '[{"equals":"gpt-5.5-2026-04-23"},{"equals":"gpt-5.5-2026-04-24"},{"equals":"gpt-5-5"},
+ {"equals":"gpt-5-5-2026-04-23"},{"equals":"gpt-5-5-2026-04-24"},{"equals":"gpt-5.5-chat"},
+ {"equals":"gpt-5.5-chat-latest"},{"equals":"gpt-5-5-chat"},{"equals":"gpt-5-5-chat-latest"},
+ {"equals":"gpt-5.5-codex"},{"equals":"gpt-5-5-codex"}]',null),
+('openai','gpt-5.5-cyber',null,12.5,75,1.25,null,null,null,null,null,null,null,null,null,null,null),
+('openai','gpt-5.5-cyber-preview',null,12.5,75,1.25,null,null,null,null,null,null,null,
+ '2027-02-01',null,null,null),
+('openai','gpt-5.5-pro',128000,30,180,null,null,null,10,272000,'{60,270,null,null,null}',
+ '{"flex":[0.5,0.5,1]}',null,null,null,'[{"equals":"gpt-5.5-pro-2026-04-23"},
+ {"equals":"gpt-5-5-pro"},{"equals":"gpt-5-5-pro-2026-04-23"}]',null),
+('openai','gpt-5.6',128000,5,30,0.5,6.25,null,10,272000,'{10,45,1,12.5,null}',
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}',null,null,null,null,null),
+('openai','gpt-5.6-cyber',128000,12.5,75,1.25,15.625,null,null,null,null,null,null,null,null,null,
+ null),
+('openai','gpt-5.6-luna',128000,0.2,1.2,0.02,0.25,null,10,272000,'{0.4,1.8,0.04,0.5,null}',
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}',null,null,null,'[{"equals":"gpt-5-6-luna"},
+ {"regex":"^gpt-5\\.6-luna-\\d{4}-\\d{2}-\\d{2}$"},
+ {"regex":"^gpt-5-6-luna-\\d{4}-\\d{2}-\\d{2}$"}]',null),
+('openai','gpt-5.6-sol',128000,5,30,0.5,6.25,null,10,272000,'{10,45,1,12.5,null}',
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}',null,null,null,'[{"equals":"gpt-5-6-sol"},
+ {"equals":"gpt-5.6"},{"equals":"gpt-5-6"},{"regex":"^gpt-5\\.6-sol-\\d{4}-\\d{2}-\\d{2}$"},
+ {"regex":"^gpt-5-6-sol-\\d{4}-\\d{2}-\\d{2}$"}]',null),
+('openai','gpt-5.6-terra',128000,2,12,0.2,2.5,null,10,272000,'{4,18,0.4,5,null}',
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}',null,null,null,'[{"equals":"gpt-5-6-terra"},
+ {"regex":"^gpt-5\\.6-terra-\\d{4}-\\d{2}-\\d{2}$"},
+ {"regex":"^gpt-5-6-terra-\\d{4}-\\d{2}-\\d{2}$"}]',null),
+('openai','gpt-6-astra',128000,10,50,1,12.5,null,10,272000,'{20,75,2,25,null}',
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0],"ultrafast":[6.0,6.0,6.0]}',null,null,null,
+ '[{"regex":"^gpt-6-astra-\\d{4}-\\d{2}-\\d{2}$"}]',null),
+('openai','gpt-6-astra-healthcare',128000,10,50,1,null,null,null,272000,'{20,75,2,null,null}',
+ '{"priority":[2.0,2.0,2.0]}',null,null,null,null,null),
+('openai','gpt-6-astra-law',128000,10,50,1,null,null,null,272000,'{20,75,2,null,null}',null,null,
+ null,null,null,null),
+('openai','gpt-6-cyber',128000,20,100,2,25,null,null,272000,'{40,150,4,50,null}',null,null,null,
+ null,null,null),
+('openai','gpt-6-luna',128000,0.1,0.5,0.01,0.125,null,10,272000,'{0.2,0.75,0.02,0.25,null}',
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}',null,null,null,
+ '[{"regex":"^gpt-6-luna-\\d{4}-\\d{2}-\\d{2}$"}]',null),
+('openai','gpt-6-luna-healthcare',null,0.1,0.5,0.01,0.125,null,null,272000,
+ '{0.2,0.75,0.02,0.25,null}',null,null,null,null,null,null),
+('openai','gpt-6-rosalind',128000,10,50,1,12.5,null,null,272000,'{20,75,2,25,null}',null,null,null,
+ null,null,null),
+('openai','gpt-6-sol',128000,2,10,0.2,2.5,null,10,272000,'{4,15,0.4,5,null}',
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}',null,null,null,
+ '[{"regex":"^gpt-6-sol-\\d{4}-\\d{2}-\\d{2}$"}]',null),
+('openai','gpt-6.1-sol',128000,2,10,0.1,2.5,null,10,272000,'{4,15,0.2,5,null}',
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0],"ultrafast":[6.0,6.0,6.0]}',null,null,null,
+ '[{"regex":"^gpt-6\\.1-sol-\\d{4}-\\d{2}-\\d{2}$"}]',null),
+('openai','gpt-6.1-sol-healthcare',128000,2,10,0.1,null,null,null,272000,'{4,15,0.2,null,null}',
+ '{"priority":[2.0,2.0,2.0]}',null,null,null,null,null),
+('openai','gpt-6.1-terra',128000,1,5,0.05,1.25,null,10,272000,'{2,7.5,0.1,2.5,null}',
+ '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}',null,null,null,
+ '[{"regex":"^gpt-6\\.1-terra-\\d{4}-\\d{2}-\\d{2}$"}]',null),
+('openai','gpt-6.1-terra-healthcare',null,1,5,0.05,1.25,null,null,272000,'{2,7.5,0.1,2.5,null}',
+ null,null,null,null,null,null),
+('openai','gpt-6.2-astra',128000,8,40,0.4,10,null,10,272000,'{16,60,0.8,20,null}',
+ '{"priority":[2.0,2.0,2.0],"ultrafast":[3.0,3.0,3.0]}',null,null,null,
+ '[{"regex":"^gpt-6\\.2-astra-\\d{4}-\\d{2}-\\d{2}$"}]',null),
+('openai','gpt-6.2-astra-healthcare',128000,8,40,0.4,10,null,null,272000,'{16,60,0.8,20,null}',
+ '{"priority":[2.0,2.0,2.0]}',null,null,null,null,null),
+('openai','gpt-6.2-astra-law',128000,8,40,0.4,10,null,null,272000,'{16,60,0.8,20,null}',null,null,
+ null,null,null,null),
+('openai','gpt-6.2-cyber',null,40,200,2,50,null,null,272000,'{80,300,4,100,null}',null,null,null,
+ null,null,null),
+('openai','gpt-6.2-sol',128000,2,10,0.1,2.5,null,10,272000,'{4,15,0.2,5,null}',
+ '{"priority":[2.0,2.0,2.0],"ultrafast":[3.0,3.0,3.0]}',null,null,null,
+ '[{"regex":"^gpt-6\\.2-sol-\\d{4}-\\d{2}-\\d{2}$"}]',null),
+('openai','gpt-6.2-sol-healthcare',128000,2,10,0.1,2.5,null,null,272000,'{4,15,0.2,5,null}',
+ '{"priority":[2.0,2.0,2.0]}',null,null,null,null,null),
+('openai','gpt-6.3-astra',128000,8,40,0.4,10,null,10,272000,'{16,60,0.8,20,null}',
+ '{"priority":[2.0,2.0,2.0]}',null,null,null,
+ '[{"regex":"^gpt-6\\.3-astra-\\d{4}-\\d{2}-\\d{2}$"},{"regex":"^gpt-6\\.3-astra-\\d{8}$"}]',null),
+('openai','gpt-6.3-astra-healthcare',null,8,40,0.4,10,null,null,272000,'{16,60,0.8,20,null}',null,
+ null,null,null,null,null),
+('openai','gpt-6.3-astra-law',null,8,40,0.4,10,null,null,272000,'{16,60,0.8,20,null}',null,null,
+ null,null,null,null),
+('openai','gpt-audio',16384,2.5,10,null,null,null,null,null,null,null,null,'2027-01-20',null,
+ '[{"equals":"gpt-audio-2025-08-28"},{"equals":"gpt-audio-1.5"}]',null),
+('openai','gpt-audio-1.5',16384,2.5,10,null,null,null,null,null,null,null,null,null,null,null,null),
+('openai','gpt-audio-mini',16384,0.6,2.4,null,null,null,null,null,null,null,null,'2027-01-20',null,
+ '[{"equals":"gpt-audio-mini-2025-10-06"},{"equals":"gpt-audio-mini-2025-12-15"}]',null),
+('openai','gpt-chat-latest',null,5,30,0.5,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"chat-latest"}]',null),
+('openai','gpt-image-1',null,5,40,1.25,null,null,null,null,null,null,null,'2026-10-23',null,null,
+ null),
+('openai','gpt-image-1-mini',null,2,8,0.2,null,null,null,null,null,null,null,'2026-12-01',null,
+ null,null),
+('openai','gpt-image-1.5',null,5,10,1.25,null,null,null,null,null,null,null,'2026-12-01',null,
+ '[{"equals":"gpt-image-1.5-2025-12-16"}]',null),
+('openai','gpt-image-2',null,5,30,1.25,null,null,null,null,null,null,null,'2027-02-10',null,
+ '[{"equals":"gpt-image-2-2026-04-21"}]',null),
+('openai','gpt-image-2.5-flare',null,5,30,1.25,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"gpt-image-2.5-flare-2026-09-08"}]',null),
+('openai','gpt-image-2.5-sunburst',null,5,30,1.25,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"gpt-image-2.5-sunburst-2026-09-08"}]',null),
+('openai','gpt-oss-120b',null,0.039,0.18,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openai','gpt-oss-20b',null,0.029,0.14,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openai','gpt-oss-safeguard-20b',null,0.075,0.3,0.037,null,null,null,null,null,null,null,null,
+ null,null,null),
+('openai','gpt-realtime',4096,4,16,0.4,null,null,null,null,null,null,null,'2027-01-20',null,
+ '[{"equals":"gpt-realtime-2025-08-28"},{"equals":"gpt-realtime-1.5"}]',null),
+('openai','gpt-realtime-1.5',4096,4,16,0.4,null,null,null,null,null,null,null,null,null,null,null),
+('openai','gpt-realtime-2',32000,4,24,0.4,null,null,null,null,null,null,null,'2027-06-01',null,
+ '[{"equals":"gpt-realtime-2.1"}]',null),
+('openai','gpt-realtime-2.1',32000,4,24,0.4,null,null,null,null,null,null,null,null,null,null,null),
+('openai','gpt-realtime-2.1-mini',32000,0.6,2.4,0.06,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openai','gpt-realtime-mini',4096,0.6,2.4,0.06,null,null,null,null,null,null,null,'2027-01-20',
+ null,'[{"equals":"gpt-realtime-2.1-mini"},{"equals":"gpt-realtime-mini-2025-12-15"},
+ {"equals":"gpt-realtime-mini-2025-10-06"}]',null),
+('openai','gpt-rosalind-discovery',null,5,25,0.5,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openai','gpt-rosalind-research',null,5,25,0.5,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openai','o1',100000,15,60,7.5,null,null,null,null,null,null,null,'2026-10-23',null,
+ '[{"equals":"o1-2024-12-17"}]',null),
+('openai','o1-mini',null,1.1,4.4,0.55,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"o1-mini-2024-09-12"}]',null),
+('openai','o1-preview',null,15,60,7.5,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"o1-preview-2024-09-12"}]',null),
+('openai','o1-pro',100000,150,600,null,null,null,null,null,null,null,null,'2026-10-23',null,
+ '[{"equals":"o1-pro-2025-03-19"}]',null),
+('openai','o3',100000,2,8,0.5,null,null,10,null,null,
+ '{"flex":[0.5,0.5,0.5],"priority":[1.75,1.75,1.75]}',null,'2026-12-11',null,
+ '[{"equals":"o3-2025-04-16"}]',null),
+('openai','o3-deep-research',100000,10,40,2.5,null,null,10,null,null,null,null,'2026-07-23',null,
+ '[{"equals":"o3-deep-research-2025-06-26"}]',null),
+('openai','o3-mini',100000,1.1,4.4,0.55,null,null,null,null,null,null,null,'2026-10-23',null,
+ '[{"equals":"o3-mini-2025-01-31"},{"equals":"o3-mini-high"}]',null),
+('openai','o3-pro',100000,20,80,null,null,null,null,null,null,null,null,'2026-12-11',null,
+ '[{"equals":"o3-pro-2025-06-10"}]',null),
+('openai','o4-mini',100000,1.1,4.4,0.275,null,null,10,null,null,
+ '{"flex":[0.5,0.5,0.501818],"priority":[1.818182,1.818182,1.818182]}',null,'2026-10-23',null,
+ '[{"equals":"o4-mini-2025-04-16"},{"equals":"o4-mini-high"}]',null),
+('openai','o4-mini-deep-research',100000,2,8,0.5,null,null,10,null,null,null,null,'2026-07-23',
+ null,'[{"equals":"o4-mini-deep-research-2025-06-26"}]',null),
+('openai','text-davinci-002',null,20,20,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openai','text-davinci-003',null,20,20,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openai','text-embedding-3-large',null,0.13,0,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openai','text-embedding-3-small',null,0.02,0,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openai','text-embedding-ada-002',null,0.1,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"text-embedding-ada"},{"equals":"text-embedding-ada-002-v2"}]',null),
+('openai','text-embedding-ada-002-v2',null,0.1,0,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openrouter','01-ai/yi-large',null,3,3,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openrouter','aetherwiing/mn-starcannon-12b',null,0.8,1.2,null,null,null,null,null,null,null,null,
+ null,null,null,null),
+('openrouter','ai21/jamba-1-5-large',null,2,8,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openrouter','ai21/jamba-1-5-mini',null,0.2,0.4,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openrouter','ai21/jamba-1.6-large',null,2,8,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openrouter','ai21/jamba-1.6-mini',null,0.2,0.4,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openrouter','ai21/jamba-instruct',null,0.5,0.7,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openrouter','ai21/jamba-large-1.7',null,2,8,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openrouter','aion-labs/aion-1.0',null,4,8,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openrouter','aion-labs/aion-1.0-mini',null,0.7,1.4,null,null,null,null,null,null,null,null,null,
+ null,null,null),
+('openrouter','aion-labs/aion-2.0',null,0.8,1.6,0.2,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"aion-labs/aion-2.0-20260223"}]',null),
+('openrouter','aion-labs/aion-3.0',null,3,6,0.75,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"aion-labs/aion-3.0-20260707"}]',null),
+('openrouter','aion-labs/aion-3.0-mini',null,0.7,1.4,0.18,null,null,null,null,null,null,null,null,
+ null,'[{"equals":"aion-labs/aion-3.0-mini-20260707"}]',null),
+('openrouter','aion-labs/aion-3.5',null,3,6,0.75,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"aion-labs/aion-3.5-20260923"}]',null),
+('openrouter','aion-labs/aion-3.5-mini',null,0.7,1.4,0.18,null,null,null,null,null,null,null,null,
+ null,'[{"equals":"aion-labs/aion-3.5-mini-20260923"}]',null),
+('openrouter','aion-labs/aion-rp-llama-3.1-8b',null,0.8,1.6,null,null,null,null,null,null,null,
+ null,null,null,null,null),
+('openrouter','alfredpros/codellama-7b-instruct-solidity',null,0.8,1.2,null,null,null,null,null,
+ null,null,null,null,null,null,null),
 ('openrouter','all-hands/openhands-lm-32b-v0.1',null,2.6,3.4,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','allenai/olmo-3-32b-think',null,0.15,0.5,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','alpindale/goliath-120b',null,6.5625,9.375,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','alpindale/magnum-72b',null,1.5,2.25,null,null,null,null,null,null,null,null,null,
+ null,null,null),
+('openrouter','amazon/ergo-1.0',null,1,3,0.03,null,null,null,null,null,null,null,null,null,null,
  null),
-('openrouter','amazon/ergo-1.0',null,1,3,0.03,null,null,null,null,null,null,null,null,null),
 ('openrouter','amazon/nova-2-lite-v1',null,0.3,2.5,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','amazon/nova-lite-v1',null,0.06,0.24,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','amazon/nova-micro-v1',null,0.035,0.14,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','amazon/nova-premier-v1',null,2.5,12.5,0.625,null,null,null,null,null,null,null,null,
- null),
-('openrouter','amazon/nova-pro-v1',null,0.8,3.2,null,null,null,null,null,null,null,null,null,null),
+ null,null,null),
+('openrouter','amazon/nova-pro-v1',null,0.8,3.2,null,null,null,null,null,null,null,null,null,null,
+ null,null),
 ('openrouter','anthracite-org/magnum-v2-72b',null,3,3,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','anthracite-org/magnum-v4-72b',null,2.5,5,null,null,null,null,null,null,null,null,
- null,null),
-('openrouter','anthropic/claude-2',null,8,24,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null),
+('openrouter','anthropic/claude-2',null,8,24,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"anthropic/claude-2.0"},{"equals":"anthropic/claude-2.0:beta"},
+ {"equals":"anthropic/claude-2.1"},{"equals":"anthropic/claude-2.1:beta"},
+ {"equals":"anthropic/claude-2:beta"}]',null),
 ('openrouter','anthropic/claude-3-haiku',null,0.25,1.25,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"anthropic/claude-3-haiku:beta"}]',null),
 ('openrouter','anthropic/claude-3-opus',null,15,75,null,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"anthropic/claude-3-opus:beta"}]',null),
 ('openrouter','anthropic/claude-3-sonnet',null,3,15,null,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"anthropic/claude-3-sonnet:beta"}]',null),
 ('openrouter','anthropic/claude-3.5-haiku',null,0.8,4,null,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"anthropic/claude-3.5-haiku-20241022"},
+ {"equals":"anthropic/claude-3.5-haiku-20241022:beta"},
+ {"equals":"anthropic/claude-3.5-haiku:beta"}]',null),
 ('openrouter','anthropic/claude-3.5-sonnet',null,3,15,null,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"anthropic/claude-3.5-sonnet-20240620"},
+ {"equals":"anthropic/claude-3.5-sonnet-20240620:beta"},
+ {"equals":"anthropic/claude-3.5-sonnet:beta"}]',null),
 ('openrouter','anthropic/claude-3.7-sonnet',null,3,15,null,null,null,null,null,null,null,null,null,
+ null,'[{"equals":"anthropic/claude-3.7-sonnet:beta"},
+ {"equals":"anthropic/claude-3.7-sonnet:thinking"}]',null),
+('openrouter','anthropic/claude-fable-5',null,10,50,1,12.5,null,null,null,null,null,null,null,null,
+ '[{"equals":"anthropic/claude-fable-5:beta"},{"equals":"anthropic/claude-5-fable-20260609"}]',
  null),
-('openrouter','anthropic/claude-fable-5',null,10,50,1,12.5,null,null,null,null,null,null,null,null),
 ('openrouter','anthropic/claude-fable-5.1',null,10,50,0.25,12.5,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"anthropic/claude-fable-5.1:beta"},
+ {"equals":"anthropic/claude-fable-5.1-20260831"}]',null),
 ('openrouter','anthropic/claude-fable-5.1:batch',null,5,25,0.125,6.25,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','anthropic/claude-fable-5:batch',null,5,25,0.5,6.25,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','anthropic/claude-haiku-4.5',null,1,5,0.1,1.25,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"anthropic/claude-4.5-haiku-20251001"},
+ {"equals":"anthropic/claude-4.5-haiku-20251001:beta"},
+ {"equals":"anthropic/claude-haiku-4.5-20251001"},
+ {"equals":"anthropic/claude-haiku-4.5-20251001:beta"},
+ {"equals":"anthropic/claude-haiku-4.5:beta"}]',null),
 ('openrouter','anthropic/claude-haiku-4.5:batch',null,0.5,2.5,0.05,0.625,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','anthropic/claude-haiku-5.5',null,0.1,0.5,0.01,0.125,0.2,10,100000,
- '{0.5,2.5,0.05,0.625,1}',null,null,null,null),
+ '{0.5,2.5,0.05,0.625,1}',null,null,null,null,'[{"regex":"^anthropic/claude-haiku-5\\.5-\\d{8}$"},
+ {"equals":"anthropic/claude-haiku-5.5-20261007"}]',null),
 ('openrouter','anthropic/claude-haiku-5.5:batch',null,0.05,0.25,0.005,0.0625,0.1,10,100000,
- '{0.25,1.25,0.025,0.3125,0.5}',null,null,null,null),
+ '{0.25,1.25,0.025,0.3125,0.5}',null,null,null,null,null,null),
 ('openrouter','anthropic/claude-opus-4',null,15,75,1.5,18.75,null,null,null,null,null,null,null,
+ null,'[{"equals":"anthropic/claude-opus-4.1"},{"equals":"anthropic/claude-4.1-opus-20250805"}]',
  null),
 ('openrouter','anthropic/claude-opus-4.1:batch',null,7.5,37.5,0.75,9.375,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','anthropic/claude-opus-4.5',null,5,25,0.5,6.25,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"anthropic/claude-4.5-opus-20251124"},
+ {"equals":"anthropic/claude-4.5-opus-20251124:beta"},
+ {"equals":"anthropic/claude-opus-4.5-20251124"},
+ {"equals":"anthropic/claude-opus-4.5-20251124:beta"},
+ {"equals":"anthropic/claude-opus-4.5:beta"}]',null),
 ('openrouter','anthropic/claude-opus-4.5:batch',null,2.5,12.5,0.25,3.125,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','anthropic/claude-opus-4.6',null,5,25,0.5,6.25,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"anthropic/claude-4.6-opus-20260205"},
+ {"equals":"anthropic/claude-4.6-opus-20260205:beta"},
+ {"equals":"anthropic/claude-opus-4.6-20260205"},
+ {"equals":"anthropic/claude-opus-4.6-20260205:beta"},
+ {"equals":"anthropic/claude-opus-4.6:beta"}]',null),
 ('openrouter','anthropic/claude-opus-4.6-fast',null,30,150,3,37.5,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','anthropic/claude-opus-4.6:batch',null,2.5,12.5,0.25,3.125,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','anthropic/claude-opus-4.7',null,5,25,0.5,6.25,null,null,null,null,null,null,null,
+ null,
+ '[{"equals":"anthropic/claude-opus-4.7:beta"},{"equals":"anthropic/claude-4.7-opus-20260416"}]',
  null),
 ('openrouter','anthropic/claude-opus-4.7-fast',null,30,150,3,37.5,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','anthropic/claude-opus-4.7:batch',null,2.5,12.5,0.25,3.125,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','anthropic/claude-opus-4.8',null,5,25,0.5,6.25,null,null,null,null,null,null,null,
+ null,
+ '[{"equals":"anthropic/claude-opus-4.8:beta"},{"equals":"anthropic/claude-4.8-opus-20260528"}]',
  null),
 ('openrouter','anthropic/claude-opus-4.8-fast',null,10,50,1,12.5,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','anthropic/claude-opus-4.8:batch',null,2.5,12.5,0.25,3.125,null,null,null,null,null,
- null,null,null),
-('openrouter','anthropic/claude-opus-5',null,5,25,0.5,6.25,null,null,null,null,null,null,null,null),
+ null,null,null,null,null),
+('openrouter','anthropic/claude-opus-5',null,5,25,0.5,6.25,null,null,null,null,null,null,null,null,
+ '[{"equals":"anthropic/claude-opus-5:beta"},{"equals":"anthropic/claude-opus-5-20260723"}]',null),
 ('openrouter','anthropic/claude-opus-5-fast',null,10,50,1,12.5,null,null,null,null,null,null,null,
+ null,null,null),
+('openrouter','anthropic/claude-opus-5.5',null,4,20,0.2,5,null,null,null,null,null,null,null,null,
+ '[{"equals":"anthropic/claude-opus-5.5:beta"},{"equals":"anthropic/claude-opus-5.5-20260921"}]',
  null),
-('openrouter','anthropic/claude-opus-5.5',null,4,20,0.2,5,null,null,null,null,null,null,null,null),
 ('openrouter','anthropic/claude-opus-5.5:batch',null,2,10,0.1,2.5,null,null,null,null,null,null,
- null,null),
-('openrouter','anthropic/claude-opus-5.6',null,4,20,0.2,5,8,10,null,null,null,null,null,null),
+ null,null,null,null),
+('openrouter','anthropic/claude-opus-5.6',null,4,20,0.2,5,8,10,null,null,null,null,null,null,
+ '[{"equals":"anthropic/claude-opus-5.6:beta"},{"equals":"anthropic/claude-opus-5.6-20261221"}]',
+ null),
 ('openrouter','anthropic/claude-opus-5:batch',null,2.5,12.5,0.25,3.125,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','anthropic/claude-sonnet-4',null,3,15,0.3,3.75,null,null,null,null,null,null,null,
- null),
-('openrouter','anthropic/claude-sonnet-4.5',null,3,15,0.3,3.75,null,null,200000,
- '{6,22.5,0.6,7.5,null}',null,null,null,null),
-('openrouter','anthropic/claude-sonnet-4.5:batch',null,1.5,7.5,0.15,1.875,null,null,200000,
- '{3,11.25,0.3,3.75,null}',null,null,null,null),
-('openrouter','anthropic/claude-sonnet-4.6',null,3,15,0.3,3.75,null,null,null,null,null,null,null,
- null),
-('openrouter','anthropic/claude-sonnet-4.6:batch',null,1.5,7.5,0.15,1.875,null,null,null,null,null,
  null,null,null),
+('openrouter','anthropic/claude-sonnet-4.5',null,3,15,0.3,3.75,null,null,200000,
+ '{6,22.5,0.6,7.5,null}',null,null,null,null,'[{"equals":"anthropic/claude-4.5-sonnet-20250929"},
+ {"equals":"anthropic/claude-4.5-sonnet-20250929:beta"},
+ {"equals":"anthropic/claude-sonnet-4.5-20250929"},
+ {"equals":"anthropic/claude-sonnet-4.5-20250929:beta"},
+ {"equals":"anthropic/claude-sonnet-4.5:beta"}]',null),
+('openrouter','anthropic/claude-sonnet-4.5:batch',null,1.5,7.5,0.15,1.875,null,null,200000,
+ '{3,11.25,0.3,3.75,null}',null,null,null,null,null,null),
+('openrouter','anthropic/claude-sonnet-4.6',null,3,15,0.3,3.75,null,null,null,null,null,null,null,
+ null,'[{"equals":"anthropic/claude-4.6-sonnet-20260217"},
+ {"equals":"anthropic/claude-4.6-sonnet-20260217:beta"},
+ {"equals":"anthropic/claude-sonnet-4.6-20260217"},
+ {"equals":"anthropic/claude-sonnet-4.6-20260217:beta"},
+ {"equals":"anthropic/claude-sonnet-4.6:beta"}]',null),
+('openrouter','anthropic/claude-sonnet-4.6:batch',null,1.5,7.5,0.15,1.875,null,null,null,null,null,
+ null,null,null,null,null),
 ('openrouter','anthropic/claude-sonnet-5',null,2,10,0.2,2.5,null,null,null,null,null,null,null,
+ null,
+ '[{"equals":"anthropic/claude-sonnet-5:beta"},{"equals":"anthropic/claude-sonnet-5-20260630"}]',
  null),
 ('openrouter','anthropic/claude-sonnet-5.5',null,2,10,0.1,2.5,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"anthropic/claude-sonnet-5.5:beta"},
+ {"equals":"anthropic/claude-sonnet-5.5-20260928"}]',null),
 ('openrouter','anthropic/claude-sonnet-5.5:batch',null,1,5,0.05,1.25,null,null,null,null,null,null,
- null,null),
-('openrouter','anthropic/claude-sonnet-5.6',null,2,10,0.1,2.5,4,10,null,null,null,null,null,null),
+ null,null,null,null),
+('openrouter','anthropic/claude-sonnet-5.6',null,2,10,0.1,2.5,4,10,null,null,null,null,null,null,
+ '[{"equals":"anthropic/claude-sonnet-5.6:beta"},
+ {"equals":"anthropic/claude-sonnet-5.6-20261221"}]',null),
 ('openrouter','anthropic/claude-sonnet-5:batch',null,1,5,0.1,1.25,null,null,null,null,null,null,
+ null,null,null,null),
+('openrouter','anubis-pro-105b-v1',null,0.8,1,null,null,null,null,null,null,null,null,null,null,
  null,null),
-('openrouter','anubis-pro-105b-v1',null,0.8,1,null,null,null,null,null,null,null,null,null,null),
 ('openrouter','arcee-ai/coder-large',null,0.5,0.8,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','arcee-ai/trinity-large-thinking',null,0.25,0.8,0.06,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','arcee-ai/trinity-mini',null,0.045,0.15,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','arcee-ai/virtuoso-large',null,0.75,1.2,null,null,null,null,null,null,null,null,null,
+ null,null,null),
+('openrouter','arcee-blitz',null,0.45,0.75,null,null,null,null,null,null,null,null,null,null,null,
  null),
-('openrouter','arcee-blitz',null,0.45,0.75,null,null,null,null,null,null,null,null,null,null),
 ('openrouter','baidu/ernie-4.5-vl-424b-a47b',null,0.42,1.25,null,null,null,null,null,null,null,
- null,null,null),
-('openrouter','baseten/bison-1',null,0.1,0,null,null,null,null,null,null,null,null,null,null),
-('openrouter','baseten/elephant-1',null,0.035,0,null,null,null,null,null,null,null,null,null,null),
-('openrouter','baseten/groundhog-1',null,0.035,0,null,null,null,null,null,null,null,null,null,null),
-('openrouter','baseten/joey-1',null,0.01,0,null,null,null,null,null,null,null,null,null,null),
-('openrouter','baseten/mammoth-1',null,0.1,0,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null,null),
+('openrouter','baseten/bison-1',null,0.1,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"baseten/bison-1-20261120"}]',null),
+('openrouter','baseten/elephant-1',null,0.035,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"baseten/elephant-1-20261021"}]',null),
+('openrouter','baseten/groundhog-1',null,0.035,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"baseten/groundhog-1-20261120"}]',null),
+('openrouter','baseten/joey-1',null,0.01,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"baseten/joey-1-20261029"}]',null),
+('openrouter','baseten/mammoth-1',null,0.1,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"baseten/mammoth-1-20261021"}]',null),
 ('openrouter','bytedance-seed/seed-1.6',null,0.25,2,null,null,null,null,128000,
- '{0.5,4,null,null,null}',null,null,null,null),
+ '{0.5,4,null,null,null}',null,null,null,null,'[{"equals":"bytedance-seed/seed-1.6-20250625"}]',
+ null),
 ('openrouter','bytedance-seed/seed-1.6-flash',null,0.075,0.3,null,null,null,null,128000,
- '{0.1,0.8,null,null,null}',null,null,null,null),
+ '{0.1,0.8,null,null,null}',null,null,null,null,
+ '[{"equals":"bytedance-seed/seed-1.6-flash-20250625"}]',null),
 ('openrouter','bytedance-seed/seed-2-1-turbo',null,0.5,2.5,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"bytedance-seed/seed-2-1-turbo-20260810"}]',null),
 ('openrouter','bytedance-seed/seed-2.0-code',null,0.5,3,null,null,null,null,128000,
- '{1,6,null,null,null}',null,null,null,null),
+ '{1,6,null,null,null}',null,null,null,null,'[{"equals":"bytedance-seed/seed-2.0-code-20260730"}]',
+ null),
 ('openrouter','bytedance-seed/seed-2.0-lite',null,0.25,2,null,null,null,null,128000,
- '{0.5,4,null,null,null}',null,null,null,null),
+ '{0.5,4,null,null,null}',null,null,null,null,
+ '[{"equals":"bytedance-seed/seed-2.0-lite-20260309"}]',null),
 ('openrouter','bytedance-seed/seed-2.0-mini',null,0.1,0.4,null,null,null,null,128000,
- '{0.2,0.8,null,null,null}',null,null,null,null),
+ '{0.2,0.8,null,null,null}',null,null,null,null,
+ '[{"equals":"bytedance-seed/seed-2.0-mini-20260224"}]',null),
 ('openrouter','bytedance/ui-tars-1.5-7b',null,0.1,0.2,null,null,null,null,null,null,null,null,null,
+ null,null,null),
+('openrouter','caller-large',null,0.55,0.85,null,null,null,null,null,null,null,null,null,null,null,
  null),
-('openrouter','caller-large',null,0.55,0.85,null,null,null,null,null,null,null,null,null,null),
-('openrouter','chatgpt-4o-latest',null,5,15,null,null,null,null,null,null,null,null,null,null),
-('openrouter','claude-2',null,8,24,null,null,null,null,null,null,null,null,null,null),
-('openrouter','claude-3-opus',null,15,75,1.5,18.75,null,null,null,null,null,null,null,null),
-('openrouter','claude-3-sonnet',null,3,15,0.3,3.75,null,null,null,null,null,null,null,null),
-('openrouter','claude-3.5-sonnet',null,3,15,0.3,3.75,null,null,null,null,null,null,null,null),
-('openrouter','claude-3.7-sonnet',null,3,15,0.3,3.75,null,null,null,null,null,null,null,null),
-('openrouter','cloudflare/clairic',null,0.1,0,null,null,null,null,null,null,null,null,null,null),
-('openrouter','cloudflare/clef',null,0.24,0,null,null,null,null,null,null,null,null,null,null),
-('openrouter','cloudflare/clef-2',null,0.24,0,null,null,null,null,null,null,null,null,null,null),
+('openrouter','chatgpt-4o-latest',null,5,15,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openrouter','claude-2',null,8,24,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"claude-2.0"},{"equals":"claude-2.0:beta"},{"equals":"claude-2.1"},
+ {"equals":"claude-2.1:beta"},{"equals":"claude-2:beta"}]',null),
+('openrouter','claude-3-opus',null,15,75,1.5,18.75,null,null,null,null,null,null,null,null,
+ '[{"equals":"claude-3-opus:beta"}]',null),
+('openrouter','claude-3-sonnet',null,3,15,0.3,3.75,null,null,null,null,null,null,null,null,
+ '[{"equals":"claude-3-sonnet:beta"}]',null),
+('openrouter','claude-3.5-sonnet',null,3,15,0.3,3.75,null,null,null,null,null,null,null,null,
+ '[{"equals":"claude-3.5-sonnet-20240620"},{"equals":"claude-3.5-sonnet-20240620:beta"},
+ {"equals":"claude-3.5-sonnet:beta"}]',null),
+('openrouter','claude-3.7-sonnet',null,3,15,0.3,3.75,null,null,null,null,null,null,null,null,
+ '[{"equals":"claude-3.7-sonnet:beta"},{"equals":"claude-3.7-sonnet:thinking"}]',null),
+('openrouter','cloudflare/clairic',null,0.1,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"cloudflare/clairic-20261029"}]',null),
+('openrouter','cloudflare/clef',null,0.24,0,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openrouter','cloudflare/clef-2',null,0.24,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"cloudflare/clef-2-20261211"},{"regex":"^cloudflare/clef-2-\\d{8}$"},
+ {"regex":"^cloudflare/clef-2-\\d{4}-\\d{2}-\\d{2}$"}]',null),
 ('openrouter','cloudflare/clef-flash',null,0.038,0,null,null,null,null,null,null,null,null,null,
- null),
-('openrouter','cloudflare/clef-omni',null,0.15,0,null,null,null,null,null,null,null,null,null,null),
+ null,null,null),
+('openrouter','cloudflare/clef-omni',null,0.15,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"cloudflare/clef-omni-20261009"}]',null),
 ('openrouter','codellama-7b-instruct-solidity',null,0.8,1.2,null,null,null,null,null,null,null,
- null,null,null),
-('openrouter','codestral-2501',null,0.3,0.9,null,null,null,null,null,null,null,null,null,null),
-('openrouter','codex-mini',null,1.5,6,0.375,null,null,null,null,null,null,null,null,null),
+ null,null,null,null,null),
+('openrouter','codestral-2501',null,0.3,0.9,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openrouter','codex-mini',null,1.5,6,0.375,null,null,null,null,null,null,null,null,null,null,null),
 ('openrouter','cognitivecomputations/dolphin-mistral-24b-venice-edition',null,0.2,0.9,null,null,
- null,null,null,null,null,null,null,null),
+ null,null,null,null,null,null,null,null,'[{"equals":"venice/uncensored"}]',null),
 ('openrouter','cognitivecomputations/dolphin-mixtral-8x22b',null,0.9,0.9,null,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,null,null),
 ('openrouter','cognitivecomputations/dolphin-mixtral-8x7b',null,0.5,0.5,null,null,null,null,null,
- null,null,null,null,null),
-('openrouter','cohere/command',null,1,2,null,null,null,null,null,null,null,null,null,null),
-('openrouter','cohere/command-a',null,2.5,10,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null,null,null,null),
+('openrouter','cohere/command',null,1,2,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openrouter','cohere/command-a',null,2.5,10,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"cohere/command-a-03-2025"}]',null),
 ('openrouter','cohere/command-a-plus',null,0.3,1.5,0.15,null,null,null,null,null,null,null,null,
- null),
-('openrouter','cohere/command-r',null,0.5,1.5,null,null,null,null,null,null,null,null,null,null),
+ null,'[{"equals":"cohere/command-a-plus-05-2026"}]',null),
+('openrouter','cohere/command-r',null,0.5,1.5,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"cohere/command-r-03-2024"}]',null),
 ('openrouter','cohere/command-r-08-2024',null,0.15,0.6,null,null,null,null,null,null,null,null,
- null,null),
-('openrouter','cohere/command-r-plus',null,3,15,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null),
+('openrouter','cohere/command-r-plus',null,3,15,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"cohere/command-r-plus-04-2024"}]',null),
 ('openrouter','cohere/command-r-plus-08-2024',null,2.5,10,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','cohere/command-r7b-12-2024',null,0.0375,0.15,null,null,null,null,null,null,null,
- null,null,null),
-('openrouter','command',null,1,2,null,null,null,null,null,null,null,null,null,null),
-('openrouter','command-r',null,0.5,1.5,null,null,null,null,null,null,null,null,null,null),
-('openrouter','command-r-plus',null,3,15,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null,null),
+('openrouter','command',null,1,2,null,null,null,null,null,null,null,null,null,null,null,null),
+('openrouter','command-r',null,0.5,1.5,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"command-r-03-2024"}]',null),
+('openrouter','command-r-plus',null,3,15,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"command-r-plus-04-2024"}]',null),
 ('openrouter','deepcogito/cogito-v2.1-671b',null,1.25,1.25,null,null,null,null,null,null,null,null,
+ null,null,null,null),
+('openrouter','deepseek-prover-v2',null,0.5,2.18,null,null,null,null,null,null,null,null,null,null,
  null,null),
-('openrouter','deepseek-prover-v2',null,0.5,2.18,null,null,null,null,null,null,null,null,null,null),
 ('openrouter','deepseek-r1-0528-qwen3-8b',null,0.05,0.1,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','deepseek-r1-distill-llama-8b',null,0.04,0.04,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','deepseek-r1-distill-qwen-1.5b',null,0.18,0.18,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','deepseek-r1-distill-qwen-14b',null,0.15,0.15,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','deepseek-r1-distill-qwen-7b',null,0.1,0.2,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','deepseek/deepseek-chat',null,0.2574,1.0287,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"deepseek/deepseek-chat-v3"}]',null),
 ('openrouter','deepseek/deepseek-chat-v3-0324',null,0.25,1,0.11,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','deepseek/deepseek-chat-v3.1',null,0.27,1,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','deepseek/deepseek-r1',null,0.7,2.5,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','deepseek/deepseek-r1-0528',null,0.5,2.15,0.35,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','deepseek/deepseek-r1-distill-llama-70b',null,0.1,0.4,null,null,null,null,null,null,
- null,null,null,null),
-('openrouter','deepseek/deepseek-r1-distill-llama-8b',null,0.04,0.04,null,null,null,null,null,null,
- null,null,null,null),
-('openrouter','deepseek/deepseek-r1-distill-qwen-1.5b',null,0.18,0.18,null,null,null,null,null,
- null,null,null,null,null),
-('openrouter','deepseek/deepseek-r1-distill-qwen-14b',null,0.15,0.15,null,null,null,null,null,null,
- null,null,null,null),
-('openrouter','deepseek/deepseek-r1-distill-qwen-32b',null,0.12,0.18,null,null,null,null,null,null,
- null,null,null,null),
-('openrouter','deepseek/deepseek-v3.1-terminus',null,0.27,1,null,null,null,null,null,null,null,
- null,null,null),
-('openrouter','deepseek/deepseek-v3.2',null,0.26,0.38,0.13,null,null,null,null,null,null,null,null,
- null),
-('openrouter','deepseek/deepseek-v3.2-exp',null,0.27,0.41,null,null,null,null,null,null,null,null,
- null,null),
-('openrouter','deepseek/deepseek-v4-flash',393216,0.105,0.21,0.021,null,null,null,null,null,null,
- null,null,null),
-('openrouter','deepseek/deepseek-v4-flash-0731',null,0.14,0.28,0.05,null,null,null,null,null,null,
- null,null,null),
-('openrouter','deepseek/deepseek-v4-flash-0731:batch',null,0.048,0.144,0.012,null,null,null,null,
- null,null,null,null,null),
-('openrouter','deepseek/deepseek-v4-flash-vision-exp',null,0.2156,0.6468,0.00686,null,null,null,
  null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-r1-distill-llama-8b',null,0.04,0.04,null,null,null,null,null,null,
+ null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-r1-distill-qwen-1.5b',null,0.18,0.18,null,null,null,null,null,
+ null,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-r1-distill-qwen-14b',null,0.15,0.15,null,null,null,null,null,null,
+ null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-r1-distill-qwen-32b',null,0.12,0.18,null,null,null,null,null,null,
+ null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-v3.1-terminus',null,0.27,1,null,null,null,null,null,null,null,
+ null,null,null,null,null),
+('openrouter','deepseek/deepseek-v3.2',null,0.26,0.38,0.13,null,null,null,null,null,null,null,null,
+ null,'[{"equals":"deepseek/deepseek-v3.2-20251201"}]',null),
+('openrouter','deepseek/deepseek-v3.2-exp',null,0.27,0.41,null,null,null,null,null,null,null,null,
+ null,null,null,null),
+('openrouter','deepseek/deepseek-v4-flash',393216,0.105,0.21,0.021,null,null,null,null,null,null,
+ null,null,null,'[{"equals":"deepseek/deepseek-v4-flash-20260423"}]',null),
+('openrouter','deepseek/deepseek-v4-flash-0731',null,0.14,0.28,0.05,null,null,null,null,null,null,
+ null,null,null,'[{"equals":"deepseek/deepseek-v4-flash-20260731"}]',null),
+('openrouter','deepseek/deepseek-v4-flash-0731:batch',null,0.048,0.144,0.012,null,null,null,null,
+ null,null,null,null,null,null,null),
+('openrouter','deepseek/deepseek-v4-flash-vision-exp',null,0.2156,0.6468,0.00686,null,null,null,
+ null,null,null,null,null,null,'[{"equals":"deepseek/deepseek-v4-flash-vision-exp-20260821"}]',
+ null),
 ('openrouter','deepseek/deepseek-v4-pro',393216,1.416,2.832,0.118,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"deepseek/deepseek-v4-pro-20260423"}]',null),
 ('openrouter','deepseek/deepseek-v4-pro-0813',null,0.66,1.98,0.022,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"deepseek/deepseek-v4-pro-20260813"}]',null),
 ('openrouter','deepseek/deepseek-v4.1-flash',null,0.21,0.84,0.0042,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"deepseek/deepseek-v4.1-flash-20260910"}]',null),
 ('openrouter','deepseek/deepseek-v4.1-flash-1017',null,0.045,0.25,0.0025,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,'[{"equals":"deepseek/deepseek-v4.1-flash-20261017"},
+ {"regex":"^deepseek/deepseek-v4\\.1-flash-1017-\\d{8}$"},
+ {"regex":"^deepseek/deepseek-v4\\.1-flash-1017-\\d{4}-\\d{2}-\\d{2}$"}]',null),
 ('openrouter','deepseek/deepseek-v4.1-flash-1017:batch',null,0.011,0.2,0.002,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,null,null),
 ('openrouter','deepseek/deepseek-v4.1-flash-1214',null,0.15,0.6,0.003,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,'[{"equals":"deepseek/deepseek-v4.1-flash-20261214"},
+ {"regex":"^deepseek/deepseek-v4\\.1-flash-1214-\\d{8}$"},
+ {"regex":"^deepseek/deepseek-v4\\.1-flash-1214-\\d{4}-\\d{2}-\\d{2}$"}]',null),
 ('openrouter','deepseek/deepseek-v4.1-flash:batch',null,0.011,0.2,0.002,null,null,null,null,null,
- null,null,null,null),
-('openrouter','devstral-small',null,0.06,0.12,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null,null,null),
+('openrouter','devstral-small',null,0.06,0.12,null,null,null,null,null,null,null,null,null,null,
+ null,null),
 ('openrouter','dobby-mini-unhinged-plus-llama-3.1-8b',null,0.2,0.2,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','dolphin-mixtral-8x22b',null,0.9,0.9,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','eleutherai/llemma_7b',null,0.8,1.2,null,null,null,null,null,null,null,null,null,
- null),
-('openrouter','elorian/glimpse',null,0.6,3,0.06,null,null,null,null,null,null,null,null,null),
+ null,null,null),
+('openrouter','elorian/glimpse',null,0.6,3,0.06,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"elorian/glimpse-20261016"}]',null),
 ('openrouter','essentialai/rnj-1-instruct',null,0.15,0.15,null,null,null,null,null,null,null,null,
+ null,null,null,null),
+('openrouter','eva-llama-3.33-70b',null,4,6,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openrouter','eva-qwen-2.5-32b',null,2.6,3.4,null,null,null,null,null,null,null,null,null,null,
  null,null),
-('openrouter','eva-llama-3.33-70b',null,4,6,null,null,null,null,null,null,null,null,null,null),
-('openrouter','eva-qwen-2.5-32b',null,2.6,3.4,null,null,null,null,null,null,null,null,null,null),
-('openrouter','eva-qwen-2.5-72b',null,4,6,null,null,null,null,null,null,null,null,null,null),
+('openrouter','eva-qwen-2.5-72b',null,4,6,null,null,null,null,null,null,null,null,null,null,null,
+ null),
 ('openrouter','eva-unit-01/eva-llama-3.33-70b',null,4,6,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','eva-unit-01/eva-qwen-2.5-32b',null,2.6,3.4,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','eva-unit-01/eva-qwen-2.5-72b',null,0.9,1.2,null,null,null,null,null,null,null,null,
+ null,null,null,null),
+('openrouter','fimbulvetr-11b-v2',null,0.8,1.2,null,null,null,null,null,null,null,null,null,null,
  null,null),
-('openrouter','fimbulvetr-11b-v2',null,0.8,1.2,null,null,null,null,null,null,null,null,null,null),
-('openrouter','fireworks/ember-1',null,3,15,0.3,null,null,null,null,null,null,null,null,null),
+('openrouter','fireworks/ember-1',null,3,15,0.3,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"fireworks/ember-1-20260923"}]',null),
 ('openrouter','gemini-2.0-flash-001',null,0.1,0.4,0.025,0.1833,null,null,null,null,null,null,null,
- null),
+ null,null,'{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('openrouter','gemini-2.0-flash-lite-001',null,0.075,0.3,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,'{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('openrouter','gemini-2.5-flash-lite-preview-06-17',null,0.1,0.4,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,'{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('openrouter','gemini-2.5-flash-preview',null,0.15,0.6,0.0375,0.2333,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"gemini-2.5-flash-preview-05-20"}]',
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('openrouter','gemini-2.5-flash-preview-05-20:thinking',null,0.15,3.5,0.0375,0.2333,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,null,
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('openrouter','gemini-2.5-flash-preview:thinking',null,0.15,3.5,0.0375,0.2333,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,'{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('openrouter','gemini-flash-1.5',null,0.075,0.3,0.01875,0.1583,null,null,null,null,null,null,null,
- null),
+ null,null,'{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('openrouter','gemini-flash-1.5-8b',null,0.0375,0.15,0.01,0.0583,null,null,null,null,null,null,
- null,null),
-('openrouter','gemini-pro-1.5',null,1.25,5,null,null,null,null,null,null,null,null,null,null),
-('openrouter','gemma-2-9b-it',null,0.2,0.2,null,null,null,null,null,null,null,null,null,null),
-('openrouter','glm-4-32b',null,0.24,0.24,null,null,null,null,null,null,null,null,null,null),
-('openrouter','glm-5v-turbo',null,1.2,4,0.24,null,null,null,null,null,null,null,null,null),
-('openrouter','glm-z1-32b',null,0.24,0.24,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,'{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+('openrouter','gemini-pro-1.5',null,1.25,5,null,null,null,null,null,null,null,null,null,null,null,
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+('openrouter','gemma-2-9b-it',null,0.2,0.2,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openrouter','glm-4-32b',null,0.24,0.24,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openrouter','glm-5v-turbo',null,1.2,4,0.24,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openrouter','glm-z1-32b',null,0.24,0.24,null,null,null,null,null,null,null,null,null,null,null,
+ null),
 ('openrouter','glm-z1-rumination-32b',null,0.24,0.24,null,null,null,null,null,null,null,null,null,
+ null,null,null),
+('openrouter','goliath-120b',null,10,12.5,null,null,null,null,null,null,null,null,null,null,null,
  null),
-('openrouter','goliath-120b',null,10,12.5,null,null,null,null,null,null,null,null,null,null),
 ('openrouter','google/gemini-2.0-flash-001',null,0.1,0.4,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','google/gemini-2.0-flash-lite-001',null,0.075,0.3,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','google/gemini-2.5-flash',null,0.3,2.5,0.03,0.083333,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','google/gemini-2.5-flash-image',null,0.3,2.5,0.03,0.083333,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','google/gemini-2.5-flash-lite',null,0.1,0.4,0.01,0.083333,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','google/gemini-2.5-flash-lite-preview-09-2025',null,0.1,0.4,null,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,null,null),
 ('openrouter','google/gemini-2.5-flash-lite:batch',null,0.05,0.2,0.01,0.041667,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','google/gemini-2.5-flash-preview',null,0.15,0.6,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','google/gemini-2.5-flash-preview-09-2025',null,0.3,2.5,0.075,0.383,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,null,null),
 ('openrouter','google/gemini-2.5-flash-preview:thinking',null,0.15,3.5,null,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,null,null),
 ('openrouter','google/gemini-2.5-flash:batch',null,0.15,1.25,0.03,0.041667,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','google/gemini-2.5-pro',null,1.25,10,0.125,0.375,null,null,200000,
- '{2.5,15,0.25,null,null}',null,null,null,null),
+ '{2.5,15,0.25,null,null}',null,null,null,null,
+ '[{"equals":"google/gemini-2.5-pro-preview"},{"equals":"google/gemini-2.5-pro-preview-05-06"}]',
+ null),
 ('openrouter','google/gemini-2.5-pro-preview-03-25',null,1.25,10,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','google/gemini-2.5-pro:batch',null,0.625,5,0.125,0.1875,null,null,200000,
- '{1.25,7.5,0.25,null,null}',null,null,null,null),
+ '{1.25,7.5,0.25,null,null}',null,null,null,null,null,null),
 ('openrouter','google/gemini-3-flash-preview',null,0.5,3,0.05,0.083333,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"google/gemini-3-flash-preview-20251217"}]',null),
 ('openrouter','google/gemini-3-flash-preview:batch',null,0.25,1.5,null,0.041667,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,null,null),
 ('openrouter','google/gemini-3-pro-image',null,2,12,0.2,0.375,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"google/gemini-3-pro-image-20260528"}]',null),
 ('openrouter','google/gemini-3-pro-image-preview',null,2,12,0.2,0.375,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"google/gemini-3-pro-image-preview-20251120"}]',null),
 ('openrouter','google/gemini-3.1-flash-image',null,0.5,3,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"google/gemini-3.1-flash-image-20260528"}]',null),
 ('openrouter','google/gemini-3.1-flash-image-preview',null,0.5,3,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,'[{"equals":"google/gemini-3.1-flash-image-preview-20260226"}]',null),
 ('openrouter','google/gemini-3.1-flash-lite',null,0.25,1.5,0.025,0.083333,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"google/gemini-3.1-flash-lite-preview"},
+ {"equals":"google/gemini-3.1-flash-lite-20260507"}]',null),
 ('openrouter','google/gemini-3.1-flash-lite-image',null,0.25,1.5,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,'[{"equals":"google/gemini-3.1-flash-lite-image-20260630"}]',null),
 ('openrouter','google/gemini-3.1-flash-lite:batch',null,0.125,0.75,0.0125,0.041667,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,null,null),
 ('openrouter','google/gemini-3.1-pro-preview',null,2,12,0.2,0.375,null,null,200000,
- '{4,18,0.4,null,null}',null,null,null,null),
+ '{4,18,0.4,null,null}',null,null,null,null,
+ '[{"equals":"google/gemini-3.1-pro-preview-customtools"},
+ {"equals":"google/gemini-3.1-pro-preview-20260219"}]',null),
 ('openrouter','google/gemini-3.1-pro-preview:batch',null,1,6,null,0.1875,null,null,200000,
- '{2,9,null,null,null}',null,null,null,null),
+ '{2,9,null,null,null}',null,null,null,null,null,null),
 ('openrouter','google/gemini-3.5-flash',null,1.5,9,0.15,0.083333,null,null,null,null,null,null,
- null,null),
+ null,null,
+ '[{"regex":"^google/gemini-3\\.5-flash-\\d{8}$"},{"equals":"google/gemini-3.5-flash-20260519"}]',
+ null),
 ('openrouter','google/gemini-3.5-flash-lite',null,0.3,2.5,0.03,0.083333,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"google/gemini-3.5-flash-lite-20260721"}]',null),
 ('openrouter','google/gemini-3.5-flash-lite:batch',null,0.15,1.25,0.015,0.041667,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,null,null),
 ('openrouter','google/gemini-3.5-flash:batch',null,0.75,4.5,0.075,0.041667,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','google/gemini-3.6-flash',null,0.75,3.75,0.075,0.041667,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"google/gemini-3.6-flash-20260721"}]',null),
 ('openrouter','google/gemini-3.6-flash:batch',null,0.375,1.875,0.0375,0.041667,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','google/gemini-3.7-flash',null,0.75,3.75,0.075,0.041667,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"google/gemini-3.7-flash-20260813"}]',null),
 ('openrouter','google/gemini-3.7-flash:batch',null,0.375,1.875,0.0375,0.041667,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','google/gemini-3.8-flash',null,0.75,3.75,0.075,0.041667,null,null,null,null,null,
- null,null,null),
+ null,null,null,
+ '[{"regex":"^google/gemini-3\\.8-flash-\\d{8}$"},{"equals":"google/gemini-3.8-flash-20260902"}]',
+ null),
 ('openrouter','google/gemini-3.8-flash:batch',null,0.375,1.875,0.0375,0.041667,null,null,null,null,
- null,null,null,null),
-('openrouter','google/gemini-4-argon',null,2,10,0.1,0.1875,null,null,null,null,null,null,null,null),
+ null,null,null,null,null,null),
+('openrouter','google/gemini-4-argon',null,2,10,0.1,0.1875,null,null,null,null,null,null,null,null,
+ '[{"equals":"google/gemini-4-argon-20261013"}]',null),
 ('openrouter','google/gemini-4-argon:batch',null,1,5,0.05,0.1875,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','google/gemini-4-neon',null,3,15,0.15,0.083333,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"google/gemini-4-neon-20261118"}]',null),
 ('openrouter','google/gemini-4-neon:batch',null,1.5,7.5,0.075,0.083333,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','google/gemini-decision-1',null,0.1,0,null,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"google/gemini-decision-1-20261111"}]',null),
 ('openrouter','google/gemini-decision-2',null,0.1,0,null,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"google/gemini-decision-2-20261215"},
+ {"regex":"^google/gemini-decision-2-\\d{8}$"},{"equals":"~google/gemini-decision-latest"}]',null),
 ('openrouter','google/gemini-flash-1.5',null,0.075,0.3,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','google/gemini-flash-1.5-8b',null,0.0375,0.15,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','google/gemini-helium',null,1.5,7.5,0.075,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"google/gemini-helium-20261218"}]',null),
 ('openrouter','google/gemini-helium:batch',null,0.75,3.75,0.0375,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','google/gemini-nano-banana-2.1',null,1.5,7.5,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"google/gemini-nano-banana-2.1-20261006"}]',null),
 ('openrouter','google/gemini-omni-1.1-flash',null,1.5,9,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"google/gemini-omni-1.1-flash-20260911"}]',null),
 ('openrouter','google/gemini-omni-1.2-flash',null,1.5,9,null,null,null,null,null,null,null,null,
- null,null),
-('openrouter','google/gemini-pro',null,0.5,1.5,null,null,null,null,null,null,null,null,null,null),
+ null,null,'[{"equals":"google/gemini-omni-1.2-flash-20261105"}]',null),
+('openrouter','google/gemini-pro',null,0.5,1.5,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"google/gemini-pro-vision"}]',null),
 ('openrouter','google/gemini-pro-1.5',null,1.25,5,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','google/gemma-2-27b-it',null,0.65,0.65,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','google/gemma-2-9b-it',null,0.07,0.07,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','google/gemma-3-12b-it',null,0.05,0.15,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','google/gemma-3-27b-it',null,0.08,0.35,0.04,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','google/gemma-3-4b-it',null,0.04,0.05,0.02,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','google/gemma-3n-e4b-it',null,0.06,0.12,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','google/gemma-4-26b-a4b-it',null,0.15,0.6,0.0425,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"google/gemma-4-26b-a4b-it-20260403"}]',null),
 ('openrouter','google/gemma-4-31b-it',null,0.15,0.4,0.06,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"google/gemma-4-31b-it-20260402"}]',null),
 ('openrouter','google/palm-2-chat-bison',null,1,2,null,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"google/palm-2-chat-bison-32k"}]',null),
 ('openrouter','google/palm-2-codechat-bison',null,1,2,null,null,null,null,null,null,null,null,null,
+ null,'[{"equals":"google/palm-2-codechat-bison-32k"}]',null),
+('openrouter','gpt-3.5-turbo-1106',null,1,2,null,null,null,null,null,null,null,null,null,null,null,
  null),
-('openrouter','gpt-3.5-turbo-1106',null,1,2,null,null,null,null,null,null,null,null,null,null),
-('openrouter','gpt-4-1106-preview',null,10,30,null,null,null,null,null,null,null,null,null,null),
-('openrouter','gpt-4.5-preview',null,75,150,37.5,null,null,null,null,null,null,null,null,null),
-('openrouter','gpt-4o:extended',null,6,18,null,null,null,null,null,null,null,null,null,null),
-('openrouter','grok-2-1212',null,2,10,null,null,null,null,null,null,null,null,null,null),
-('openrouter','grok-2-vision-1212',null,2,10,null,null,null,null,null,null,null,null,null,null),
-('openrouter','grok-3',null,3,15,0.75,null,null,null,null,null,null,null,null,null),
-('openrouter','grok-3-mini',null,0.3,0.5,0.075,null,null,null,null,null,null,null,null,null),
-('openrouter','grok-beta',null,5,15,null,null,null,null,null,null,null,null,null,null),
-('openrouter','grok-vision-beta',null,5,15,null,null,null,null,null,null,null,null,null,null),
+('openrouter','gpt-4-1106-preview',null,10,30,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openrouter','gpt-4.5-preview',null,75,150,37.5,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openrouter','gpt-4o:extended',null,6,18,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openrouter','grok-2-1212',null,2,10,null,null,null,null,null,null,null,null,null,null,null,null),
+('openrouter','grok-2-vision-1212',null,2,10,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openrouter','grok-3',null,3,15,0.75,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"grok-3-beta"}]',null),
+('openrouter','grok-3-mini',null,0.3,0.5,0.075,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"grok-3-mini-beta"}]',null),
+('openrouter','grok-beta',null,5,15,null,null,null,null,null,null,null,null,null,null,null,null),
+('openrouter','grok-vision-beta',null,5,15,null,null,null,null,null,null,null,null,null,null,null,
+ null),
 ('openrouter','gryphe/mythomax-l2-13b',null,0.08,0.11,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','hermes-2-pro-llama-3-8b',null,0.025,0.04,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','heygen/heygen-decision-1',null,0.14,0,null,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"heygen/heygen-decision-1-20261112"}]',null),
 ('openrouter','heygen/heygen-decision-1-turbo',null,0.09,0,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"heygen/heygen-decision-1-turbo-20261112"}]',null),
 ('openrouter','ibm-granite/granite-4.0-h-micro',null,0.017,0.112,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','ibm-granite/granite-4.1-8b',null,0.05,0.1,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','ibm-granite/granite-4.2-8b',null,0.06,0.15,0.015,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"ibm-granite/granite-4.2-8b-20260831"}]',null),
 ('openrouter','inception/mercury-2',null,0.25,0.75,0.025,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"inception/mercury-2-20260304"}]',null),
 ('openrouter','inception/mercury-2.5',null,0.04,0.15,0.004,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"inception/mercury-2.5-20260908"}]',null),
 ('openrouter','inception/mercury-3',null,0.1,0.35,0.01,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"inception/mercury-3-20261019"}]',null),
 ('openrouter','inclusionai/ling-2.6-1t',null,0.075,0.625,0.015,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','inclusionai/ling-2.6-flash',null,0.01,0.03,0.002,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','inclusionai/ling-3.0-flash',null,0.021,0.063,0.0042,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"inclusionai/ling-3.0-flash-20260723"}]',null),
 ('openrouter','inclusionai/ling-3.0-flash-vl',null,0.06,0.18,0.012,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"inclusionai/ling-3.0-flash-vl-20260910"}]',null),
 ('openrouter','inclusionai/ling-3.0-tiny',null,0.015,0.045,0.003,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"inclusionai/ling-3.0-tiny-20260806"}]',null),
 ('openrouter','inclusionai/ling-3.1-flash',null,0.045,0.135,0.009,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"inclusionai/ling-3.1-flash-20261002"}]',null),
 ('openrouter','inclusionai/ling-3.2-air',null,0.5,1,0.05,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"inclusionai/ling-3.2-air-20261125"}]',null),
 ('openrouter','inclusionai/ring-2.6-1t',null,0.075,0.625,0.015,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','inference-net/schematron-v2-small',null,0.05,0.23,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,'[{"equals":"inference-net/schematron-v2-small-20260902"}]',null),
 ('openrouter','inference-net/schematron-v2-turbo',null,0.03,0.15,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,'[{"equals":"inference-net/schematron-v2-turbo-20260902"}]',null),
 ('openrouter','infermatic/mn-inferor-12b',null,0.8,1.2,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','inflection/inflection-3-pi',null,2.5,10,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','inflection/inflection-3-productivity',null,2.5,10,null,null,null,null,null,null,
- null,null,null,null),
-('openrouter','jamba-1.6-large',null,2,8,null,null,null,null,null,null,null,null,null,null),
-('openrouter','jamba-1.6-mini',null,0.2,0.4,null,null,null,null,null,null,null,null,null,null),
-('openrouter','jaredpalmer/kev-4b',null,0.042,0,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null,null,null),
+('openrouter','jamba-1.6-large',null,2,8,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openrouter','jamba-1.6-mini',null,0.2,0.4,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openrouter','jaredpalmer/kev-4b',null,0.042,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"jaredpalmer/kev-4b-20260924"}]',null),
 ('openrouter','jondurbin/airoboros-l2-70b',null,0.5,0.5,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','kwaipilot/kat-coder-pro-v2',null,0.3,1.2,0.06,null,null,null,null,null,null,null,
+ null,null,null,null),
+('openrouter','l3-euryale-70b',null,1.48,1.48,null,null,null,null,null,null,null,null,null,null,
  null,null),
-('openrouter','l3-euryale-70b',null,1.48,1.48,null,null,null,null,null,null,null,null,null,null),
 ('openrouter','latitudegames/wayfarer-large-70b-llama-3.3',null,0.8,0.9,null,null,null,null,null,
- null,null,null,null,null),
-('openrouter','levanto/sage2',null,0.1,1,null,null,null,null,null,null,null,null,null,null),
-('openrouter','lfm-3b',null,0.02,0.02,null,null,null,null,null,null,null,null,null,null),
-('openrouter','lfm-40b',null,0.15,0.15,null,null,null,null,null,null,null,null,null,null),
-('openrouter','lfm-7b',null,0.01,0.01,null,null,null,null,null,null,null,null,null,null),
-('openrouter','liquid/d1-ultra',null,0.042,0,null,null,null,null,null,null,null,null,null,null),
-('openrouter','liquid/d1.2',null,0.02,0,null,null,null,null,null,null,null,null,null,null),
-('openrouter','liquid/d1.2-ultra',null,0.042,0,null,null,null,null,null,null,null,null,null,null),
-('openrouter','liquid/d1.3',null,0.02,0,null,null,null,null,null,null,null,null,null,null),
-('openrouter','liquid/d1.3-ultra',null,0.042,0,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null,null,null,null),
+('openrouter','levanto/sage2',null,0.1,1,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"levanto/sage2-20261209"},{"regex":"^levanto/sage2-\\d{8}$"}]',null),
+('openrouter','lfm-3b',null,0.02,0.02,null,null,null,null,null,null,null,null,null,null,null,null),
+('openrouter','lfm-40b',null,0.15,0.15,null,null,null,null,null,null,null,null,null,null,null,null),
+('openrouter','lfm-7b',null,0.01,0.01,null,null,null,null,null,null,null,null,null,null,null,null),
+('openrouter','liquid/d1-ultra',null,0.042,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"liquid/d1-ultra-20261015"}]',null),
+('openrouter','liquid/d1.2',null,0.02,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"liquid/d1.2-20261116"}]',null),
+('openrouter','liquid/d1.2-ultra',null,0.042,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"liquid/d1.2-ultra-20261116"}]',null),
+('openrouter','liquid/d1.3',null,0.02,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"liquid/d1.3-20261210"},{"regex":"^liquid/d1\\.3-\\d{8}$"}]',null),
+('openrouter','liquid/d1.3-ultra',null,0.042,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"liquid/d1.3-ultra-20261130"}]',null),
 ('openrouter','liquid/lfm-2-24b-a2b',null,0.03,0.12,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','liquid/lfm-2.5-2.6b',null,0.35,0.5,0.04,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"liquid/lfm-2.5-2.6b-20260811"}]',null),
 ('openrouter','liquid/lfm-2.5-24b-a2b',null,0.05,0.7,0.025,null,null,null,null,null,null,null,null,
- null),
-('openrouter','liquid/lfm-3-1.7b',null,0.08,0.2,0.02,null,null,null,null,null,null,null,null,null),
-('openrouter','liquid/lfm-3b',null,0.02,0.02,null,null,null,null,null,null,null,null,null,null),
-('openrouter','liquid/lfm-40b',null,0.15,0.15,null,null,null,null,null,null,null,null,null,null),
-('openrouter','liquid/lfm-7b',null,0.01,0.01,null,null,null,null,null,null,null,null,null,null),
-('openrouter','llama-3-lumimaid-70b',null,4,6,null,null,null,null,null,null,null,null,null,null),
+ null,'[{"equals":"liquid/lfm-2.5-24b-a2b-20261012"}]',null),
+('openrouter','liquid/lfm-3-1.7b',null,0.08,0.2,0.02,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"liquid/lfm-3-1.7b-20261106"}]',null),
+('openrouter','liquid/lfm-3b',null,0.02,0.02,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openrouter','liquid/lfm-40b',null,0.15,0.15,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openrouter','liquid/lfm-7b',null,0.01,0.01,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openrouter','llama-3-lumimaid-70b',null,4,6,null,null,null,null,null,null,null,null,null,null,
+ null,null),
 ('openrouter','llama-3-lumimaid-8b',null,0.2,1.25,null,null,null,null,null,null,null,null,null,
+ null,null,null),
+('openrouter','llama-3.1-405b',null,2,2,null,null,null,null,null,null,null,null,null,null,null,
  null),
-('openrouter','llama-3.1-405b',null,2,2,null,null,null,null,null,null,null,null,null,null),
 ('openrouter','llama-3.1-405b-instruct',null,0.8,0.8,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','llama-3.1-lumimaid-70b',null,2.5,3,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','llama-3.1-lumimaid-8b',null,0.2,1.25,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','llama-3.1-nemotron-70b-instruct',null,0.12,0.3,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','llama-3.1-nemotron-ultra-253b-v1',null,0.6,1.8,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','llama-3.1-sonar-large-128k-online',null,1,1,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','llama-3.1-sonar-small-128k-online',null,0.2,0.2,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','llama-3.2-90b-vision-instruct',null,1.2,1.2,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','llama-3.3-nemotron-super-49b-v1',null,0.13,0.4,null,null,null,null,null,null,null,
- null,null,null),
-('openrouter','llama-guard-2-8b',null,0.2,0.2,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null,null),
+('openrouter','llama-guard-2-8b',null,0.2,0.2,null,null,null,null,null,null,null,null,null,null,
+ null,null),
 ('openrouter','llama3.1-typhoon2-70b-instruct',null,0.88,0.88,null,null,null,null,null,null,null,
- null,null,null),
-('openrouter','llemma_7b',null,0.8,1.2,null,null,null,null,null,null,null,null,null,null),
-('openrouter','maestro-reasoning',null,0.9,3.3,null,null,null,null,null,null,null,null,null,null),
-('openrouter','magistral-medium-2506',null,2,5,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null,null),
+('openrouter','llemma_7b',null,0.8,1.2,null,null,null,null,null,null,null,null,null,null,null,null),
+('openrouter','maestro-reasoning',null,0.9,3.3,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openrouter','magistral-medium-2506',null,2,5,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"magistral-medium-2506:thinking"}]',null),
 ('openrouter','magistral-small-2506',null,0.5,1.5,null,null,null,null,null,null,null,null,null,
+ null,null,null),
+('openrouter','magnum-72b',null,4,6,null,null,null,null,null,null,null,null,null,null,null,null),
+('openrouter','magnum-v2-72b',null,3,3,null,null,null,null,null,null,null,null,null,null,null,null),
+('openrouter','mancer/weaver',null,0.4,0.75,null,null,null,null,null,null,null,null,null,null,null,
  null),
-('openrouter','magnum-72b',null,4,6,null,null,null,null,null,null,null,null,null,null),
-('openrouter','magnum-v2-72b',null,3,3,null,null,null,null,null,null,null,null,null,null),
-('openrouter','mancer/weaver',null,0.4,0.75,null,null,null,null,null,null,null,null,null,null),
 ('openrouter','meituan/longcat-2.0',null,0.3,1.2,0.006,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"meituan/longcat-2.0-20260720"}]',null),
 ('openrouter','mercury-coder-small-beta',null,0.25,1,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','meta-llama/llama-2-13b-chat',null,0.22,0.22,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','meta-llama/llama-2-70b-chat',null,0.9,0.9,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','meta-llama/llama-3-70b-instruct',null,0.3,0.4,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','meta-llama/llama-3-8b-instruct',null,0.03,0.06,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','meta-llama/llama-3.1-405b',null,2,2,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','meta-llama/llama-3.1-405b-instruct',null,0.8,0.8,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','meta-llama/llama-3.1-70b-instruct',null,0.72,0.72,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','meta-llama/llama-3.1-8b-instruct',null,0.05,0.08,0.025,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','meta-llama/llama-3.2-11b-vision-instruct',null,0.049,0.049,null,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,null,null),
 ('openrouter','meta-llama/llama-3.2-1b-instruct',null,0.027,0.201,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','meta-llama/llama-3.2-3b-instruct',null,0.0509,0.335,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','meta-llama/llama-3.2-90b-vision-instruct',null,0.9,0.9,null,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,null,null),
 ('openrouter','meta-llama/llama-3.3-70b-instruct',null,0.59,0.79,0.295,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','meta-llama/llama-4-maverick',null,0.35,1,0.17,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"meta-llama/llama-4-maverick-17b-128e-instruct"}]',null),
 ('openrouter','meta-llama/llama-4-scout',null,0.1,0.3,null,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"meta-llama/llama-4-scout-17b-16e-instruct"}]',null),
 ('openrouter','meta-llama/llama-guard-2-8b',null,0.2,0.2,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','meta-llama/llama-guard-3-8b',null,0.02,0.06,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','meta-llama/llama-guard-4-12b',null,0.18,0.18,null,null,null,null,null,null,null,
- null,null,null),
-('openrouter','meta/muse-ember',null,0.1,0.5,0.004,0.125,null,null,null,null,null,null,null,null),
+ null,null,null,null,null),
+('openrouter','meta/muse-ember',null,0.1,0.5,0.004,0.125,null,null,null,null,null,null,null,null,
+ '[{"equals":"meta/muse-ember-20261109"}]',null),
 ('openrouter','meta/muse-ember-1.1',null,0.07,0.35,0.002,null,null,2.5,null,null,null,null,null,
- null),
+ null,'[{"equals":"meta/muse-ember-1.1-20261208"}]',null),
 ('openrouter','meta/muse-glimmer-30b',null,0.3,1.2,0.04,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"meta/muse-glimmer-30b-20260810"}]',null),
 ('openrouter','meta/muse-glimmer-30b:batch',null,0.24,0.96,0.032,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','meta/muse-spark-1.1',null,1.25,4.25,0.15,null,null,2.5,null,null,null,null,null,
- null),
+ null,'[{"equals":"meta/muse-spark-1.1-20260709"}]',null),
 ('openrouter','meta/muse-spark-1.2',null,1.25,4.25,0.15,null,null,2.5,null,null,null,null,null,
- null),
+ null,'[{"equals":"meta/muse-spark-1.2-20260805"}]',null),
 ('openrouter','meta/muse-spark-1.2-contributor',null,0.1,0.2,0.002,null,null,2.5,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"meta/muse-spark-1.2-contributor-20260805"}]',null),
 ('openrouter','meta/muse-spark-1.3',null,1.25,4.25,0.15,null,null,2.5,null,null,null,null,null,
- null),
+ null,'[{"equals":"meta/muse-spark-1.3-20260902"}]',null),
 ('openrouter','meta/muse-spark-1.3-contributor',null,0.1,0.2,0.002,null,null,2.5,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"meta/muse-spark-1.3-contributor-20260902"}]',null),
 ('openrouter','meta/muse-spark-open',null,1.25,4.25,0.15,null,null,null,null,null,null,null,null,
- null),
-('openrouter','meta/muse-wonder',null,4,20,0.2,null,null,2.5,null,null,null,null,null,null),
+ null,'[{"equals":"meta/muse-spark-open-20261015"}]',null),
+('openrouter','meta/muse-wonder',null,4,20,0.2,null,null,2.5,null,null,null,null,null,null,
+ '[{"equals":"meta/muse-wonder-20261012"}]',null),
 ('openrouter','microsoft/microsoft-decision-1',null,0.042,0,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"microsoft/microsoft-decision-1-20261009"}]',null),
 ('openrouter','microsoft/microsoft-decision-1.1',null,0.042,0,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"microsoft/microsoft-decision-1.1-20261117"}]',null),
 ('openrouter','microsoft/phi-3-medium-128k-instruct',null,1,1,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','microsoft/phi-3-mini-128k-instruct',null,0.1,0.1,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','microsoft/phi-3.5-mini-128k-instruct',null,0.1,0.1,null,null,null,null,null,null,
- null,null,null,null),
-('openrouter','microsoft/phi-4',null,0.07,0.14,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null,null,null),
+('openrouter','microsoft/phi-4',null,0.07,0.14,null,null,null,null,null,null,null,null,null,null,
+ null,null),
 ('openrouter','microsoft/phi-4-mini-instruct',null,0.08,0.35,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','microsoft/phi-4-multimodal-instruct',null,0.05,0.1,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','microsoft/wizardlm-2-7b',null,0.07,0.07,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','microsoft/wizardlm-2-8x22b',null,0.62,0.62,null,null,null,null,null,null,null,null,
+ null,null,null,null),
+('openrouter','midnight-rose-70b',null,0.8,0.8,null,null,null,null,null,null,null,null,null,null,
  null,null),
-('openrouter','midnight-rose-70b',null,0.8,0.8,null,null,null,null,null,null,null,null,null,null),
 ('openrouter','minimax-m1:extended',null,0.55,2.2,null,null,null,null,null,null,null,null,null,
- null),
-('openrouter','minimax/minimax-01',null,0.2,1.1,null,null,null,null,null,null,null,null,null,null),
-('openrouter','minimax/minimax-m1',null,0.55,2.2,null,null,null,null,null,null,null,null,null,null),
+ null,null,null),
+('openrouter','minimax/minimax-01',null,0.2,1.1,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openrouter','minimax/minimax-m1',null,0.55,2.2,null,null,null,null,null,null,null,null,null,null,
+ null,null),
 ('openrouter','minimax/minimax-m2',null,0.255,1.02,0.03,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','minimax/minimax-m2-her',null,0.3,1.2,0.03,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"minimax/minimax-m2-her-20260123"}]',null),
 ('openrouter','minimax/minimax-m2.1',null,0.3,1.2,0.03,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','minimax/minimax-m2.5',null,0.295,1.2,0.06,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"minimax/minimax-m2.5-20260211"}]',null),
 ('openrouter','minimax/minimax-m2.7',null,0.27,1.08,0.054,null,null,null,null,null,null,null,null,
- null),
-('openrouter','minimax/minimax-m3',null,0.3,1.2,0.06,null,null,null,null,null,null,null,null,null),
+ null,'[{"equals":"minimax/minimax-m2.7-20260318"}]',null),
+('openrouter','minimax/minimax-m3',null,0.3,1.2,0.06,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"minimax/minimax-m3-20260531"}]',null),
 ('openrouter','minimax/minimax-m3.1-flash',null,0.15,0.6,0.015,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"minimax/minimax-m3.1-flash-20261019"}]',null),
 ('openrouter','minimax/minimax-m3:batch',null,0.224,0.88,0.0448,null,null,null,null,null,null,null,
- null,null),
-('openrouter','minimax/minimax-m4',null,0.8,3.1,0.05,null,null,null,null,null,null,null,null,null),
-('openrouter','ministral-3b',null,0.04,0.04,null,null,null,null,null,null,null,null,null,null),
-('openrouter','ministral-8b',null,0.1,0.1,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null),
+('openrouter','minimax/minimax-m4',null,0.8,3.1,0.05,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"minimax/minimax-m4-20261203"}]',null),
+('openrouter','ministral-3b',null,0.04,0.04,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openrouter','ministral-8b',null,0.1,0.1,null,null,null,null,null,null,null,null,null,null,null,
+ null),
 ('openrouter','mistral-7b-instruct',null,0.028,0.054,null,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"mistral-7b-instruct-v0.3"}]',null),
 ('openrouter','mistral-7b-instruct-v0.1',null,0.11,0.19,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','mistral-7b-instruct-v0.2',null,0.2,0.2,null,null,null,null,null,null,null,null,null,
+ null,null,null),
+('openrouter','mistral-medium',null,2.75,8.1,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openrouter','mistral-small',null,0.2,0.6,null,null,null,null,null,null,null,null,null,null,null,
  null),
-('openrouter','mistral-medium',null,2.75,8.1,null,null,null,null,null,null,null,null,null,null),
-('openrouter','mistral-small',null,0.2,0.6,null,null,null,null,null,null,null,null,null,null),
-('openrouter','mistral-tiny',null,0.25,0.25,null,null,null,null,null,null,null,null,null,null),
+('openrouter','mistral-tiny',null,0.25,0.25,null,null,null,null,null,null,null,null,null,null,null,
+ null),
 ('openrouter','mistral/ministral-8b',null,0.1,0.1,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','mistralai/codestral-2501',null,0.3,0.9,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','mistralai/codestral-2508',null,0.3,0.9,0.03,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','mistralai/codestral-2508:batch',null,0.15,0.45,0.015,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','mistralai/codestral-mamba',null,0.25,0.25,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','mistralai/devstral-2512',null,0.4,2,0.04,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','mistralai/ministral-14b-2512',null,0.2,0.2,0.02,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','mistralai/ministral-3b',null,0.04,0.04,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','mistralai/ministral-3b-2512',null,0.1,0.1,0.01,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','mistralai/ministral-8b',null,0.1,0.1,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','mistralai/ministral-8b-2512',null,0.15,0.15,0.015,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','mistralai/ministral-8b-2512:batch',null,0.075,0.075,0.0075,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','mistralai/mistral-5-flash',null,0.105,0.3,0.0125,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"mistralai/mistral-5-flash-20261217"}]',null),
 ('openrouter','mistralai/mistral-5-nano',null,0.0525,0.15,0.00625,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"mistralai/mistral-5-nano-20261217"}]',null),
 ('openrouter','mistralai/mistral-7b-instruct',null,0.029,0.059,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"mistralai/mistral-7b-instruct-v0.3"}]',null),
 ('openrouter','mistralai/mistral-7b-instruct-v0.1',null,0.2,0.2,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','mistralai/mistral-7b-instruct-v0.2',null,0.2,0.2,null,null,null,null,null,null,null,
- null,null,null),
-('openrouter','mistralai/mistral-large',null,2,6,0.2,null,null,null,null,null,null,null,null,null),
+ null,null,null,null,null),
+('openrouter','mistralai/mistral-large',null,2,6,0.2,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"mistralai/mistral-large-2407"},{"equals":"mistral-large-2411"}]',null),
 ('openrouter','mistralai/mistral-large-2512',null,0.5,1.5,0.05,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','mistralai/mistral-large-2512:batch',null,0.25,0.75,0.025,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','mistralai/mistral-large-4-0',null,0.7,2.1,0.07,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"mistralai/mistral-large-4-0-20261006"}]',null),
 ('openrouter','mistralai/mistral-medium',null,2.75,8.1,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','mistralai/mistral-medium-3',null,0.4,2,0.04,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','mistralai/mistral-medium-3-5',null,1.5,7.5,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"mistralai/mistral-medium-3.5-20260430"}]',null),
 ('openrouter','mistralai/mistral-medium-3-5:batch',null,0.75,3.75,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','mistralai/mistral-medium-3.1',null,0.4,2,0.04,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','mistralai/mistral-medium-3.1:batch',null,0.2,1,0.02,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','mistralai/mistral-nemo',null,0.15,0.15,0.015,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','mistralai/mistral-saba',null,0.2,0.6,0.02,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"mistralai/mistral-saba-2502"}]',null),
 ('openrouter','mistralai/mistral-small',null,0.2,0.6,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','mistralai/mistral-small-24b-instruct-2501',null,0.05,0.08,null,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,null,null),
 ('openrouter','mistralai/mistral-small-2603',null,0.15,0.6,0.015,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','mistralai/mistral-small-2603:batch',null,0.075,0.3,0.0075,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','mistralai/mistral-small-3.1-24b-instruct',null,0.351,0.555,null,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,'[{"equals":"mistralai/mistral-small-3.1-24b-instruct-2503"}]',null),
 ('openrouter','mistralai/mistral-small-3.2-24b-instruct',null,0.1,0.3,0.01,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,'[{"equals":"mistralai/mistral-small-3.2-24b-instruct-2506"}]',null),
 ('openrouter','mistralai/mistral-tiny',null,0.25,0.25,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','mistralai/mixtral-8x22b-instruct',null,2,6,0.2,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','mistralai/mixtral-8x7b-instruct',null,0.24,0.24,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','mistralai/pixtral-12b',null,0.1,0.1,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','mistralai/pixtral-large-2411',null,2,6,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','mistralai/voxtral-small-24b-2507',null,0.1,0.3,0.01,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','mixtral-8x7b-instruct',null,0.08,0.24,null,null,null,null,null,null,null,null,null,
+ null,null,null),
+('openrouter','mn-celeste-12b',null,0.8,1.2,null,null,null,null,null,null,null,null,null,null,null,
  null),
-('openrouter','mn-celeste-12b',null,0.8,1.2,null,null,null,null,null,null,null,null,null,null),
-('openrouter','mn-inferor-12b',null,0.8,1.2,null,null,null,null,null,null,null,null,null,null),
-('openrouter','mn-starcannon-12b',null,0.8,1.2,null,null,null,null,null,null,null,null,null,null),
+('openrouter','mn-inferor-12b',null,0.8,1.2,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openrouter','mn-starcannon-12b',null,0.8,1.2,null,null,null,null,null,null,null,null,null,null,
+ null,null),
 ('openrouter','moondream/moondream3-preview',null,0.3,2.5,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"moondream/moondream3-preview-20261013"}]',null),
 ('openrouter','moondream/moondream3.1-9b-a2b',null,0.3,2.5,null,null,null,null,null,null,null,null,
+ null,null,'[{"equals":"moondream/moondream3.1-9b-a2b-20261013"}]',null),
+('openrouter','moonshotai/kimi-k2',null,0.57,2.3,null,null,null,null,null,null,null,null,null,null,
  null,null),
-('openrouter','moonshotai/kimi-k2',null,0.57,2.3,null,null,null,null,null,null,null,null,null,null),
 ('openrouter','moonshotai/kimi-k2-0905',null,0.6,2.5,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','moonshotai/kimi-k2-thinking',null,0.6,2.5,0.15,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"moonshotai/kimi-k2-thinking-20251106"}]',null),
 ('openrouter','moonshotai/kimi-k2.5',null,0.532,3.325,0.209,null,null,null,null,null,null,null,
- null,null),
-('openrouter','moonshotai/kimi-k2.6',null,0.95,4,0.16,null,null,null,null,null,null,null,null,null),
+ null,null,'[{"equals":"moonshotai/kimi-k2.5-0127"}]',null),
+('openrouter','moonshotai/kimi-k2.6',null,0.95,4,0.16,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"moonshotai/kimi-k2.6-20260420"}]',null),
 ('openrouter','moonshotai/kimi-k2.7-code',null,0.95,4,0.19,null,null,null,null,null,null,null,null,
- null),
-('openrouter','moonshotai/kimi-k3',null,3,15,0.3,null,null,null,null,null,null,null,null,null),
+ null,'[{"equals":"moonshotai/kimi-k2.7-code-20260612"}]',null),
+('openrouter','moonshotai/kimi-k3',null,3,15,0.3,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"moonshotai/kimi-k3-20260715"}]',null),
 ('openrouter','moonshotai/kimi-k3.1-pro',null,2,10,0.2,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"moonshotai/kimi-k3.1-pro-20261023"}]',null),
 ('openrouter','moonshotai/kimi-k3:batch',null,0.917,6,0.226,null,null,null,null,null,null,null,
+ null,null,null,null),
+('openrouter','morph/morph-v3-fast',null,0.8,1.2,null,null,null,null,null,null,null,null,null,null,
  null,null),
-('openrouter','morph/morph-v3-fast',null,0.8,1.2,null,null,null,null,null,null,null,null,null,null),
 ('openrouter','morph/morph-v3-fast:batch',null,0.4,0.6,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','morph/morph-v3-large',null,0.9,1.9,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','morph/morph-v3-large:batch',null,0.45,0.95,null,null,null,null,null,null,null,null,
- null,null),
-('openrouter','morph/prism',null,0.042,0,null,null,null,null,null,null,null,null,null,null),
-('openrouter','morph/reflex',null,0.042,0,0.002,null,null,null,null,null,null,null,null,null),
-('openrouter','mythalion-13b',null,0.8,1.2,null,null,null,null,null,null,null,null,null,null),
-('openrouter','nace-ai/drex-max',null,0.06,0,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null),
+('openrouter','morph/prism',null,0.042,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"morph/prism-20261205"},{"regex":"^morph/prism-\\d{8}$"}]',null),
+('openrouter','morph/reflex',null,0.042,0,0.002,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"morph/reflex-20261103"}]',null),
+('openrouter','mythalion-13b',null,0.8,1.2,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openrouter','nace-ai/drex-max',null,0.06,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"nace-ai/drex-max-20261016"}]',null),
 ('openrouter','nace-ai/drex-max-finance',null,0.06,0,null,null,null,null,null,null,null,null,null,
- null),
-('openrouter','nace-ai/drex-max-v2',null,0.06,0,null,null,null,null,null,null,null,null,null,null),
-('openrouter','nace-ai/drex-v1.5',null,0.04,0,null,null,null,null,null,null,null,null,null,null),
-('openrouter','nace-ai/drex-v2.0',null,0.06,0,null,null,null,null,null,null,null,null,null,null),
+ null,'[{"equals":"nace-ai/drex-max-finance-20261110"}]',null),
+('openrouter','nace-ai/drex-max-v2',null,0.06,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"nace-ai/drex-max-v2-20261214"},{"regex":"^nace-ai/drex-max-v2-\\d{8}$"}]',null),
+('openrouter','nace-ai/drex-v1.5',null,0.04,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"nace-ai/drex-v1.5-20261009"}]',null),
+('openrouter','nace-ai/drex-v2.0',null,0.06,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"nace-ai/drex-v2.0-20261009"}]',null),
 ('openrouter','neversleep/llama-3-lumimaid-70b',null,3.375,4.5,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','neversleep/llama-3-lumimaid-8b',null,0.09375,0.75,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,'[{"equals":"neversleep/llama-3-lumimaid-8b:extended"}]',null),
 ('openrouter','neversleep/llama-3.1-lumimaid-70b',null,1.5,2.25,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','neversleep/llama-3.1-lumimaid-8b',null,0.09375,0.75,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','neversleep/noromaid-20b',null,0.75,1.5,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','nex-agi/nex-n2.5-mini',null,0.025,0.1,0.0025,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"nex-agi/nex-n2.5-mini-20260908"}]',null),
 ('openrouter','nex-agi/nex-n2.5-pro',null,0.075,0.25,0.015,null,null,null,null,null,null,null,null,
+ null,'[{"equals":"nex-agi/nex-n2.5-pro-20260907"}]',null),
+('openrouter','noromaid-20b',null,1.25,2,null,null,null,null,null,null,null,null,null,null,null,
  null),
-('openrouter','noromaid-20b',null,1.25,2,null,null,null,null,null,null,null,null,null,null),
 ('openrouter','nothingiisreal/mn-celeste-12b',null,0.8,1.2,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','nous-hermes-2-mixtral-8x7b-dpo',null,0.6,0.6,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','nousresearch/hermes-2-pro-llama-3-8b',null,0.025,0.04,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','nousresearch/hermes-3-llama-3.1-405b',null,1,1,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','nousresearch/hermes-3-llama-3.1-70b',null,0.7,0.7,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','nousresearch/hermes-4-405b',null,1,3,0.2,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','nousresearch/hermes-4-70b',null,0.13,0.4,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','nousresearch/nous-hermes-2-mixtral-8x7b-dpo',null,0.6,0.6,null,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,null,null),
 ('openrouter','nousresearch/nous-hermes-llama2-13b',null,0.18,0.18,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','nvidia/llama-3.1-nemotron-70b-instruct',null,0.12,0.3,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','nvidia/llama-3.3-nemotron-super-49b-v1.5',null,0.4,0.4,null,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,null,null),
 ('openrouter','nvidia/nemotron-3-nano-30b-a3b',null,0.06,0.24,0.012,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','nvidia/nemotron-3-super-120b-a12b',null,0.08,0.45,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,'[{"equals":"nvidia/nemotron-3-super-120b-a12b-20230311"}]',null),
 ('openrouter','nvidia/nemotron-3-ultra-550b-a55b',null,0.6,2.4,0.12,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"nvidia/nemotron-3-ultra-550b-a55b-20260604"}]',null),
 ('openrouter','nvidia/nemotron-3.5-content-safety',null,0.2,0.2,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"nvidia/nemotron-3.5-content-safety-20260604"}]',null),
 ('openrouter','nvidia/nemotron-3.5-decision-8b',null,0.042,0,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"nvidia/nemotron-3.5-decision-8b-20261208"},
+ {"regex":"^nvidia/nemotron-3\\.5-decision-8b-\\d{8}$"}]',null),
 ('openrouter','nvidia/nemotron-3.5-lightning',null,0.05,0.2,0.01,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"nvidia/nemotron-3.5-lightning-20260807"}]',null),
 ('openrouter','nvidia/nemotron-3.5-super-vl',null,0.15,0.5,0.02,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"nvidia/nemotron-3.5-super-vl-20261015"}]',null),
 ('openrouter','nvidia/nemotron-nano-9b-v2',null,0.04,0.16,null,null,null,null,null,null,null,null,
- null,null),
-('openrouter','o1-mini',null,1.1,4.4,0.55,null,null,null,null,null,null,null,null,null),
+ null,null,null,null),
+('openrouter','o1-mini',null,1.1,4.4,0.55,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"o1-mini-2024-09-12"}]',null),
 ('openrouter','openai/chatgpt-4o-latest',null,5,15,null,null,null,null,null,null,null,null,null,
- null),
-('openrouter','openai/codex-mini',null,1.5,6,0.375,null,null,null,null,null,null,null,null,null),
+ null,null,null),
+('openrouter','openai/codex-mini',null,1.5,6,0.375,null,null,null,null,null,null,null,null,null,
+ null,null),
 ('openrouter','openai/gpt-3.5-turbo',null,0.5,1.5,null,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"gpt-3.5-turbo-0125"}]',null),
 ('openrouter','openai/gpt-3.5-turbo-0613',null,1,2,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','openai/gpt-3.5-turbo-1106',null,1,2,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','openai/gpt-3.5-turbo-16k',null,3,4,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','openai/gpt-3.5-turbo-instruct',null,1.5,2,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','openai/gpt-3.5-turbo:batch',null,0.25,0.75,null,null,null,null,null,null,null,null,
- null,null),
-('openrouter','openai/gpt-4',null,30,60,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null),
+('openrouter','openai/gpt-4',null,30,60,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"gpt-4-0314"}]',null),
 ('openrouter','openai/gpt-4-1106-preview',null,10,30,null,null,null,null,null,null,null,null,null,
- null),
-('openrouter','openai/gpt-4-32k',null,60,120,null,null,null,null,null,null,null,null,null,null),
-('openrouter','openai/gpt-4-turbo',null,10,30,null,null,null,null,null,null,null,null,null,null),
+ null,null,null),
+('openrouter','openai/gpt-4-32k',null,60,120,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"openai/gpt-4-32k-0314"}]',null),
+('openrouter','openai/gpt-4-turbo',null,10,30,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"openai/gpt-4-turbo-preview"}]',null),
 ('openrouter','openai/gpt-4-turbo:batch',null,5,15,null,null,null,null,null,null,null,null,null,
- null),
-('openrouter','openai/gpt-4.1',null,2,8,0.5,null,null,null,null,null,null,null,null,null),
-('openrouter','openai/gpt-4.1-mini',null,0.4,1.6,0.1,null,null,null,null,null,null,null,null,null),
+ null,null,null),
+('openrouter','openai/gpt-4.1',null,2,8,0.5,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"openai/gpt-4.1-2025-04-14"}]',null),
+('openrouter','openai/gpt-4.1-mini',null,0.4,1.6,0.1,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"openai/gpt-4.1-mini-2025-04-14"}]',null),
 ('openrouter','openai/gpt-4.1-mini:batch',null,0.2,0.8,0.05,null,null,null,null,null,null,null,
- null,null),
-('openrouter','openai/gpt-4.1-nano',null,0.1,0.4,0.03,null,null,null,null,null,null,null,null,null),
+ null,null,null,null),
+('openrouter','openai/gpt-4.1-nano',null,0.1,0.4,0.03,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"openai/gpt-4.1-nano-2025-04-14"}]',null),
 ('openrouter','openai/gpt-4.1-nano:batch',null,0.05,0.2,0.0125,null,null,null,null,null,null,null,
+ null,null,null,null),
+('openrouter','openai/gpt-4.1:batch',null,1,4,0.25,null,null,null,null,null,null,null,null,null,
  null,null),
-('openrouter','openai/gpt-4.1:batch',null,1,4,0.25,null,null,null,null,null,null,null,null,null),
 ('openrouter','openai/gpt-4.5-preview',null,75,150,null,null,null,null,null,null,null,null,null,
- null),
-('openrouter','openai/gpt-4o',null,2.5,10,1.25,null,null,null,null,null,null,null,null,null),
+ null,null,null),
+('openrouter','openai/gpt-4o',null,2.5,10,1.25,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"openai/gpt-4o-2024-08-06"},{"equals":"openai/gpt-4o-2024-11-20"},
+ {"equals":"openai/gpt-4o-audio-preview"}]',null),
 ('openrouter','openai/gpt-4o-2024-05-13',null,5,15,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','openai/gpt-4o-mini',null,0.15,0.6,0.075,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"openai/gpt-4o-mini-2024-07-18"}]',null),
 ('openrouter','openai/gpt-4o-mini-search-preview',null,0.15,0.6,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','openai/gpt-4o-mini:batch',null,0.075,0.3,0.0375,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','openai/gpt-4o-search-preview',null,2.5,10,null,null,null,null,null,null,null,null,
+ null,null,null,null),
+('openrouter','openai/gpt-4o:batch',null,1.25,5,0.625,null,null,null,null,null,null,null,null,null,
  null,null),
-('openrouter','openai/gpt-4o:batch',null,1.25,5,0.625,null,null,null,null,null,null,null,null,null),
-('openrouter','openai/gpt-4o:extended',null,6,18,null,null,null,null,null,null,null,null,null,null),
-('openrouter','openai/gpt-5',null,1.25,10,0.125,null,null,null,null,null,null,null,null,null),
-('openrouter','openai/gpt-5-image',null,10,10,1.25,null,null,null,null,null,null,null,null,null),
+('openrouter','openai/gpt-4o:extended',null,6,18,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openrouter','openai/gpt-5',null,1.25,10,0.125,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"openai/gpt-5-2025-08-07"},{"equals":"openai/gpt-5-chat"},
+ {"equals":"openai/gpt-5-codex"},{"equals":"openai/gpt-5.1-codex-max"}]',null),
+('openrouter','openai/gpt-5-image',null,10,10,1.25,null,null,null,null,null,null,null,null,null,
+ null,null),
 ('openrouter','openai/gpt-5-image-mini',null,2.5,2,0.25,null,null,null,null,null,null,null,null,
- null),
-('openrouter','openai/gpt-5-mini',null,0.25,2,0.025,null,null,null,null,null,null,null,null,null),
+ null,null,null),
+('openrouter','openai/gpt-5-mini',null,0.25,2,0.025,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"openai/gpt-5-mini-2025-08-07"}]',null),
 ('openrouter','openai/gpt-5-mini:batch',null,0.125,1,0.0125,null,null,null,null,null,null,null,
- null,null),
-('openrouter','openai/gpt-5-nano',null,0.05,0.4,0.005,null,null,null,null,null,null,null,null,null),
+ null,null,null,null),
+('openrouter','openai/gpt-5-nano',null,0.05,0.4,0.005,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"openai/gpt-5-nano-2025-08-07"}]',null),
 ('openrouter','openai/gpt-5-nano:batch',null,0.025,0.2,0.0025,null,null,null,null,null,null,null,
- null,null),
-('openrouter','openai/gpt-5-pro',null,15,120,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null),
+('openrouter','openai/gpt-5-pro',null,15,120,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"openai/gpt-5-pro-2025-10-06"}]',null),
 ('openrouter','openai/gpt-5-pro:batch',null,7.5,60,null,null,null,null,null,null,null,null,null,
- null),
-('openrouter','openai/gpt-5.1',null,1.25,10,0.125,null,null,null,null,null,null,null,null,null),
+ null,null,null),
+('openrouter','openai/gpt-5.1',null,1.25,10,0.125,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"openai/gpt-5.1-chat"},{"equals":"openai/gpt-5.1-codex"},
+ {"equals":"openai/gpt-5.1-20251113"}]',null),
 ('openrouter','openai/gpt-5.1-codex-mini',null,0.25,2,0.03,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"openai/gpt-5.1-codex-mini-20251113"}]',null),
 ('openrouter','openai/gpt-5.1:batch',null,0.625,5,0.0625,null,null,null,null,null,null,null,null,
- null),
-('openrouter','openai/gpt-5.2',null,1.75,14,0.175,null,null,null,null,null,null,null,null,null),
-('openrouter','openai/gpt-5.2-pro',null,21,168,null,null,null,null,null,null,null,null,null,null),
+ null,null,null),
+('openrouter','openai/gpt-5.2',null,1.75,14,0.175,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"openai/gpt-5.2-20251211"},{"equals":"openai/gpt-5.2-chat"},
+ {"equals":"openai/gpt-5.2-codex"}]',null),
+('openrouter','openai/gpt-5.2-pro',null,21,168,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"openai/gpt-5.2-pro-20251211"}]',null),
 ('openrouter','openai/gpt-5.2-pro:batch',null,10.5,84,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','openai/gpt-5.2:batch',null,0.875,7,0.0875,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','openai/gpt-5.3-chat',null,1.75,14,0.175,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','openai/gpt-5.3-codex',null,1.75,14,0.175,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"openai/gpt-5.3-codex-20260224"}]',null),
 ('openrouter','openai/gpt-5.4',null,2.5,15,0.25,null,null,null,272000,'{5,22.5,0.5,null,null}',
- null,null,null,null),
-('openrouter','openai/gpt-5.4-image-2',null,8,15,2,null,null,null,null,null,null,null,null,null),
+ null,null,null,null,'[{"equals":"openai/gpt-5.4-20260305"}]',null),
+('openrouter','openai/gpt-5.4-image-2',null,8,15,2,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"openai/gpt-5.4-image-2-20260421"}]',null),
 ('openrouter','openai/gpt-5.4-mini',null,0.75,4.5,0.075,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"openai/gpt-5.4-mini-20260317"}]',null),
 ('openrouter','openai/gpt-5.4-mini:batch',null,0.375,2.25,0.0375,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','openai/gpt-5.4-nano',null,0.2,1.25,0.02,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"openai/gpt-5.4-nano-20260317"}]',null),
 ('openrouter','openai/gpt-5.4-nano:batch',null,0.1,0.625,0.01,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','openai/gpt-5.4-pro',null,30,180,null,null,null,null,272000,
- '{60,270,null,null,null}',null,null,null,null),
+ '{60,270,null,null,null}',null,null,null,null,'[{"equals":"openai/gpt-5.4-pro-20260305"}]',null),
 ('openrouter','openai/gpt-5.4-pro:batch',null,15,90,null,null,null,null,272000,
- '{30,135,null,null,null}',null,null,null,null),
+ '{30,135,null,null,null}',null,null,null,null,null,null),
 ('openrouter','openai/gpt-5.4:batch',null,1.25,7.5,0.125,null,null,null,272000,
- '{2.5,11.25,0.25,null,null}',null,null,null,null),
+ '{2.5,11.25,0.25,null,null}',null,null,null,null,null,null),
 ('openrouter','openai/gpt-5.5',null,5,30,0.5,null,null,null,272000,'{10,45,1,null,null}',null,null,
- null,null),
+ null,null,'[{"equals":"openai/gpt-5.5-20260423"}]',null),
 ('openrouter','openai/gpt-5.5-pro',null,30,180,null,null,null,null,272000,
- '{60,270,null,null,null}',null,null,null,null),
+ '{60,270,null,null,null}',null,null,null,null,'[{"equals":"openai/gpt-5.5-pro-20260423"}]',null),
 ('openrouter','openai/gpt-5.5-pro:batch',null,15,90,null,null,null,null,272000,
- '{30,135,null,null,null}',null,null,null,null),
+ '{30,135,null,null,null}',null,null,null,null,null,null),
 ('openrouter','openai/gpt-5.5:batch',null,2.5,15,0.25,null,null,null,272000,
- '{5,22.5,0.5,null,null}',null,null,null,null),
+ '{5,22.5,0.5,null,null}',null,null,null,null,null,null),
 ('openrouter','openai/gpt-5.6-luna',null,0.2,1.2,0.02,0.25,null,null,272000,
- '{0.4,1.8,0.04,0.5,null}',null,null,null,null),
+ '{0.4,1.8,0.04,0.5,null}',null,null,null,null,
+ '[{"regex":"^openai/gpt-5\\.6-luna-\\d{8}$"},{"equals":"openai/gpt-5.6-luna-20260709"}]',null),
 ('openrouter','openai/gpt-5.6-luna-pro',null,0.2,1.2,0.02,0.25,null,null,272000,
- '{0.4,1.8,0.04,0.5,null}',null,null,null,null),
+ '{0.4,1.8,0.04,0.5,null}',null,null,null,null,'[{"equals":"openai/gpt-5.6-luna-pro-20260709"}]',
+ null),
 ('openrouter','openai/gpt-5.6-luna-pro:batch',null,0.1,0.6,0.01,0.125,null,null,272000,
- '{0.2,0.9,0.02,0.25,null}',null,null,null,null),
+ '{0.2,0.9,0.02,0.25,null}',null,null,null,null,null,null),
 ('openrouter','openai/gpt-5.6-luna:batch',null,0.1,0.6,0.01,0.125,null,null,272000,
- '{0.2,0.9,0.02,0.25,null}',null,null,null,null),
+ '{0.2,0.9,0.02,0.25,null}',null,null,null,null,null,null),
 ('openrouter','openai/gpt-5.6-sol',null,5,30,0.5,6.25,null,null,272000,'{10,45,1,12.5,null}',null,
- null,null,null),
+ null,null,null,
+ '[{"regex":"^openai/gpt-5\\.6-sol-\\d{8}$"},{"equals":"openai/gpt-5.6-sol-20260709"}]',null),
 ('openrouter','openai/gpt-5.6-sol-pro',null,5,30,0.5,6.25,null,null,272000,'{10,45,1,12.5,null}',
- null,null,null,null),
+ null,null,null,null,'[{"equals":"openai/gpt-5.6-sol-pro-20260709"}]',null),
 ('openrouter','openai/gpt-5.6-sol-pro:batch',null,2.5,15,0.25,3.125,null,null,272000,
- '{5,22.5,0.5,6.25,null}',null,null,null,null),
+ '{5,22.5,0.5,6.25,null}',null,null,null,null,null,null),
 ('openrouter','openai/gpt-5.6-sol:batch',null,2.5,15,0.25,3.125,null,null,272000,
- '{5,22.5,0.5,6.25,null}',null,null,null,null),
+ '{5,22.5,0.5,6.25,null}',null,null,null,null,null,null),
 ('openrouter','openai/gpt-5.6-terra',null,2,12,0.2,2.5,null,null,272000,'{4,18,0.4,5,null}',null,
- null,null,null),
+ null,null,null,
+ '[{"regex":"^openai/gpt-5\\.6-terra-\\d{8}$"},{"equals":"openai/gpt-5.6-terra-20260709"}]',null),
 ('openrouter','openai/gpt-5.6-terra-pro',null,2,12,0.2,2.5,null,null,272000,'{4,18,0.4,5,null}',
- null,null,null,null),
+ null,null,null,null,'[{"equals":"openai/gpt-5.6-terra-pro-20260709"}]',null),
 ('openrouter','openai/gpt-5.6-terra-pro:batch',null,1,6,0.1,1.25,null,null,272000,
- '{2,9,0.2,2.5,null}',null,null,null,null),
+ '{2,9,0.2,2.5,null}',null,null,null,null,null,null),
 ('openrouter','openai/gpt-5.6-terra:batch',null,1,6,0.1,1.25,null,null,272000,'{2,9,0.2,2.5,null}',
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','openai/gpt-5:batch',null,0.625,5,0.0625,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','openai/gpt-6-astra',null,10,50,1,12.5,null,null,272000,'{20,75,2,25,null}',null,
- null,null,null),
+ null,null,null,'[{"equals":"openai/gpt-6-astra-20260903"},{"equals":"openai/gpt-6-astra-pro"},
+ {"equals":"openai/gpt-6-astra-pro-20260903"}]',null),
 ('openrouter','openai/gpt-6-astra-pro:batch',null,5,25,0.5,6.25,null,null,272000,
- '{10,37.5,1,12.5,null}',null,null,null,null),
+ '{10,37.5,1,12.5,null}',null,null,null,null,null,null),
 ('openrouter','openai/gpt-6-astra:batch',null,5,25,0.5,6.25,null,null,272000,
- '{10,37.5,1,12.5,null}',null,null,null,null),
+ '{10,37.5,1,12.5,null}',null,null,null,null,null,null),
 ('openrouter','openai/gpt-6-luna',null,0.1,0.5,0.01,0.125,null,10,272000,
- '{0.2,0.75,0.02,0.25,null}',null,null,null,null),
+ '{0.2,0.75,0.02,0.25,null}',null,null,null,null,'[{"equals":"openai/gpt-6-luna-pro"},
+ {"regex":"^openai/gpt-6-luna-\\d{8}$"},{"equals":"openai/gpt-6-luna-20260922"}]',null),
 ('openrouter','openai/gpt-6-luna-decisions',null,0.1,0,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"openai/gpt-6-luna-decisions-20261006"}]',null),
 ('openrouter','openai/gpt-6-luna:batch',null,0.05,0.25,0.005,0.0625,null,10,272000,
- '{0.1,0.375,0.01,0.125,null}',null,null,null,null),
+ '{0.1,0.375,0.01,0.125,null}',null,null,null,null,'[{"equals":"openai/gpt-6-luna-pro:batch"}]',
+ null),
 ('openrouter','openai/gpt-6-sol',null,2,10,0.2,2.5,null,10,272000,'{4,15,0.4,5,null}',null,null,
- null,null),
+ null,null,'[{"equals":"openai/gpt-6-sol-pro"},{"regex":"^openai/gpt-6-sol-\\d{8}$"},
+ {"equals":"openai/gpt-6-sol-20260922"}]',null),
 ('openrouter','openai/gpt-6-sol:batch',null,1,5,0.1,1.25,null,10,272000,'{2,7.5,0.2,2.5,null}',
- null,null,null,null),
+ null,null,null,null,'[{"equals":"openai/gpt-6-sol-pro:batch"}]',null),
 ('openrouter','openai/gpt-6.1-sol',null,2,10,0.1,2.5,null,10,272000,'{4,15,0.2,5,null}',null,null,
- null,null),
+ null,null,'[{"equals":"openai/gpt-6.1-sol-pro"},{"regex":"^openai/gpt-6\\.1-sol-\\d{8}$"},
+ {"regex":"^openai/gpt-6\\.1-sol-pro-\\d{8}$"},{"equals":"openai/gpt-6.1-sol-20260929"}]',null),
 ('openrouter','openai/gpt-6.1-sol:batch',null,1,5,0.05,1.25,null,10,272000,'{2,7.5,0.1,2.5,null}',
- null,null,null,null),
+ null,null,null,null,'[{"equals":"openai/gpt-6.1-sol-pro:batch"}]',null),
 ('openrouter','openai/gpt-6.1-terra',null,1,5,0.05,1.25,null,null,272000,'{2,7.5,0.1,2.5,null}',
- null,null,null,null),
+ null,null,null,null,'[{"equals":"openai/gpt-6.1-terra-20261026"},
+ {"equals":"openai/gpt-6.1-terra-pro"},{"equals":"openai/gpt-6.1-terra-pro-20261026"}]',null),
 ('openrouter','openai/gpt-6.1-terra-pro:batch',null,0.5,2.5,0.025,0.625,null,null,272000,
- '{1,3.75,0.05,1.25,null}',null,null,null,null),
+ '{1,3.75,0.05,1.25,null}',null,null,null,null,null,null),
 ('openrouter','openai/gpt-6.1-terra:batch',null,0.5,2.5,0.025,0.625,null,null,272000,
- '{1,3.75,0.05,1.25,null}',null,null,null,null),
+ '{1,3.75,0.05,1.25,null}',null,null,null,null,null,null),
 ('openrouter','openai/gpt-6.3-astra',null,8,40,0.4,10,null,10,272000,'{16,60,0.8,20,null}',null,
- null,null,null),
+ null,null,null,'[{"regex":"^openai/gpt-6\\.3-astra-\\d{8}$"},
+ {"regex":"^openai/gpt-6\\.3-astra-\\d{4}-\\d{2}-\\d{2}$"}]',null),
 ('openrouter','openai/gpt-6.3-astra:batch',null,4,20,0.2,5,null,10,272000,'{8,30,0.4,10,null}',
- null,null,null,null),
-('openrouter','openai/gpt-audio',null,2.5,10,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null,null,null),
+('openrouter','openai/gpt-audio',null,2.5,10,null,null,null,null,null,null,null,null,null,null,
+ null,null),
 ('openrouter','openai/gpt-audio-mini',null,0.6,2.4,null,null,null,null,null,null,null,null,null,
- null),
-('openrouter','openai/gpt-chat-latest',null,5,30,0.5,null,null,null,null,null,null,null,null,null),
-('openrouter','openai/gpt-oss-120b',null,0.1,0.5,null,null,null,null,null,null,null,null,null,null),
+ null,null,null),
+('openrouter','openai/gpt-chat-latest',null,5,30,0.5,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"openai/gpt-chat-latest-20260505"}]',null),
+('openrouter','openai/gpt-oss-120b',null,0.1,0.5,null,null,null,null,null,null,null,null,null,null,
+ null,null),
 ('openrouter','openai/gpt-oss-120b:batch',null,0.0296,0.136,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','openai/gpt-oss-20b',null,0.03,0.14,0.009,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','openai/gpt-oss-20b:batch',null,0.024,0.112,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','openai/gpt-oss-safeguard-20b',null,0.075,0.3,0.0375,null,null,null,null,null,null,
- null,null,null),
-('openrouter','openai/o1',null,15,60,7.5,null,null,null,null,null,null,null,null,null),
-('openrouter','openai/o1-mini',null,1.1,4.4,null,null,null,null,null,null,null,null,null,null),
-('openrouter','openai/o1-pro',null,150,600,null,null,null,null,null,null,null,null,null,null),
-('openrouter','openai/o3',null,2,8,0.5,null,null,null,null,null,null,null,null,null),
+ null,null,null,null,null),
+('openrouter','openai/o1',null,15,60,7.5,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"o1-preview"},{"equals":"o1-preview-2024-09-12"},{"equals":"openai/o1-2024-12-17"}]',
+ null),
+('openrouter','openai/o1-mini',null,1.1,4.4,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"openai/o1-mini-2024-09-12"}]',null),
+('openrouter','openai/o1-pro',null,150,600,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openrouter','openai/o3',null,2,8,0.5,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"openai/o3-2025-04-16"}]',null),
 ('openrouter','openai/o3-deep-research',null,10,40,2.5,null,null,null,null,null,null,null,null,
- null),
-('openrouter','openai/o3-mini',null,1.1,4.4,0.55,null,null,null,null,null,null,null,null,null),
+ null,null,null),
+('openrouter','openai/o3-mini',null,1.1,4.4,0.55,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"openai/o3-mini-high"},{"equals":"openai/o3-mini-2025-01-31"}]',null),
 ('openrouter','openai/o3-mini:batch',null,0.55,2.2,0.275,null,null,null,null,null,null,null,null,
+ null,null,null),
+('openrouter','openai/o3-pro',null,20,80,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"openai/o3-pro-2025-06-10"}]',null),
+('openrouter','openai/o3:batch',null,1,4,0.25,null,null,null,null,null,null,null,null,null,null,
  null),
-('openrouter','openai/o3-pro',null,20,80,null,null,null,null,null,null,null,null,null,null),
-('openrouter','openai/o3:batch',null,1,4,0.25,null,null,null,null,null,null,null,null,null),
-('openrouter','openai/o4-mini',null,1.1,4.4,0.275,null,null,null,null,null,null,null,null,null),
+('openrouter','openai/o4-mini',null,1.1,4.4,0.275,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"openai/o4-mini-high"},{"equals":"openai/o4-mini-2025-04-16"}]',null),
 ('openrouter','openai/o4-mini-deep-research',null,2,8,0.5,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','openai/o4-mini:batch',null,0.55,2.2,0.1375,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','openchat/openchat-7b',null,0.07,0.07,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','openhands-lm-32b-v0.1',null,2.6,3.4,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','particle-ai/particle-1',null,0.05,0.5,0.003,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"particle-ai/particle-1-20261027"}]',null),
 ('openrouter','perceptron/perceptron-mk1',null,0.15,1.5,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"perceptron/perceptron-mk1-20260512"}]',null),
 ('openrouter','perceptron/perceptron-mk1.5',null,0.15,1.5,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"perceptron/perceptron-mk1.5-20260925"}]',null),
 ('openrouter','perplexity/guardian-1-decider',null,0.02,0,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"perplexity/guardian-1-decider-20261216"},
+ {"regex":"^perplexity/guardian-1-decider-\\d{8}$"},
+ {"equals":"~perplexity/guardian-decider-latest"}]',null),
 ('openrouter','perplexity/llama-3.1-sonar-large-128k-online',null,1,1,null,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,null,null),
 ('openrouter','perplexity/llama-3.1-sonar-small-128k-online',null,0.2,0.2,null,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,null,null),
 ('openrouter','perplexity/pplx-decider-flash-v1.2',null,0.01,0,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"perplexity/pplx-decider-flash-v1.2-20261016"}]',null),
 ('openrouter','perplexity/pplx-decider-v1-27b',null,0.04,0,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','perplexity/pplx-decider-v1.1-27b',null,0.02,0,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','perplexity/pplx-decider-v1.2',null,0.02,0,null,null,null,null,null,null,null,null,
- null,null),
-('openrouter','perplexity/r1-1776',null,2,8,null,null,null,null,null,null,null,null,null,null),
-('openrouter','perplexity/sonar',null,1,1,null,null,null,null,null,null,null,null,null,null),
+ null,null,'[{"equals":"perplexity/pplx-decider-v1.2-20261016"}]',null),
+('openrouter','perplexity/r1-1776',null,2,8,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openrouter','perplexity/sonar',null,1,1,null,null,null,null,null,null,null,null,null,null,null,
+ null),
 ('openrouter','perplexity/sonar-deep-research',null,2,8,null,null,null,null,null,null,null,null,
+ null,null,null,null),
+('openrouter','perplexity/sonar-pro',null,3,15,null,null,null,null,null,null,null,null,null,null,
  null,null),
-('openrouter','perplexity/sonar-pro',null,3,15,null,null,null,null,null,null,null,null,null,null),
 ('openrouter','perplexity/sonar-pro-search',null,3,15,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','perplexity/sonar-reasoning',null,1,5,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','perplexity/sonar-reasoning-pro',null,2,8,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','phi-3-medium-128k-instruct',null,1,1,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','phi-3-mini-128k-instruct',null,0.1,0.1,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','phi-3.5-mini-128k-instruct',null,0.1,0.1,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','phi-4-multimodal-instruct',null,0.05,0.1,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','phi-4-reasoning-plus',null,0.07,0.35,null,null,null,null,null,null,null,null,null,
+ null,null,null),
+('openrouter','pixtral-12b',null,0.1,0.1,null,null,null,null,null,null,null,null,null,null,null,
  null),
-('openrouter','pixtral-12b',null,0.1,0.1,null,null,null,null,null,null,null,null,null,null),
-('openrouter','pixtral-large-2411',null,2,6,null,null,null,null,null,null,null,null,null,null),
+('openrouter','pixtral-large-2411',null,2,6,null,null,null,null,null,null,null,null,null,null,null,
+ null),
 ('openrouter','poolside/laguna-s-2.1',null,0.09,0.18,0.009,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"poolside/laguna-s-2.1-20260720"}]',null),
 ('openrouter','poolside/laguna-xs-2.1',null,0.06,0.12,0.03,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"poolside/laguna-xs-2.1-20260625"}]',null),
 ('openrouter','prime-intellect/intellect-3',null,0.2,1.1,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','prism-ml/ternary-bonsai-2-27b',null,0.075,0.5,0.0375,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"prism-ml/ternary-bonsai-2-27b-20260918"}]',null),
 ('openrouter','prism-ml/ternary-bonsai-2-9b',null,0.08,0.13,0.04,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"prism-ml/ternary-bonsai-2-9b-20261015"}]',null),
 ('openrouter','pygmalionai/mythalion-13b',null,0.5625,1.125,null,null,null,null,null,null,null,
- null,null,null),
-('openrouter','qwen-2-72b-instruct',null,0.9,0.9,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null,null),
+('openrouter','qwen-2-72b-instruct',null,0.9,0.9,null,null,null,null,null,null,null,null,null,null,
+ null,null),
 ('openrouter','qwen-2.5-vl-7b-instruct',null,0.2,0.2,null,null,null,null,null,null,null,null,null,
+ null,null,null),
+('openrouter','qwen-max',null,1.6,6.4,0.64,null,null,null,null,null,null,null,null,null,null,null),
+('openrouter','qwen-turbo',null,0.05,0.2,0.02,null,null,null,null,null,null,null,null,null,null,
  null),
-('openrouter','qwen-max',null,1.6,6.4,0.64,null,null,null,null,null,null,null,null,null),
-('openrouter','qwen-turbo',null,0.05,0.2,0.02,null,null,null,null,null,null,null,null,null),
-('openrouter','qwen-vl-max',null,0.8,3.2,null,null,null,null,null,null,null,null,null,null),
-('openrouter','qwen-vl-plus',null,0.21,0.63,null,null,null,null,null,null,null,null,null,null),
+('openrouter','qwen-vl-max',null,0.8,3.2,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openrouter','qwen-vl-plus',null,0.21,0.63,null,null,null,null,null,null,null,null,null,null,null,
+ null),
 ('openrouter','qwen/qwen-2-72b-instruct',null,0.9,0.9,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','qwen/qwen-2.5-72b-instruct',null,0.36,0.4,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','qwen/qwen-2.5-7b-instruct',null,0.1,0.2,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','qwen/qwen-2.5-coder-32b-instruct',null,0.66,1,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','qwen/qwen-2.5-vl-72b-instruct',null,0.6,0.6,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','qwen/qwen-2.5-vl-7b-instruct',null,0.2,0.2,null,null,null,null,null,null,null,null,
- null,null),
-('openrouter','qwen/qwen-max',null,1.6,6.4,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null),
+('openrouter','qwen/qwen-max',null,1.6,6.4,null,null,null,null,null,null,null,null,null,null,null,
+ null),
 ('openrouter','qwen/qwen-plus',null,0.26,0.78,0.052,0.325,null,null,256000,
- '{0.78,2.34,0.156,0.975,null}',null,null,null,null),
+ '{0.78,2.34,0.156,0.975,null}',null,null,null,null,'[{"equals":"qwen/qwen-plus-2025-01-25"}]',
+ null),
 ('openrouter','qwen/qwen-plus-2025-07-28',null,0.26,0.78,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','qwen/qwen-plus-2025-07-28:thinking',null,0.26,0.78,null,0.325,null,null,null,null,
- null,null,null,null),
-('openrouter','qwen/qwen-turbo',null,0.05,0.2,null,null,null,null,null,null,null,null,null,null),
-('openrouter','qwen/qwen-vl-max',null,0.8,3.2,null,null,null,null,null,null,null,null,null,null),
-('openrouter','qwen/qwen-vl-plus',null,0.21,0.63,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null,null,null),
+('openrouter','qwen/qwen-turbo',null,0.05,0.2,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openrouter','qwen/qwen-vl-max',null,0.8,3.2,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openrouter','qwen/qwen-vl-plus',null,0.21,0.63,null,null,null,null,null,null,null,null,null,null,
+ null,null),
 ('openrouter','qwen/qwen2.5-coder-7b-instruct',null,0.2,0.2,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','qwen/qwen2.5-vl-32b-instruct',null,0.9,0.9,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','qwen/qwen2.5-vl-72b-instruct',null,0.8,1,0.4,null,null,null,null,null,null,null,
- null,null),
-('openrouter','qwen/qwen3-14b',null,0.1,0.22,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null),
+('openrouter','qwen/qwen3-14b',null,0.1,0.22,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"qwen/qwen3-14b-04-28"}]',null),
 ('openrouter','qwen/qwen3-235b-a22b',null,0.13,0.6,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','qwen/qwen3-235b-a22b-2507',null,0.09,0.55,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"qwen/qwen3-235b-a22b-07-25"}]',null),
 ('openrouter','qwen/qwen3-235b-a22b-thinking-2507',null,0.45,3.5,null,null,null,null,null,null,
- null,null,null,null),
-('openrouter','qwen/qwen3-30b-a3b',null,0.12,0.5,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null,null,null),
+('openrouter','qwen/qwen3-30b-a3b',null,0.12,0.5,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"qwen/qwen3-30b-a3b-04-28"}]',null),
 ('openrouter','qwen/qwen3-30b-a3b-instruct-2507',null,0.09,0.3,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','qwen/qwen3-30b-a3b-thinking-2507',null,0.08,0.4,null,null,null,null,null,null,null,
- null,null,null),
-('openrouter','qwen/qwen3-32b',null,0.14,0.4,0.09,null,null,null,null,null,null,null,null,null),
-('openrouter','qwen/qwen3-8b',null,0.035,0.138,null,null,null,null,null,null,null,null,null,null),
-('openrouter','qwen/qwen3-coder',null,0.3,1,0.1,null,null,null,null,null,null,null,null,null),
+ null,null,null,null,null),
+('openrouter','qwen/qwen3-32b',null,0.14,0.4,0.09,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"qwen/qwen3-32b-04-28"}]',null),
+('openrouter','qwen/qwen3-8b',null,0.035,0.138,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openrouter','qwen/qwen3-coder',null,0.3,1,0.1,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"qwen/qwen3-coder-480b-a35b-07-25"}]',null),
 ('openrouter','qwen/qwen3-coder-30b-a3b-instruct',null,0.07,0.28,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','qwen/qwen3-coder-next',null,0.12,0.8,0.07,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"qwen/qwen3-coder-next-2025-02-03"}]',null),
 ('openrouter','qwen/qwen3-coder-plus',null,0.65,3.25,0.13,0.8125,null,null,null,null,null,null,
- null,null),
-('openrouter','qwen/qwen3-max',null,1.2,6,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null),
+('openrouter','qwen/qwen3-max',null,1.2,6,null,null,null,null,null,null,null,null,null,null,null,
+ null),
 ('openrouter','qwen/qwen3-max-thinking',null,0.78,3.9,null,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"qwen/qwen3-max-thinking-20260123"}]',null),
 ('openrouter','qwen/qwen3-next-80b-a3b-instruct',null,0.09,1.1,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"qwen/qwen3-next-80b-a3b-instruct-2509"}]',null),
 ('openrouter','qwen/qwen3-next-80b-a3b-thinking',null,0.15,1.2,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"qwen/qwen3-next-80b-a3b-thinking-2509"}]',null),
 ('openrouter','qwen/qwen3-vl-235b-a22b-instruct',null,0.21,1.9,0.1,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','qwen/qwen3-vl-235b-a22b-thinking',null,0.26,2.6,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','qwen/qwen3-vl-30b-a3b-instruct',null,0.2,0.7,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','qwen/qwen3-vl-30b-a3b-thinking',null,0.29,1,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','qwen/qwen3-vl-32b-instruct',null,0.104,0.416,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','qwen/qwen3-vl-8b-instruct',null,0.25,0.75,0.12,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','qwen/qwen3-vl-8b-thinking',null,0.117,1.365,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','qwen/qwen3.5-122b-a10b',null,0.26,2.08,null,null,null,null,null,null,null,null,null,
- null),
-('openrouter','qwen/qwen3.5-27b',null,0.195,1.56,null,null,null,null,null,null,null,null,null,null),
+ null,'[{"equals":"qwen/qwen3.5-122b-a10b-20260224"}]',null),
+('openrouter','qwen/qwen3.5-27b',null,0.195,1.56,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"qwen/qwen3.5-27b-20260224"}]',null),
 ('openrouter','qwen/qwen3.5-35b-a3b',null,0.1625,1.3,0.05,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"qwen/qwen3.5-35b-a3b-20260224"}]',null),
 ('openrouter','qwen/qwen3.5-397b-a17b',null,0.39,2.34,0.3,null,null,null,null,null,null,null,null,
- null),
-('openrouter','qwen/qwen3.5-9b',null,0.1,0.15,null,null,null,null,null,null,null,null,null,null),
+ null,'[{"equals":"qwen/qwen3.5-397b-a17b-20260216"}]',null),
+('openrouter','qwen/qwen3.5-9b',null,0.1,0.15,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"qwen/qwen3.5-9b-20260310"}]',null),
 ('openrouter','qwen/qwen3.5-flash-02-23',null,0.065,0.26,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"qwen/qwen3.5-flash-20260224"}]',null),
 ('openrouter','qwen/qwen3.5-plus-02-15',null,0.26,1.56,null,null,null,null,256000,
- '{0.325,1.95,null,null,null}',null,null,null,null),
+ '{0.325,1.95,null,null,null}',null,null,null,null,'[{"equals":"qwen/qwen3.5-plus-20260216"}]',
+ null),
 ('openrouter','qwen/qwen3.5-plus-20260420',null,0.3,1.8,null,0.375,null,null,256000,
- '{0.375,2.25,null,0.46875,null}',null,null,null,null),
-('openrouter','qwen/qwen3.6-27b',null,0.45,2.7,0.025,null,null,null,null,null,null,null,null,null),
+ '{0.375,2.25,null,0.46875,null}',null,null,null,null,null,null),
+('openrouter','qwen/qwen3.6-27b',null,0.45,2.7,0.025,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"qwen/qwen3.6-27b-20260422"}]',null),
 ('openrouter','qwen/qwen3.6-35b-a3b',null,0.1,0.95,null,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"qwen/qwen3.6-35b-a3b-20260415"}]',null),
 ('openrouter','qwen/qwen3.6-flash',null,0.1875,1.125,null,0.234375,null,null,256000,
- '{0.75,3,null,0.9375,null}',null,null,null,null),
+ '{0.75,3,null,0.9375,null}',null,null,null,null,null,null),
 ('openrouter','qwen/qwen3.6-max-preview',null,1.04,6.24,null,1.3,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"qwen/qwen3.6-max-preview-20260420"}]',null),
 ('openrouter','qwen/qwen3.6-plus',null,0.325,1.95,null,0.40625,null,null,256000,
- '{1.3,3.9,null,1.625,null}',null,null,null,null),
+ '{1.3,3.9,null,1.625,null}',null,null,null,null,'[{"equals":"qwen/qwen3.6-plus-04-02"}]',null),
 ('openrouter','qwen/qwen3.7-max',null,1.475,4.425,0.295,1.84375,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"qwen/qwen3.7-max-20260520"}]',null),
 ('openrouter','qwen/qwen3.7-plus',null,0.32,1.28,0.064,0.4,null,null,256000,
- '{0.96,3.84,0.192,1.2,null}',null,null,null,null),
+ '{0.96,3.84,0.192,1.2,null}',null,null,null,null,'[{"equals":"qwen/qwen3.7-plus-20260602"}]',null),
 ('openrouter','qwen/qwen3.7-plus:batch',null,0.23,0.92,null,null,null,null,null,null,null,null,
- null,null),
-('openrouter','qwen/qwen3.8-2.4t-a95b',null,2,6,0.25,2.5,null,null,null,null,null,null,null,null),
+ null,null,null,null),
+('openrouter','qwen/qwen3.8-2.4t-a95b',null,2,6,0.25,2.5,null,null,null,null,null,null,null,null,
+ '[{"equals":"qwen/qwen3.8-2.4t-a95b-20260812"}]',null),
 ('openrouter','qwen/qwen3.8-27b',null,0.425,2.55,0.085,0.53125,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"qwen/qwen3.8-27b-20260814"}]',null),
 ('openrouter','qwen/qwen3.8-27b:batch',null,0.16,2,0.04,0.2,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','qwen/qwen3.8-flash',null,0.15,0.47,0.016,null,null,null,null,null,null,null,null,
- null),
-('openrouter','qwen/qwen3.8-max-0902',null,2,6,0.25,null,null,null,null,null,null,null,null,null),
-('openrouter','qwen/qwen3.8-max-prime',null,4,12,0.5,null,null,null,null,null,null,null,null,null),
+ null,'[{"equals":"qwen/qwen3.8-flash-20260826"}]',null),
+('openrouter','qwen/qwen3.8-max-0902',null,2,6,0.25,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"qwen/qwen3.8-max-20260902"}]',null),
+('openrouter','qwen/qwen3.8-max-prime',null,4,12,0.5,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"qwen/qwen3.8-max-prime-20260923"}]',null),
 ('openrouter','qwen/qwen3.8-omni-flash',null,0.15,0.47,0.016,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"qwen/qwen3.8-omni-flash-20260918"}]',null),
 ('openrouter','qwen/qwen4-35b-a3b',null,0.06,0.36,0.003,null,null,null,null,null,null,null,null,
+ null,'[{"equals":"qwen/qwen4-35b-a3b-20261203"}]',null),
+('openrouter','qwen/qwq-32b',null,0.15,0.2,null,null,null,null,null,null,null,null,null,null,null,
  null),
-('openrouter','qwen/qwq-32b',null,0.15,0.2,null,null,null,null,null,null,null,null,null,null),
 ('openrouter','qwen/qwq-32b-preview',null,0.2,0.2,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','qwen2.5-vl-32b-instruct',null,0.9,0.9,null,null,null,null,null,null,null,null,null,
- null),
-('openrouter','qwq-32b',null,0.15,0.2,null,null,null,null,null,null,null,null,null,null),
-('openrouter','qwq-32b-preview',null,0.2,0.2,null,null,null,null,null,null,null,null,null,null),
-('openrouter','r1-1776',null,2,8,null,null,null,null,null,null,null,null,null,null),
+ null,null,null),
+('openrouter','qwq-32b',null,0.15,0.2,null,null,null,null,null,null,null,null,null,null,null,null),
+('openrouter','qwq-32b-preview',null,0.2,0.2,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openrouter','r1-1776',null,2,8,null,null,null,null,null,null,null,null,null,null,null,null),
 ('openrouter','raifle/sorcererlm-8x22b',null,4.5,4.5,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','reflection/beam-1.0-501b-a23b',null,0.4,1.2,0.04,null,null,null,null,null,null,null,
+ null,null,'[{"equals":"reflection/beam-1.0-501b-a23b-20261016"}]',null),
+('openrouter','rekaai/reka-edge',null,0.1,0.1,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"rekaai/reka-edge-2603"}]',null),
+('openrouter','rekaai/reka-flash-3',null,0.1,0.2,null,null,null,null,null,null,null,null,null,null,
  null,null),
-('openrouter','rekaai/reka-edge',null,0.1,0.1,null,null,null,null,null,null,null,null,null,null),
-('openrouter','rekaai/reka-flash-3',null,0.1,0.2,null,null,null,null,null,null,null,null,null,null),
 ('openrouter','relace/relace-apply-3',null,0.85,1.25,null,null,null,null,null,null,null,null,null,
- null),
-('openrouter','relace/relace-search',null,1,3,null,null,null,null,null,null,null,null,null,null),
-('openrouter','respan/span-01',null,0.02,0,null,null,null,null,null,null,null,null,null,null),
-('openrouter','respan/span-02',null,0.01,0,null,null,null,null,null,null,null,null,null,null),
+ null,null,null),
+('openrouter','relace/relace-search',null,1,3,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"relace/relace-search-20251208"}]',null),
+('openrouter','respan/span-01',null,0.02,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"respan/span-01-20260925"}]',null),
+('openrouter','respan/span-02',null,0.01,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"respan/span-02-20261015"}]',null),
 ('openrouter','ricursiveai/ripple-65b-preview',null,0.2,0.6,0.05,null,null,null,null,null,null,
- null,null,null),
-('openrouter','sakana/fugu-max',null,2,6,0.25,null,null,null,null,null,null,null,null,null),
+ null,null,null,'[{"equals":"ricursiveai/ripple-65b-preview-20261104"}]',null),
+('openrouter','sakana/fugu-max',null,2,6,0.25,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"sakana/fugu-max-20260911"}]',null),
 ('openrouter','sakana/fugu-ultra',null,5,30,0.5,null,null,null,272000,'{10,45,1,null,null}',null,
- null,null,null),
-('openrouter','sakana/sakana-namazu',null,0.95,4,0.15,null,null,null,null,null,null,null,null,null),
+ null,null,null,'[{"equals":"sakana/fugu-ultra-20260615"},{"equals":"sakana/fugu-ultra-v2"},
+ {"equals":"sakana/fugu-ultra-v2-20260911"}]',null),
+('openrouter','sakana/sakana-namazu',null,0.95,4,0.15,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"sakana/namazu-20260811"}]',null),
 ('openrouter','sao10k/fimbulvetr-11b-v2',null,0.8,1.2,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','sao10k/l3-euryale-70b',null,1.48,1.48,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','sao10k/l3-lunaris-8b',null,0.04,0.05,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','sao10k/l3.1-70b-hanami-x1',null,3,3,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','sao10k/l3.1-euryale-70b',null,0.85,0.85,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','sao10k/l3.3-euryale-70b',null,0.65,0.75,null,null,null,null,null,null,null,null,
- null,null),
-('openrouter','scaledown/classify-1',null,0.04,0,null,null,null,null,null,null,null,null,null,null),
-('openrouter','scaledown/extract',null,0.04,0,null,null,null,null,null,null,null,null,null,null),
-('openrouter','scaledown/summarize',null,0.04,0,null,null,null,null,null,null,null,null,null,null),
+ null,null,'[{"equals":"sao10k/l3.3-euryale-70b-v2.3"}]',null),
+('openrouter','scaledown/classify-1',null,0.04,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"scaledown/classify-1-20260928"}]',null),
+('openrouter','scaledown/extract',null,0.04,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"scaledown/extract-20260928"}]',null),
+('openrouter','scaledown/summarize',null,0.04,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"scaledown/summarize-20260928"}]',null),
 ('openrouter','scb10x/llama3.1-typhoon2-70b-instruct',null,0.88,0.88,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','scb10x/llama3.1-typhoon2-8b-instruct',null,0.18,0.18,null,null,null,null,null,null,
- null,null,null,null),
-('openrouter','sonar-reasoning',null,1,5,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null,null,null),
+('openrouter','sonar-reasoning',null,1,5,null,null,null,null,null,null,null,null,null,null,null,
+ null),
 ('openrouter','sophosympatheia/midnight-rose-70b',null,0.8,0.8,null,null,null,null,null,null,null,
- null,null,null),
-('openrouter','sorcererlm-8x22b',null,4.5,4.5,null,null,null,null,null,null,null,null,null,null),
-('openrouter','spotlight',null,0.18,0.18,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null,null),
+('openrouter','sorcererlm-8x22b',null,4.5,4.5,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openrouter','spotlight',null,0.18,0.18,null,null,null,null,null,null,null,null,null,null,null,
+ null),
 ('openrouter','steelskull/l3.3-electra-r1-70b',null,0.7,0.95,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','stepfun/step-3.5-flash',null,0.1,0.3,0.02,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','stepfun/step-3.7-flash',null,0.2,1.15,0.04,null,null,null,null,null,null,null,null,
- null),
-('openrouter','stepfun/step-5',null,1,2.7,0.1,null,null,null,null,null,null,null,null,null),
-('openrouter','stepfun/step-5-preview',null,1,2.7,0.1,null,null,null,null,null,null,null,null,null),
-('openrouter','switchpoint/router',null,0.85,3.4,null,null,null,null,null,null,null,null,null,null),
+ null,'[{"equals":"stepfun/step-3.7-flash-20260528"}]',null),
+('openrouter','stepfun/step-5',null,1,2.7,0.1,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"stepfun/step-5-20261130"}]',null),
+('openrouter','stepfun/step-5-preview',null,1,2.7,0.1,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"stepfun/step-5-preview-20261008"}]',null),
+('openrouter','switchpoint/router',null,0.85,3.4,null,null,null,null,null,null,null,null,null,null,
+ null,null),
 ('openrouter','tencent/hunyuan-a13b-instruct',null,0.14,0.57,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','tencent/hy-mt2-1.8b',null,0.044,0.177,null,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"tencent/hy-mt2-1.8b-20260521"}]',null),
 ('openrouter','tencent/hy-mt2-30b-a3b',null,0.074,0.295,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"tencent/hy-mt2-30b-a3b-20260521"}]',null),
 ('openrouter','tencent/hy-mt2-7b',null,0.074,0.295,null,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"tencent/hy-mt2-7b-20260521"}]',null),
 ('openrouter','tencent/hy3-preview',null,0.18,0.6,0.06,null,null,null,null,null,null,null,null,
- null),
-('openrouter','tencent/hy4',null,0.417,1.2505,0.021,null,null,null,null,null,null,null,null,null),
+ null,'[{"equals":"tencent/hy3-preview-20260421"}]',null),
+('openrouter','tencent/hy4',null,0.417,1.2505,0.021,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"tencent/hy4-20261104"}]',null),
 ('openrouter','thedrummer/anubis-pro-105b-v1',null,0.8,1,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','thedrummer/cydonia-24b-v4.1',null,0.3,0.5,0.15,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','thedrummer/rocinante-12b',null,0.25,0.5,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','thedrummer/skyfall-36b-v2',null,0.55,0.8,0.25,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','thedrummer/unslopnemo-12b',null,0.4,0.4,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','thinkingmachines/inkling',null,1,4.05,0.17,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"thinkingmachines/inkling-20260715"}]',null),
 ('openrouter','thinkingmachines/inkling-small',null,0.45,1.2,0.1,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"thinkingmachines/inkling-small-20260730"}]',null),
 ('openrouter','thinkingmachines/inkling-small:batch',null,0.36,0.96,0.08,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','togethercomputer/tev1-4b-experimental',null,0.042,0,null,null,null,null,null,null,
- null,null,null,null),
-('openrouter','toppy-m-7b',null,0.8,1.2,null,null,null,null,null,null,null,null,null,null),
-('openrouter','typesafe/jev-1.13',null,0.042,0,null,null,null,null,null,null,null,null,null,null),
-('openrouter','typesafe/jev-1.14',null,0.042,0,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,null,'[{"equals":"togethercomputer/tev1-4b-experimental-20260923"}]',null),
+('openrouter','toppy-m-7b',null,0.8,1.2,null,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openrouter','typesafe/jev-1.13',null,0.042,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"regex":"^typesafe/jev-1\\.13-\\d{8}$"},{"equals":"typesafe/jev-1.13-20260917"}]',null),
+('openrouter','typesafe/jev-1.14',null,0.042,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"regex":"^typesafe/jev-1\\.14-\\d{8}$"},{"equals":"jev-1.14"},{"equals":"jev-latest"},
+ {"equals":"typesafe/jev-1.14-20261014"}]',null),
 ('openrouter','typesafe/jev-1.16',null,0.021,0,null,null,null,null,null,null,null,
  '{"2027-01-01":{"input_price":0.042,"tier_prices":null,"tier_tokens":null,"output_price":0}}',
- null,null),
+ null,null,'[{"equals":"~typesafe/jev-latest"},{"regex":"^typesafe/jev-1\\.16-\\d{8}$"},
+ {"equals":"jev-1.16"},{"equals":"typesafe/jev-1.16-20261216"}]',null),
 ('openrouter','unbiased/pareto-26.10',null,0.8,3.2,0.03,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"unbiased/pareto-26.10-20261015"}]',null),
 ('openrouter','unbiased/pareto-26.9',null,2.5,7.5,0.25,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"unbiased/pareto-26.9-20260917"}]',null),
 ('openrouter','undi95/remm-slerp-l2-13b',null,0.35,0.65,null,null,null,null,null,null,null,null,
+ null,null,null,null),
+('openrouter','undi95/toppy-m-7b',null,0.07,0.07,null,null,null,null,null,null,null,null,null,null,
  null,null),
-('openrouter','undi95/toppy-m-7b',null,0.07,0.07,null,null,null,null,null,null,null,null,null,null),
-('openrouter','upstage/solar-decide',null,0.05,0,null,null,null,null,null,null,null,null,null,null),
+('openrouter','upstage/solar-decide',null,0.05,0,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"upstage/solar-decide-20260928"}]',null),
 ('openrouter','upstage/solar-decide-flash',null,0.05,0,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"upstage/solar-decide-flash-20261008"}]',null),
 ('openrouter','upstage/solar-mini4',null,0.05,0.2,0.005,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"upstage/solar-mini4-20260922"}]',null),
 ('openrouter','upstage/solar-pro-3',null,0.15,0.6,0.015,null,null,null,null,null,null,null,null,
+ null,null,null),
+('openrouter','upstage/solar-pro4',null,0.15,0.6,0.03,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"upstage/solar-pro4-20260810"}]',null),
+('openrouter','valkyrie-49b-v1',null,0.5,0.8,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openrouter','virtuoso-medium-v2',null,0.5,0.8,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openrouter','writer/palmyra-x5',null,0.6,6,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"writer/palmyra-x5-20250428"}]',null),
+('openrouter','x-ai/grok-2-1212',null,2,10,null,null,null,null,null,null,null,null,null,null,null,
  null),
-('openrouter','upstage/solar-pro4',null,0.15,0.6,0.03,null,null,null,null,null,null,null,null,null),
-('openrouter','valkyrie-49b-v1',null,0.5,0.8,null,null,null,null,null,null,null,null,null,null),
-('openrouter','virtuoso-medium-v2',null,0.5,0.8,null,null,null,null,null,null,null,null,null,null),
-('openrouter','writer/palmyra-x5',null,0.6,6,null,null,null,null,null,null,null,null,null,null),
-('openrouter','x-ai/grok-2-1212',null,2,10,null,null,null,null,null,null,null,null,null,null),
 ('openrouter','x-ai/grok-2-vision-1212',null,2,10,null,null,null,null,null,null,null,null,null,
+ null,null,null),
+('openrouter','x-ai/grok-3-beta',null,3,15,null,null,null,null,null,null,null,null,null,null,null,
  null),
-('openrouter','x-ai/grok-3-beta',null,3,15,null,null,null,null,null,null,null,null,null,null),
 ('openrouter','x-ai/grok-3-mini-beta',null,0.3,0.5,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','x-ai/grok-4-fast',null,0.2,0.5,0.05,null,null,null,128000,'{0.4,1,null,null,null}',
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','x-ai/grok-4.20',null,1.25,2.5,0.2,null,null,null,200000,'{2.5,5,0.4,null,null}',
- null,null,null,null),
+ null,null,null,null,'[{"equals":"x-ai/grok-4.20-20260309"}]',null),
 ('openrouter','x-ai/grok-4.20-multi-agent',null,1.25,2.5,0.2,null,null,null,200000,
- '{2.5,5,0.4,null,null}',null,null,null,null),
+ '{2.5,5,0.4,null,null}',null,null,null,null,'[{"equals":"x-ai/grok-4.20-multi-agent-20260309"}]',
+ null),
 ('openrouter','x-ai/grok-4.3',null,1.25,2.5,0.2,null,null,null,200000,'{2.5,5,0.4,null,null}',null,
- null,null,null),
+ null,null,null,'[{"regex":"^x-ai/grok-4\\.3-\\d{8}$"},{"equals":"x-ai/grok-4.3-20260430"}]',null),
 ('openrouter','x-ai/grok-4.3:batch',null,1,2,0.16,null,null,null,200000,'{2,4,0.32,null,null}',
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','x-ai/grok-4.5',null,2,6,0.3,null,null,null,200000,'{4,12,0.6,null,null}',null,null,
- null,null),
+ null,null,'[{"equals":"x-ai/grok-4.5-20260708"}]',null),
 ('openrouter','x-ai/grok-4.6',null,2,6,0.5,null,null,null,200000,'{4,12,1,null,null}',null,null,
- null,null),
+ null,null,'[{"equals":"x-ai/grok-4.6-20260810"}]',null),
 ('openrouter','x-ai/grok-4.6:batch',null,1.6,4.8,0.4,null,null,null,200000,
- '{3.2,9.6,0.8,null,null}',null,null,null,null),
+ '{3.2,9.6,0.8,null,null}',null,null,null,null,null,null),
 ('openrouter','x-ai/grok-4.7',null,2,6,0.5,null,null,null,200000,'{4,12,1,null,null}',null,null,
- null,null),
+ null,null,'[{"equals":"x-ai/grok-4.7-20260916"}]',null),
 ('openrouter','x-ai/grok-4.7:batch',null,1.6,4.8,0.4,null,null,null,200000,
- '{3.2,9.6,0.8,null,null}',null,null,null,null),
-('openrouter','x-ai/grok-beta',null,5,15,null,null,null,null,null,null,null,null,null,null),
+ '{3.2,9.6,0.8,null,null}',null,null,null,null,null,null),
+('openrouter','x-ai/grok-beta',null,5,15,null,null,null,null,null,null,null,null,null,null,null,
+ null),
 ('openrouter','x-ai/grok-build-0.1',null,1,2,0.2,null,null,null,200000,'{2,4,0.4,null,null}',null,
- null,null,null),
+ null,null,null,'[{"equals":"x-ai/grok-build-0.1-20260520"}]',null),
 ('openrouter','x-ai/grok-code-fast-1',null,0.2,1.5,0.02,null,null,null,null,null,null,null,null,
- null),
-('openrouter','x-ai/grok-vision-beta',null,5,15,null,null,null,null,null,null,null,null,null,null),
+ null,null,null),
+('openrouter','x-ai/grok-vision-beta',null,5,15,null,null,null,null,null,null,null,null,null,null,
+ null,null),
 ('openrouter','xiaomi/mimo-v2-flash',null,0.1,0.3,0.01,null,null,null,null,null,null,null,null,
- null),
-('openrouter','xiaomi/mimo-v2.5',null,0.4,2,0.08,null,null,null,null,null,null,null,null,null),
+ null,null,null),
+('openrouter','xiaomi/mimo-v2.5',null,0.4,2,0.08,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"xiaomi/mimo-v2.5-20260422"}]',null),
 ('openrouter','xiaomi/mimo-v2.5-pro',null,0.435,0.87,0.0036,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"xiaomi/mimo-v2.5-pro-20260422"}]',null),
 ('openrouter','xiaomi/mimo-v2.6-flash',null,0.14,0.28,0.0028,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"xiaomi/mimo-v2.6-flash-20260921"}]',null),
 ('openrouter','xiaomi/mimo-v2.6-pro',null,0.435,0.87,0.0036,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"xiaomi/mimo-v2.6-pro-20260921"}]',null),
 ('openrouter','xiaomi/mimo-v2.6-pro-ultraspeed',null,4.35,8.7,0.036,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"xiaomi/mimo-v2.6-pro-ultraspeed-20260921"}]',null),
 ('openrouter','xwin-lm/xwin-lm-70b',null,3.75,3.75,null,null,null,null,null,null,null,null,null,
+ null,null,null),
+('openrouter','yi-large',null,3,3,null,null,null,null,null,null,null,null,null,null,null,null),
+('openrouter','z-ai/glm-4.5',null,0.6,2.2,0.11,null,null,null,null,null,null,null,null,null,null,
  null),
-('openrouter','yi-large',null,3,3,null,null,null,null,null,null,null,null,null,null),
-('openrouter','z-ai/glm-4.5',null,0.6,2.2,0.11,null,null,null,null,null,null,null,null,null),
-('openrouter','z-ai/glm-4.5-air',null,0.2,1.1,0.03,null,null,null,null,null,null,null,null,null),
-('openrouter','z-ai/glm-4.5v',null,0.6,1.8,0.11,null,null,null,null,null,null,null,null,null),
-('openrouter','z-ai/glm-4.6',null,0.6,2.2,0.11,null,null,null,null,null,null,null,null,null),
-('openrouter','z-ai/glm-4.6v',null,0.3,0.9,0.05,null,null,null,null,null,null,null,null,null),
-('openrouter','z-ai/glm-4.7',null,0.6,2.2,0.11,null,null,null,null,null,null,null,null,null),
+('openrouter','z-ai/glm-4.5-air',null,0.2,1.1,0.03,null,null,null,null,null,null,null,null,null,
+ null,null),
+('openrouter','z-ai/glm-4.5v',null,0.6,1.8,0.11,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openrouter','z-ai/glm-4.6',null,0.6,2.2,0.11,null,null,null,null,null,null,null,null,null,null,
+ null),
+('openrouter','z-ai/glm-4.6v',null,0.3,0.9,0.05,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"z-ai/glm-4.6-20251208"}]',null),
+('openrouter','z-ai/glm-4.7',null,0.6,2.2,0.11,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"z-ai/glm-4.7-20251222"}]',null),
 ('openrouter','z-ai/glm-4.7-flash',null,0.0605,0.4,0.01,null,null,null,null,null,null,null,null,
- null),
-('openrouter','z-ai/glm-5',null,1,3.2,0.2,null,null,null,null,null,null,null,null,null),
-('openrouter','z-ai/glm-5-turbo',null,1.2,4,0.24,null,null,null,null,null,null,null,null,null),
-('openrouter','z-ai/glm-5.1',null,1.4,4.4,0.26,null,null,null,null,null,null,null,null,null),
-('openrouter','z-ai/glm-5.2',null,1.4,4.4,0.26,null,null,null,null,null,null,null,null,null),
+ null,'[{"equals":"z-ai/glm-4.7-flash-20260119"}]',null),
+('openrouter','z-ai/glm-5',null,1,3.2,0.2,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"z-ai/glm-5-20260211"}]',null),
+('openrouter','z-ai/glm-5-turbo',null,1.2,4,0.24,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"z-ai/glm-5-turbo-20260315"}]',null),
+('openrouter','z-ai/glm-5.1',null,1.4,4.4,0.26,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"z-ai/glm-5.1-20260406"}]',null),
+('openrouter','z-ai/glm-5.2',null,1.4,4.4,0.26,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"z-ai/glm-5.2-20260616"}]',null),
 ('openrouter','z-ai/glm-5.2:batch',null,0.623,1.271,0.21,null,null,null,null,null,null,null,null,
- null),
-('openrouter','z-ai/glm-5.3',null,1.4,4.4,0.26,null,null,null,null,null,null,null,null,null),
-('openrouter','z-ai/glm-5.3-flash',null,0.15,0.5,0.03,null,null,null,null,null,null,null,null,null),
+ null,null,null),
+('openrouter','z-ai/glm-5.3',null,1.4,4.4,0.26,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"z-ai/glm-5.3-20260816"}]',null),
+('openrouter','z-ai/glm-5.3-flash',null,0.15,0.5,0.03,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"z-ai/glm-5.3-flash-20260826"}]',null),
 ('openrouter','z-ai/glm-5.3-flash:batch',null,0.061,0.124,0.026,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','z-ai/glm-5.3-flashx',null,0.37,1.25,0.075,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"z-ai/glm-5.3-flashx-20260918"}]',null),
 ('openrouter','z-ai/glm-5.3-flashx-legal',null,0.37,1.25,0.075,null,null,null,null,null,null,null,
+ null,null,'[{"equals":"z-ai/glm-5.3-flashx-legal-20261102"}]',null),
+('openrouter','z-ai/glm-5.3-prime',null,2.8,8.8,0.56,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"z-ai/glm-5.3-prime-20260921"}]',null),
+('openrouter','z-ai/glm-5.3:batch',null,0.45,2,0.1,null,null,null,null,null,null,null,null,null,
  null,null),
-('openrouter','z-ai/glm-5.3-prime',null,2.8,8.8,0.56,null,null,null,null,null,null,null,null,null),
-('openrouter','z-ai/glm-5.3:batch',null,0.45,2,0.1,null,null,null,null,null,null,null,null,null),
-('openrouter','z-ai/glm-5.4',null,1.4,4.4,0.26,null,null,null,null,null,null,null,null,null),
-('openrouter','z-ai/glm-5v-turbo',null,1.2,4,0.24,null,null,null,null,null,null,null,null,null),
+('openrouter','z-ai/glm-5.4',null,1.4,4.4,0.26,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"z-ai/glm-5.4-20261202"}]',null),
+('openrouter','z-ai/glm-5v-turbo',null,1.2,4,0.24,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"z-ai/glm-5v-turbo-20260401"}]',null),
 ('openrouter','~anthropic/claude-fable-latest',null,10,50,0.25,12.5,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','~anthropic/claude-haiku-latest',null,0.1,0.5,0.01,0.125,0.2,10,100000,
- '{0.5,2.5,0.05,0.625,1}',null,null,null,null),
+ '{0.5,2.5,0.05,0.625,1}',null,null,null,null,null,null),
 ('openrouter','~anthropic/claude-opus-latest',null,4,20,0.2,5,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','~anthropic/claude-sonnet-latest',null,2,10,0.1,2.5,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','~deepseek/deepseek-flash-latest',null,0.05,0.15,0.012,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','~deepseek/deepseek-pro-latest',null,0.225,8,0.23,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','~deepseek/deepseek-v4-flash-latest',null,0.00688,0.12,0.00336,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,null,null),
 ('openrouter','~google/gemini-flash-latest',null,0.75,3.75,0.075,0.041667,null,null,null,null,null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','~google/gemini-helium-latest',null,1.5,7.5,0.075,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','~google/gemini-pro-latest',null,2,10,0.1,0.1875,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','~moonshotai/kimi-latest',null,0.239,11.936,0.21,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','~openai/gpt-astra-latest',null,10,50,1,12.5,null,null,272000,'{20,75,2,25,null}',
- null,null,null,null),
-('openrouter','~openai/gpt-latest',null,5,30,0.5,null,null,null,null,null,null,null,null,null),
+ null,null,null,null,null,null),
+('openrouter','~openai/gpt-latest',null,5,30,0.5,null,null,null,null,null,null,null,null,null,null,
+ null),
 ('openrouter','~openai/gpt-luna-latest',null,0.1,0.5,0.01,0.125,null,null,272000,
- '{0.2,0.75,0.02,0.25,null}',null,null,null,null),
+ '{0.2,0.75,0.02,0.25,null}',null,null,null,null,null,null),
 ('openrouter','~openai/gpt-mini-latest',null,0.75,4.5,0.075,null,null,null,null,null,null,null,
- null,null),
+ null,null,null,null),
 ('openrouter','~openai/gpt-sol-latest',null,2,10,0.1,2.5,null,null,272000,'{4,15,0.2,5,null}',null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','~openai/gpt-terra-latest',null,2,12,0.2,2.5,null,null,272000,'{4,18,0.4,5,null}',
- null,null,null,null),
+ null,null,null,null,null,null),
 ('openrouter','~unbiased/pareto-latest',null,0.8,3.2,0.03,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('openrouter','~x-ai/grok-latest',null,2,6,0.5,null,null,null,200000,'{4,12,1,null,null}',null,
- null,null,null),
+ null,null,null,null,null),
 ('openrouter','~z-ai/glm-flash-latest',null,0.048,0.2,0.006,null,null,null,null,null,null,null,
+ null,null,null,null),
+('openrouter','~z-ai/glm-latest',null,0.042,6,0.026,null,null,null,null,null,null,null,null,null,
  null,null),
-('openrouter','~z-ai/glm-latest',null,0.042,6,0.026,null,null,null,null,null,null,null,null,null),
 ('together','Austism/chronos-hermes-13b',null,0.3,0.3,null,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"Austism/chronos-hermes-13b"}]',null),
 ('together','Gryphe/MythoMax-L2-13b',null,0.3,0.3,null,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"Gryphe/MythoMax-L2-13b"}]',null),
 ('together','MiniMaxAI/MiniMax-M3',524288,0.3,1.2,0.06,null,null,null,null,null,null,null,
- '2026-11-07',null),
+ '2026-11-07',null,'[{"equals":"MiniMaxAI/MiniMax-M3"}]',null),
 ('together','MiniMaxAI/MiniMax-M3.1-Flash',1048576,0.15,0.6,0.015,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"MiniMaxAI/MiniMax-M3.1-Flash"}]',null),
 ('together','Nexusflow/NexusRaven-V2-13B',null,0.3,0.3,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"Nexusflow/NexusRaven-V2-13B"}]',null),
 ('together','NousResearch/Nous-Capybara-7B-V1p9',null,0.2,0.2,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"NousResearch/Nous-Capybara-7B-V1p9"}]',null),
 ('together','NousResearch/Nous-Hermes-2-Mixtral-8x7B-DPO',null,0.9,0.9,null,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,'[{"equals":"NousResearch/Nous-Hermes-2-Mixtral-8x7B-DPO"}]',null),
 ('together','NousResearch/Nous-Hermes-2-Mixtral-8x7B-SFT',null,0.9,0.9,null,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,'[{"equals":"NousResearch/Nous-Hermes-2-Mixtral-8x7B-SFT"}]',null),
 ('together','NousResearch/Nous-Hermes-2-Yi-34B',null,0.8,0.8,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"NousResearch/Nous-Hermes-2-Yi-34B"}]',null),
 ('together','NousResearch/Nous-Hermes-Llama2-13b',null,0.225,0.225,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,'[{"equals":"NousResearch/Nous-Hermes-Llama2-13b"}]',null),
 ('together','NousResearch/Nous-Hermes-llama-2-7b',null,0.2,0.2,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"NousResearch/Nous-Hermes-llama-2-7b"}]',null),
 ('together','Open-Orca/Mistral-7B-OpenOrca',null,0.2,0.2,null,null,null,null,null,null,null,null,
- null,null),
-('together','Qwen/Qwen1.5-0.5B',null,0.1,0.1,null,null,null,null,null,null,null,null,null,null),
-('together','Qwen/Qwen1.5-1.8B',null,0.1,0.1,null,null,null,null,null,null,null,null,null,null),
-('together','Qwen/Qwen1.5-14B',null,0.3,0.3,null,null,null,null,null,null,null,null,null,null),
-('together','Qwen/Qwen1.5-4B',null,0.1,0.1,null,null,null,null,null,null,null,null,null,null),
-('together','Qwen/Qwen1.5-72B',null,0.9,0.9,null,null,null,null,null,null,null,null,null,null),
-('together','Qwen/Qwen1.5-7B',null,0.2,0.2,null,null,null,null,null,null,null,null,null,null),
-('together','Qwen/Qwen3.5-9B',262144,0.17,0.25,null,null,null,null,null,null,null,null,null,null),
-('together','Qwen/Qwen3.6-Plus',1000000,0.5,3,null,null,null,null,null,null,null,null,null,null),
-('together','Qwen/Qwen3.7-Max',1000000,2.5,7.5,0.5,null,null,null,null,null,null,null,null,null),
+ null,null,'[{"equals":"Open-Orca/Mistral-7B-OpenOrca"}]',null),
+('together','Qwen/Qwen1.5-0.5B',null,0.1,0.1,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"Qwen/Qwen1.5-0.5B"},{"equals":"Qwen/Qwen1.5-0.5B-Chat"}]',null),
+('together','Qwen/Qwen1.5-1.8B',null,0.1,0.1,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"Qwen/Qwen1.5-1.8B"},{"equals":"Qwen/Qwen1.5-1.8B-Chat"}]',null),
+('together','Qwen/Qwen1.5-14B',null,0.3,0.3,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"Qwen/Qwen1.5-14B"},{"equals":"Qwen/Qwen1.5-14B-Chat"}]',null),
+('together','Qwen/Qwen1.5-4B',null,0.1,0.1,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"Qwen/Qwen1.5-4B"},{"equals":"Qwen/Qwen1.5-4B-Chat"}]',null),
+('together','Qwen/Qwen1.5-72B',null,0.9,0.9,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"Qwen/Qwen1.5-72B"}]',null),
+('together','Qwen/Qwen1.5-7B',null,0.2,0.2,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"Qwen/Qwen1.5-7B"},{"equals":"Qwen/Qwen1.5-7B-Chat"}]',null),
+('together','Qwen/Qwen3.5-9B',262144,0.17,0.25,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"Qwen/Qwen3.5-9B"}]',null),
+('together','Qwen/Qwen3.6-Plus',1000000,0.5,3,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"Qwen/Qwen3.6-Plus"}]',null),
+('together','Qwen/Qwen3.7-Max',1000000,2.5,7.5,0.5,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"Qwen/Qwen3.7-Max"}]',null),
 ('together','Qwen/Qwen3.7-Plus',1000000,0.32,1.28,null,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"Qwen/Qwen3.7-Plus"}]',null),
 ('together','Qwen/Qwen3.8-2.4T-A95B',1010000,2,6,0.5,null,null,null,null,null,null,null,
- '2026-11-04',null),
+ '2026-11-04',null,'[{"equals":"Qwen/Qwen3.8-2.4T-A95B"}]',null),
 ('together','Qwen/Qwen3.8-Flash',1000000,0.15,0.47,null,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"Qwen/Qwen3.8-Flash"}]',null),
 ('together','Qwen/Qwen4-Max',1000000,1.425,4.275,0.07125,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"Qwen/Qwen4-Max"}]',null),
 ('together','Undi95/ReMM-SLERP-L2-13B',null,0.3,0.3,null,null,null,null,null,null,null,null,null,
- null),
-('together','Undi95/Toppy-M-7B',null,0.2,0.2,null,null,null,null,null,null,null,null,null,null),
+ null,'[{"equals":"Undi95/ReMM-SLERP-L2-13B"}]',null),
+('together','Undi95/Toppy-M-7B',null,0.2,0.2,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"Undi95/Toppy-M-7B"}]',null),
 ('together','WizardLM/WizardLM-13B-V1.2',null,0.3,0.3,null,null,null,null,null,null,null,null,null,
- null),
-('together','allenai/OLMo-7B',null,0.2,0.2,null,null,null,null,null,null,null,null,null,null),
+ null,'[{"equals":"WizardLM/WizardLM-13B-V1.2"}]',null),
+('together','allenai/OLMo-7B',null,0.2,0.2,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"allenai/OLMo-7B"},{"equals":"allenai/OLMo-7B-Instruct"},
+ {"equals":"allenai/OLMo-7B-Twin-2T"}]',null),
 ('together','codellama/CodeLlama-13b-Instruct-hf',null,0.225,0.225,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,'[{"equals":"codellama/CodeLlama-13b-Instruct-hf"}]',null),
 ('together','codellama/CodeLlama-34b-Instruct-hf',null,0.776,0.776,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,'[{"equals":"codellama/CodeLlama-34b-Instruct-hf"}]',null),
 ('together','codellama/CodeLlama-70b-Instruct-hf',null,0.9,0.9,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"codellama/CodeLlama-70b-Instruct-hf"}]',null),
 ('together','codellama/CodeLlama-7b-Instruct-hf',null,0.2,0.2,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"codellama/CodeLlama-7b-Instruct-hf"}]',null),
 ('together','deepseek-ai/DeepSeek-V4-Pro-0813',1048576,1.32,3.96,0.13,null,null,null,null,null,
- null,null,'2026-12-09',null),
+ null,null,'2026-12-09',null,'[{"equals":"deepseek-ai/DeepSeek-V4-Pro-0813"}]',null),
 ('together','deepseek-ai/DeepSeek-V4.1-Flash',1048576,0.3,1.2,0.006,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"deepseek-ai/DeepSeek-V4.1-Flash"},
+ {"equals":"deepseek-ai/DeepSeek-V4.1-Flash-1017"}]',null),
 ('together','deepseek-ai/DeepSeek-V4.1-Flash-1017-fast',1048576,0.6,2.4,0.012,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,'[{"equals":"deepseek-ai/DeepSeek-V4.1-Flash-1017-fast"}]',null),
 ('together','deepseek-ai/DeepSeek-V4.1-Flash-1017-spot',1048576,0.2,0.8,0.004,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,'[{"equals":"deepseek-ai/DeepSeek-V4.1-Flash-1017-spot"}]',null),
 ('together','deepseek-ai/DeepSeek-V4.1-Flash-1214',null,0.24,0.96,0.0048,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,'[{"equals":"deepseek-ai/DeepSeek-V4.1-Flash-1214"}]',null),
 ('together','deepseek-ai/DeepSeek-V4.1-Flash-1214-fast',null,0.48,1.92,0.0096,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,'[{"equals":"deepseek-ai/DeepSeek-V4.1-Flash-1214-fast"}]',null),
 ('together','deepseek-ai/DeepSeek-V4.1-Flash-1214-spot',null,0.06,0.24,null,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,'[{"equals":"deepseek-ai/DeepSeek-V4.1-Flash-1214-spot"}]',null),
 ('together','deepseek-ai/deepseek-coder-33b-instruct',null,0.8,0.8,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,null,null),
 ('together','elorian-labs/glimpse-1.0',262144,0.6,3,0.06,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('together','garage-bAInd/Platypus2-70B-instruct',null,0.9,0.9,null,null,null,null,null,null,null,
- null,null,null),
-('together','google/gemma-2b',null,0.1,0.1,null,null,null,null,null,null,null,null,null,null),
-('together','google/gemma-7b',null,0.2,0.2,null,null,null,null,null,null,null,null,null,null),
-('together','lmsys/vicuna-13b-v1.5',null,0.3,0.3,null,null,null,null,null,null,null,null,null,null),
-('together','lmsys/vicuna-7b-v1.5',null,0.2,0.2,null,null,null,null,null,null,null,null,null,null),
+ null,null,null,'[{"equals":"garage-bAInd/Platypus2-70B-instruct"}]',null),
+('together','google/gemma-2b',null,0.1,0.1,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"google/gemma-2b-it"}]',null),
+('together','google/gemma-7b',null,0.2,0.2,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"google/gemma-7b-it"}]',null),
+('together','lmsys/vicuna-13b-v1.5',null,0.3,0.3,null,null,null,null,null,null,null,null,null,null,
+ null,null),
+('together','lmsys/vicuna-7b-v1.5',null,0.2,0.2,null,null,null,null,null,null,null,null,null,null,
+ null,null),
 ('together','meta-llama/Llama-2-13b-chat-hf',null,0.225,0.225,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"meta-llama/Llama-2-13b-chat-hf"}]',null),
 ('together','meta-llama/Llama-2-70b-chat-hf',null,0.9,0.9,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"meta-llama/Llama-2-70b-chat-hf"}]',null),
 ('together','meta-llama/Llama-2-7b-chat-hf',null,0.2,0.2,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"meta-llama/Llama-2-7b-chat-hf"}]',null),
 ('together','meta-llama/Llama-3-70b-chat-hf',null,0.9,0.9,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"meta-llama/Llama-3-70b-chat-hf"}]',null),
 ('together','meta-llama/Llama-3-8b-chat-hf',null,0.2,0.2,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"meta-llama/Llama-3-8b-chat-hf"}]',null),
 ('together','meta-llama/Llama-3.3-70B-Instruct-Turbo',131072,0.88,0.88,null,null,null,null,null,
- null,null,null,'2026-10-22',null),
+ null,null,null,'2026-10-22',null,'[{"equals":"meta-llama/Llama-3.3-70B-Instruct-Turbo"}]',null),
 ('together','meta-llama/Llama-4-Maverick-17B-128E-Instruct-FP8',null,0.27,0.85,null,null,null,null,
- null,null,null,null,null,null),
+ null,null,null,null,null,null,'[{"equals":"meta-llama/Llama-4-Maverick-17B-128E-Instruct-FP8"}]',
+ null),
 ('together','meta-llama/Llama-4-Scout-17B-16E-Instruct',1048576,0.18,0.59,null,null,null,null,null,
- null,null,null,'2026-02-06',null),
+ null,null,null,'2026-02-06',null,'[{"equals":"meta-llama/Llama-4-Scout-17B-16E-Instruct"}]',null),
 ('together','meta-llama/Meta-Llama-3-70B-Instruct-Lite',null,0.54,0.54,null,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,'[{"equals":"meta-llama/Meta-Llama-3-70B-Instruct-Lite"}]',null),
 ('together','meta-llama/Meta-Llama-3-70B-Instruct-Turbo',null,0.88,0.88,null,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,'[{"equals":"meta-llama/Meta-Llama-3-70B-Instruct-Turbo"}]',null),
 ('together','meta-llama/Meta-Llama-3-8B-Instruct-Lite',null,0.1,0.1,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,'[{"equals":"meta-llama/Meta-Llama-3-8B-Instruct-Lite"}]',null),
 ('together','meta-llama/Meta-Llama-3-8B-Instruct-Turbo',null,0.18,0.18,null,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,'[{"equals":"meta-llama/Meta-Llama-3-8B-Instruct-Turbo"}]',null),
 ('together','meta-llama/Meta-Llama-3.1-405B-Instruct-Turbo',null,3.5,3.5,null,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,'[{"equals":"meta-llama/Meta-Llama-3.1-405B-Instruct-Turbo"}]',null),
 ('together','meta-llama/Meta-Llama-3.1-70B-Instruct-Turbo',131072,0.88,0.88,null,null,null,null,
- null,null,null,null,'2026-02-25',null),
+ null,null,null,null,'2026-02-25',null,
+ '[{"equals":"meta-llama/Meta-Llama-3.1-70B-Instruct-Turbo"}]',null),
 ('together','meta-llama/Meta-Llama-3.1-8B-Instruct-Turbo',131072,0.18,0.18,null,null,null,null,
- null,null,null,null,'2026-03-06',null),
+ null,null,null,null,'2026-03-06',null,
+ '[{"equals":"meta-llama/Meta-Llama-3.1-8B-Instruct-Turbo"}]',null),
 ('together','meta-llama/Meta-Llama-3.3-70B-Instruct-Turbo',null,0.88,0.88,null,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,'[{"equals":"meta-llama/Meta-Llama-3.3-70B-Instruct-Turbo"}]',null),
 ('together','meta-models/Muse-Glimmer-30B',131072,0.35,1.5,0.04,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"meta-models/Muse-Glimmer-30B"}]',null),
 ('together','meta-models/Muse-Spark-Open-816B-A42B',1048576,1.25,4.25,0.15,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,'[{"equals":"meta-models/Muse-Spark-Open-816B-A42B"}]',null),
 ('together','microsoft/WizardLM-2-8x22B',null,1.2,1.2,null,null,null,null,null,null,null,null,null,
+ null,'[{"equals":"microsoft/WizardLM-2-8x22B"}]',null),
+('together','microsoft/phi-2',null,0.1,0.1,null,null,null,null,null,null,null,null,null,null,null,
  null),
-('together','microsoft/phi-2',null,0.1,0.1,null,null,null,null,null,null,null,null,null,null),
 ('together','mistralai/Mistral-7B-Instruct-v0.1',null,0.2,0.2,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"mistralai/Mistral-7B-Instruct-v0.1"}]',null),
 ('together','mistralai/Mistral-7B-Instruct-v0.2',null,0.2,0.2,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"mistralai/Mistral-7B-Instruct-v0.2"}]',null),
 ('together','mistralai/Mistral-7B-v0.1',null,0.2,0.2,null,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"mistralai/Mistral-7B-v0.1"}]',null),
 ('together','mistralai/Mixtral-8x22B-Instruct-v0.1',null,2.4,2.4,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,'[{"equals":"mistralai/Mixtral-8x22B-Instruct-v0.1"}]',null),
 ('together','mistralai/Mixtral-8x7B-Instruct-v0.1',32768,0.9,0.9,null,null,null,null,null,null,
- null,null,'2026-04-16',null),
+ null,null,'2026-04-16',null,'[{"equals":"mistralai/Mixtral-8x7B-Instruct-v0.1"}]',null),
 ('together','mistralai/Mixtral-8x7B-v0.1',null,0.9,0.9,null,null,null,null,null,null,null,null,
- null,null),
-('together','moonshotai/Kimi-K3',1048576,3,15,0.3,null,null,null,null,null,null,null,null,null),
+ null,null,'[{"equals":"mistralai/Mixtral-8x7B-v0.1"}]',null),
+('together','moonshotai/Kimi-K3',1048576,3,15,0.3,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"moonshotai/Kimi-K3"}]',null),
 ('together','moonshotai/Kimi-K3.1-Pro',1048576,2,10,0.2,null,null,null,null,null,null,null,null,
- null),
+ null,'[{"equals":"moonshotai/Kimi-K3.1-Pro"}]',null),
 ('together','nvidia/NVIDIA-Nemotron-3.5-Super-VL',262144,0.15,0.5,0.02,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,'[{"equals":"nvidia/NVIDIA-Nemotron-3.5-Super-VL"}]',null),
 ('together','openai/gpt-oss-120b',131072,0.15,0.6,null,null,null,null,null,null,null,null,
- '2026-12-09',null),
+ '2026-12-09',null,null,null),
 ('together','openchat/openchat-3.5-1210',null,0.2,0.2,null,null,null,null,null,null,null,null,null,
- null),
+ null,null,null),
 ('together','reflection/Beam-1.0-501B-A23B',1048576,0.4,1.2,0.04,null,null,null,null,null,null,
- null,'2026-12-18',null),
+ null,'2026-12-18',null,'[{"equals":"reflection/Beam-1.0-501B-A23B"}]',null),
 ('together','ricursive-ai/Ripple-65B-Preview',131072,0.2,0.6,0.02,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"ricursive-ai/Ripple-65B-Preview"}]',null),
 ('together','snorkelai/Snorkel-Mistral-PairRM-DPO',null,0.2,0.2,null,null,null,null,null,null,null,
- null,null,null),
-('together','stepfun-ai/Step-5',1048576,1,2.7,0.1,null,null,null,null,null,null,null,null,null),
+ null,null,null,'[{"equals":"snorkelai/Snorkel-Mistral-PairRM-DPO"}]',null),
+('together','stepfun-ai/Step-5',1048576,1,2.7,0.1,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"stepfun-ai/Step-5"}]',null),
 ('together','teknium/OpenHermes-2-Mistral-7B',null,0.2,0.2,null,null,null,null,null,null,null,null,
- null,null),
+ null,null,'[{"equals":"teknium/OpenHermes-2-Mistral-7B"}]',null),
 ('together','teknium/OpenHermes-2p5-Mistral-7B',null,0.2,0.2,null,null,null,null,null,null,null,
- null,null,null),
-('together','tencent/Hy4',1048576,0.834,2.501,0.042,null,null,null,null,null,null,null,null,null),
+ null,null,null,'[{"equals":"teknium/OpenHermes-2p5-Mistral-7B"}]',null),
+('together','tencent/Hy4',1048576,0.834,2.501,0.042,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"tencent/Hy4"}]',null),
 ('together','thinkingmachines/Inkling',524288,1,4.05,0.17,null,null,null,null,null,null,null,
- '2026-12-09',null),
+ '2026-12-09',null,'[{"equals":"thinkingmachines/Inkling"}]',null),
 ('together','thinkingmachines/Inkling-2-Small',1048576,0.3,1,0.03,null,null,null,null,null,null,
- null,null,null),
+ null,null,null,'[{"equals":"thinkingmachines/Inkling-2-Small"}]',null),
 ('together','together/Tev1-4B-experimental',null,0.042,0,null,null,null,null,null,null,null,null,
- '2026-12-09',null),
+ '2026-12-09',null,'[{"equals":"together/Tev1-4B-experimental"}]',null),
 ('together','togethercomputer/GPT-JT-Moderation-6B',null,0.2,0.2,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,'[{"equals":"togethercomputer/GPT-JT-Moderation-6B"}]',null),
 ('together','togethercomputer/Llama-2-7B-32K-Instruct',null,0.2,0.2,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,'[{"equals":"togethercomputer/Llama-2-7B-32K-Instruct"}]',null),
 ('together','togethercomputer/RedPajama-INCITE-7B-Base',null,0.2,0.2,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,'[{"equals":"togethercomputer/RedPajama-INCITE-7B-Base"}]',null),
 ('together','togethercomputer/RedPajama-INCITE-7B-Chat',null,0.2,0.2,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,'[{"equals":"togethercomputer/RedPajama-INCITE-7B-Chat"}]',null),
 ('together','togethercomputer/RedPajama-INCITE-7B-Instruct',null,0.2,0.2,null,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,'[{"equals":"togethercomputer/RedPajama-INCITE-7B-Instruct"}]',null),
 ('together','togethercomputer/RedPajama-INCITE-Base-3B-v1',null,0.1,0.1,null,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,'[{"equals":"togethercomputer/RedPajama-INCITE-Base-3B-v1"}]',null),
 ('together','togethercomputer/RedPajama-INCITE-Chat-3B-v1',null,0.1,0.1,null,null,null,null,null,
- null,null,null,null,null),
+ null,null,null,null,null,'[{"equals":"togethercomputer/RedPajama-INCITE-Chat-3B-v1"}]',null),
 ('together','togethercomputer/RedPajama-INCITE-Instruct-3B-v1',null,0.1,0.1,null,null,null,null,
- null,null,null,null,null,null),
+ null,null,null,null,null,null,'[{"equals":"togethercomputer/RedPajama-INCITE-Instruct-3B-v1"}]',
+ null),
 ('together','togethercomputer/StripedHyena-Hessian-7B',null,0.2,0.2,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,'[{"equals":"togethercomputer/StripedHyena-Hessian-7B"}]',null),
 ('together','togethercomputer/StripedHyena-Nous-7B',null,0.2,0.2,null,null,null,null,null,null,
- null,null,null,null),
+ null,null,null,null,'[{"equals":"togethercomputer/StripedHyena-Nous-7B"}]',null),
 ('together','togethercomputer/alpaca-7b',null,0.2,0.2,null,null,null,null,null,null,null,null,null,
- null),
-('together','upstage/SOLAR-10.7B-Instruct-v1.0',null,0.3,0.3,null,null,null,null,null,null,null,
  null,null,null),
-('together','zai-org/GLM-5.2',128000,1.4,4.4,0.26,null,null,null,null,null,null,null,null,null),
-('together','zai-org/GLM-5.3',128000,1.26,3.96,0.234,null,null,null,null,null,null,null,null,null),
+('together','upstage/SOLAR-10.7B-Instruct-v1.0',null,0.3,0.3,null,null,null,null,null,null,null,
+ null,null,null,'[{"equals":"upstage/SOLAR-10.7B-Instruct-v1.0"}]',null),
+('together','zai-org/GLM-5.2',128000,1.4,4.4,0.26,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"zai-org/GLM-5.2"}]',null),
+('together','zai-org/GLM-5.3',128000,1.26,3.96,0.234,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"zai-org/GLM-5.3"}]',null),
 ('together','zai-org/GLM-5.3-Flash',128000,0.15,0.5,0.03,null,null,null,null,null,null,null,null,
- null),
-('together','zero-one-ai/Yi-34B',null,0.8,0.8,null,null,null,null,null,null,null,null,null,null),
-('together','zero-one-ai/Yi-6B',null,0.2,0.2,null,null,null,null,null,null,null,null,null,null),
-('xai','grok-2-1212',null,2,10,null,null,null,null,null,null,null,null,null,true),
-('xai','grok-2-vision-1212',null,2,10,null,null,null,null,null,null,null,null,null,null),
-('xai','grok-3',null,3,15,0.75,null,null,null,null,null,null,null,null,null),
-('xai','grok-3-fast',null,5,25,1.25,null,null,null,null,null,null,null,null,null),
-('xai','grok-3-mini',null,0.3,0.5,0.075,null,null,null,null,null,null,null,null,null),
-('xai','grok-3-mini-fast',null,0.6,4,0.15,null,null,null,null,null,null,null,null,null),
-('xai','grok-4-0709',null,3,15,0.75,null,null,null,null,null,null,null,null,null),
+ null,'[{"equals":"zai-org/GLM-5.3-Flash"}]',null),
+('together','zero-one-ai/Yi-34B',null,0.8,0.8,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"zero-one-ai/Yi-34B"}]',null),
+('together','zero-one-ai/Yi-6B',null,0.2,0.2,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"zero-one-ai/Yi-6B"}]',null),
+('xai','grok-2-1212',null,2,10,null,null,null,null,null,null,null,null,null,true,
+ '[{"equals":"grok-2"},{"equals":"grok-2-latest"}]',null),
+('xai','grok-2-vision-1212',null,2,10,null,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"grok-2-vision"},{"equals":"grok-2-vision-latest"}]',null),
+('xai','grok-3',null,3,15,0.75,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"grok-3-latest"},{"equals":"grok-3-beta"}]',null),
+('xai','grok-3-fast',null,5,25,1.25,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"grok-3-fast-latest"},{"equals":"grok-3-fast-beta"}]',null),
+('xai','grok-3-mini',null,0.3,0.5,0.075,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"grok-3-mini-beta"},{"equals":"grok-3-mini-latest"}]',null),
+('xai','grok-3-mini-fast',null,0.6,4,0.15,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"grok-3-mini-fast-beta"},{"equals":"grok-3-mini-fast-latest"}]',null),
+('xai','grok-4-0709',null,3,15,0.75,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"grok-4"},{"equals":"grok-4-latest"}]',null),
 ('xai','grok-4-1-fast-non-reasoning',null,0.2,0.5,0.05,null,null,null,null,null,null,null,null,
- null),
-('xai','grok-4-1-fast-reasoning',null,0.2,0.5,0.05,null,null,null,null,null,null,null,null,null),
-('xai','grok-4-fast-non-reasoning',null,0.2,0.5,0.05,null,null,null,null,null,null,null,null,null),
-('xai','grok-4-fast-reasoning',null,0.2,0.5,0.05,null,null,null,null,null,null,null,null,null),
+ null,'[{"equals":"grok-4-1-fast-non-reasoning-latest"}]',null),
+('xai','grok-4-1-fast-reasoning',null,0.2,0.5,0.05,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"grok-4-1-fast"},{"equals":"grok-4-1-fast-reasoning-latest"}]',null),
+('xai','grok-4-fast-non-reasoning',null,0.2,0.5,0.05,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"grok-4-fast-non-reasoning-latest"}]',null),
+('xai','grok-4-fast-reasoning',null,0.2,0.5,0.05,null,null,null,null,null,null,null,null,null,
+ '[{"equals":"grok-4-fast"},{"equals":"grok-4-fast-reasoning-latest"}]',null),
 ('xai','grok-4.20',1000000,1.25,2.5,0.2,null,null,null,199999,'{2.5,5,0.4,null,null}',null,null,
- null,null),
+ null,null,'[{"equals":"grok-4.20-0309-reasoning"},{"equals":"grok-4.20-0309-non-reasoning"}]',
+ null),
 ('xai','grok-4.20-multi-agent-0309',1000000,1.25,2.5,0.2,null,null,null,199999,
- '{2.5,5,0.4,null,null}',null,null,null,null),
+ '{2.5,5,0.4,null,null}',null,null,null,null,'[{"equals":"grok-4.20-multi-agent"},
+ {"equals":"grok-4.20-multi-agent-beta-0309"},{"equals":"grok-4.20-multi-agent-latest"},
+ {"equals":"grok-4.20-multi-agent-beta-latest"}]',null),
 ('xai','grok-4.3',1000000,1.25,2.5,0.2,null,null,null,199999,'{2.5,5,0.4,null,null}',null,null,
- null,null),
-('xai','grok-4.5',500000,2,6,0.3,null,null,null,199999,'{4,12,0.6,null,null}',null,null,null,null),
-('xai','grok-4.6',500000,2,6,0.5,null,null,null,199999,'{4,12,1,null,null}',null,null,null,null),
-('xai','grok-4.7',500000,2,6,0.5,null,null,null,199999,'{4,12,1,null,null}',null,null,null,null),
+ null,null,'[{"regex":"^grok-4\\.3-\\d{8}$"},{"equals":"x-ai/grok-4.3"},
+ {"regex":"^x-ai/grok-4\\.3-\\d{8}$"},{"equals":"grok-4.3-latest"}]',null),
+('xai','grok-4.5',500000,2,6,0.3,null,null,null,199999,'{4,12,0.6,null,null}',null,null,null,null,
+ '[{"regex":"^grok-4\\.5-\\d{8}$"},{"equals":"x-ai/grok-4.5"},{"regex":"^x-ai/grok-4\\.5-\\d{8}$"},
+ {"equals":"grok-4.5-latest"},{"equals":"grok-latest"}]',null),
+('xai','grok-4.6',500000,2,6,0.5,null,null,null,199999,'{4,12,1,null,null}',null,null,null,null,
+ '[{"regex":"^grok-4\\.6-\\d{8}$"},{"equals":"x-ai/grok-4.6"},{"regex":"^x-ai/grok-4\\.6-\\d{8}$"},
+ {"equals":"grok-4.6-latest"}]',null),
+('xai','grok-4.7',500000,2,6,0.5,null,null,null,199999,'{4,12,1,null,null}',null,null,null,null,
+ '[{"regex":"^grok-4\\.7-\\d{8}$"},{"equals":"x-ai/grok-4.7"},{"regex":"^x-ai/grok-4\\.7-\\d{8}$"},
+ {"equals":"grok-4.7-latest"}]',null),
 ('xai','grok-build-0.1',256000,1,2,0.2,null,null,null,199999,'{2,4,0.4,null,null}',null,null,
- '2026-11-19',null),
-('xai','grok-code-fast-1',256000,0.2,1.5,0.02,null,null,null,null,null,null,null,'2026-05-15',null)
+ '2026-11-19',null,null,null),
+('xai','grok-code-fast-1',256000,0.2,1.5,0.02,null,null,null,null,null,null,null,'2026-05-15',null,
+ '[{"equals":"grok-code-fast"},{"equals":"grok-code-fast-1-0825"}]',null)
 ) as v (
     provider, model, most, p1, p2, p3, p4, p5, search, tier, tier_prices, service_tiers, changes,
-    retires_on, deprecated)
+    retires_on, deprecated, aliases, media)
 on conflict (provider, model) do update
     set retires_on = coalesce(c.retires_on, excluded.retires_on),
+        aliases = coalesce(c.aliases, excluded.aliases),
+        media_prices = coalesce(c.media_prices, excluded.media_prices),
         price_changes = coalesce(c.price_changes, (
             select jsonb_object_agg(e.key, e.value) from jsonb_each(excluded.price_changes) e
             where e.key::date > c.as_of));
@@ -27172,8 +28264,8 @@ begin
         into prices
         from jsonb_each(prices) p, lateral (
             select coalesce((v_known -> v_tier -> case
-                when p.key = 'output_token' then 1
-                when p.key = 'cached_input_token' then 2
+                when p.key like '%output_token' then 1
+                when p.key like '%cached%token' then 2
                 when p.key like '%token' then 0 end)::numeric, 1) as factor) f;
     end loop;
 end
@@ -27268,6 +28360,22 @@ begin
     end if;
     update devart.holds h set prices = v_prices where h.id = p_call.id;
     return p_usage;
+end
+$$;
+
+-- Adds the unit unlisted_model_request to the usage of a call that a pattern has priced by a
+-- similar name, so that the call is marked as partly priced and an admin is alerted.
+create or replace function devart_private.mark_guessed_price(
+    p_call devart.model_calls, p_usage jsonb
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_usage || coalesce((
+        select jsonb '{"unlisted_model_request": 1}'
+        from devart.models m, devart_private.catalog_lookup(m.provider, p_call.model_asked) l
+        where m.id = p_call.service_id and m.catalog_prices ?| '{input_token,output_token}'
+          and l.is_guess), '{}');
 end
 $$;
 reset role;
@@ -28064,6 +29172,9 @@ begin
         if v_result -> 'other_models' <> '[]' and v_result ->> 'billed_usd' is null then
             p_usages[v_at] := devart_private.add_other_models(
                 v_call, p_usages[v_at], v_result -> 'other_models');
+        end if;
+        if strpos(v_call.model_used, '*') > 0 and v_result ->> 'billed_usd' is null then
+            p_usages[v_at] := devart_private.mark_guessed_price(v_call, p_usages[v_at]);
         end if;
         if p_usages[v_at] is null and v_call.id = any (v_open) then
             v_release_ids := v_release_ids || v_call.id;
@@ -28910,7 +30021,8 @@ create or replace function devart_private.replay_model_call(
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_offered constant jsonb := p_options -> 'offered';
+    -- Null for a request that uses the tools of its thread, which then restrict nothing.
+    v_offered constant jsonb := nullif(p_options -> 'offered', 'null');
     -- Gateways before 0.7.0 do not send the request body and do not handle this refusal.
     v_can_ask constant boolean := p_options ? 'request';
     v_id uuid := devart_private.identical_call(p_call, p_options @> '{"is_retry": true}');
@@ -33980,6 +35092,7 @@ drop function if exists devart.inbox(uuid, int, boolean, text);
 -- - trust: whether the item may contain untrusted input. Null if it is not about a task or a run.
 -- - cost_usd: the requested amount, or the cost of the task or run.
 -- - lacks_approvers: it is the caller's own request, and too few other users can approve it.
+-- - call: for an approval of a tool call, its tool, arguments and customer in one line.
 --
 -- Errors: 22023 max_rows out of range.
 create function devart.inbox(
@@ -33989,7 +35102,7 @@ create function devart.inbox(
 returns table (
     id uuid, kind text, title text, why text, since timestamptz, votes int, decisions text[],
     objection text, trust devart.task_trust, cost_usd numeric, snoozed_until timestamptz,
-    lacks_approvers boolean, question json
+    lacks_approvers boolean, question json, call text
 )
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -34017,7 +35130,8 @@ begin
         (select s.until from devart_private.snoozes s
          where s.user_id = v_person and s.item_id = w.id and s.until > now()),
         case when o.is_own then not devart_private.can_be_approved(a) else false end,
-        case when w.kind = 'question' then devart_private.open_question(q.task_id) end
+        case when w.kind = 'question' then devart_private.open_question(q.task_id) end,
+        devart_private.call_in_words(a)
     from (
         select l.* from devart_private.what_waits(
             v_after, inbox.max_rows, coalesce(inbox.snoozed, false)) l
@@ -35450,6 +36564,8 @@ begin
     set status = 'DONE', result = confirm_step.result, finished_at = clock_timestamp()
     where s.task_id = v_step.task_id and s.key = v_step.key
     returning s.* into v_step;
+    perform devart_private.audit_tool_decision(w.approval_id, 'confirm')
+    from devart.task_waits w where w.task_id = v_step.task_id;
     perform devart_private.wake_task(v_step.task_id, jsonb_build_object(
         'reason', 'approval', 'decision', 'confirm'));
     return v_step;
@@ -35903,25 +37019,46 @@ begin
 end
 $$;
 
+-- Binds the grants and approvals from before 0.8.0, which have no URL, to their server's.
+create or replace function devart_private.adopt_server_url(p_server_id uuid, p_url_digest text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart_private.tool_connections c set url_digest = p_url_digest
+    where c.server_id = p_server_id and c.grant_id is not null and c.url_digest is null;
+    update devart.approvals a
+    set detail = a.detail || jsonb_build_object('url_digest', p_url_digest)
+    from devart.tool_servers s
+    where s.id = p_server_id and starts_with(a.detail ->> 'tool', s.name || '/')
+      and a.status in ('PENDING', 'APPROVED') and a.consumed_at is null
+      and a.detail ? 'account' and not a.detail ? 'url_digest';
+end
+$$;
+
 -- Records the result of connecting to a server: its tools (an array of name, description and
 -- effect), or else the error. With p_account, each owner may be offered other tools. Their names
 -- are collected for the rules, each with its strictest effect and without its description.
-drop function if exists devart_private.report_tool_server(text, boolean, boolean, jsonb, text);
+drop function if exists
+    devart_private.report_tool_server(text, boolean, boolean, jsonb, text),
+    devart_private.report_tool_server(text, boolean, boolean, jsonb, text, text);
 create or replace function devart_private.report_tool_server(
     p_name text, p_untrusted boolean, p_replay boolean, p_tools jsonb, p_error text,
-    p_account text default null
+    p_account text default null, p_url_digest text default null
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_id uuid := devart_private.tool_server_service(p_name);
 begin
-    insert into devart.tool_servers (id, name, untrusted, replay, last_error, account)
-    values (v_id, p_name, p_untrusted, p_replay, left(p_error, 2000), p_account)
+    perform devart_private.adopt_server_url(v_id, p_url_digest) from devart.tool_servers s
+    where s.id = v_id and s.url_digest is null and p_url_digest is not null;
+    insert into devart.tool_servers as s (
+        id, name, untrusted, replay, last_error, account, url_digest)
+    values (v_id, p_name, p_untrusted, p_replay, left(p_error, 2000), p_account, p_url_digest)
     on conflict (id) do update
         set untrusted = excluded.untrusted, replay = excluded.replay,
             last_error = excluded.last_error, reported_at = excluded.reported_at,
-            account = excluded.account;
+            account = excluded.account, url_digest = coalesce(excluded.url_digest, s.url_digest);
     if p_tools is null then
         return;
     end if;
@@ -36183,6 +37320,21 @@ begin
 end
 $$;
 
+-- The start of the error for a task's call that must not run. A policy can also stop a second run.
+create or replace function devart_private.not_run_in_words(p_call devart.tool_calls)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_run constant devart.tool_calls := devart_private.last_tool_run(p_call);
+begin
+    return format(case when v_run.outcome = 'unknown'
+        or v_run.outcome = 'failed' and v_run.effect = 'once' and v_run.had_no_effect is not true
+        then 'The outcome of this call of %s is unknown, and it did not run again'
+        when v_run.outcome = 'succeeded' then 'The tool %s did not run again'
+        else 'The tool %s did not run' end, p_call.tool);
+end
+$$;
+
 create or replace function devart_private.reject_tool_call(
     p_call devart.tool_calls, p_approval devart.approvals
 )
@@ -36192,10 +37344,10 @@ begin
     p_call.approval_id := p_approval.id;
     return devart_private.record_tool_call(p_call, 'rejected', 'rejected', format(
         case p_approval.decision
-            when 'expire' then 'The tool %s did not run: the approval request expired.'
-            when 'revise' then 'The tool %s did not run. The approver asked for a change: %s'
-            else 'The tool %s did not run. The approver rejected the call: %s' end,
-        p_call.tool, p_approval.note));
+            when 'expire' then '%s: the approval request expired.'
+            when 'revise' then '%s. The approver asked for a change: %s'
+            else '%s. The approver rejected the call: %s' end,
+        devart_private.not_run_in_words(p_call), p_approval.note));
 end
 $$;
 
@@ -36409,7 +37561,7 @@ begin
         p_call.result := devart_private.confirmed_result(p_call.server, v_step.result);
         perform devart_private.write_tool_step(p_call, 'DONE');
         return devart_private.record_tool_call(p_call, 'replay', 'succeeded')
-            || jsonb_build_object('result', p_call.result);
+            || jsonb_build_object('result', p_call.result, 'is_lost_run', true);
     elsif v_run.outcome = 'running' then
         -- The gateway finishes a call after its attempt has ended. An agent cannot.
         if v_run.server is not null or v_run.attempt = p_call.attempt then
@@ -36445,6 +37597,9 @@ create or replace function devart_private.start_tool_call(
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
+    if p_decision ? 'policy' then
+        return devart_private.start_under_policies(p_call, p_decision);
+    end if;
     p_call.approval_id := p_decision ->> 'approval_id';
     if p_call.approval_id is not null or p_decision ->> 'effect' = 'once' then
         p_call.effect := 'once';
@@ -36489,36 +37644,42 @@ $$;
 -- nested_in: the keys of the enclosing steps, and the ids of the enclosing tool calls.
 -- replayed_steps: the keys of the steps that this attempt has replayed.
 -- context: a digest of each field of the tool's context, by name (see digests_fit).
--- The verdict is one of:
+-- untrusted: the tool's result is untrusted input.
+-- denied says that a policy has just denied the call. The verdict is one of:
 --   run       run it, then call finish_tool_call
---   replay    an earlier attempt ran it, with this result or error
+--   replay    an earlier attempt ran it, with this result or error; see also raise_for_code
 --   rejected  it must not run; error says why
 --   busy      it needs a user, but other steps are running: call again when they have finished
 --   pending   only with wait: approval_id is not decided yet, so call again soon
 --   waiting   the lease has ended: the task awaits approval_id, or has failed with error
+-- JIT is off because the guard's query has a high estimate, and compiling it takes 40 ms.
 -- Errors: those of begin_step.
 drop function if exists devart.begin_tool_call(uuid, uuid, text, text, int, text, boolean);
 drop function if exists devart.begin_tool_call(
     uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[]);
 drop function if exists devart.begin_tool_call(
     uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text);
+drop function if exists devart.begin_tool_call(
+    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb);
 create or replace function devart.begin_tool_call(
     task_id uuid, lease_token uuid, tool text, arguments text default '{}',
     occurrence int default 1, effect text default 'idempotent', approval boolean default false,
     wait int default null, replay boolean default true, nested_in text[] default null,
-    replayed_steps text[] default null, approver text default null, context jsonb default null
+    replayed_steps text[] default null, approver text default null, context jsonb default null,
+    untrusted boolean default false
 )
 returns table (
     verdict text, call_id uuid, result text, error text, approval_id uuid, extra text,
-    task_occurrence int, streamed boolean
+    task_occurrence int, streamed boolean, denied boolean
 )
 language plpgsql security definer
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set jit = off as $$
 #variable_conflict use_variable
 declare
     v_call devart.tool_calls;
     v_changed jsonb;
     v_decision jsonb;
+    v_is_under_policy boolean;
 begin
     v_call.attempt := devart_private.lock_lease(task_id, lease_token);
     perform devart_private.check_length('tool', coalesce(tool, ''), 128);
@@ -36550,6 +37711,7 @@ begin
     from devart.tasks t where t.id = task_id;
     v_call.tool := tool;
     v_call.arguments := arguments;
+    v_call.untrusted := untrusted;
     v_call.digest := devart_private.tool_digest(v_call);
     v_call.asked_by := devart_private.asking_response(v_call);
     v_call.attempt_occurrence := occurrence;
@@ -36570,19 +37732,29 @@ begin
     if v_changed is not null then
         v_decision := devart_private.ask_about_changes(task_id, v_changed, wait is not null);
         return query select v_decision ->> 'verdict', null::uuid, null::text, null::text,
-            (v_decision ->> 'approval_id')::uuid, null::text, occurrence, false;
+            (v_decision ->> 'approval_id')::uuid, null::text, occurrence, false, false;
         return;
     end if;
 
-    v_decision := devart_private.decide_tool_call(
-        v_call, approval and approver is null, jsonb_strip_nulls(jsonb_build_object(
-            'replay', replay, 'replayed_steps', coalesce(replayed_steps, '{}'), 'context', context,
-            'approver', approver)));
+    v_is_under_policy := devart_private.is_under_policy(
+        v_call.project_id, null, tool, task_id, v_call.digest);
+    v_decision := coalesce(
+        case when v_is_under_policy then devart_private.replay_denial(v_call) end,
+        devart_private.decide_tool_call(
+            v_call, approval and approver is null, jsonb_strip_nulls(jsonb_build_object(
+                'replay', replay, 'replayed_steps', coalesce(replayed_steps, '{}'),
+                'context', context, 'approver', approver))));
+    if v_is_under_policy then
+        v_decision := devart_private.apply_policies(v_call, v_decision, replay is not false);
+        if v_decision ->> 'verdict' = 'rejected' and not approval then
+            v_decision := devart_private.raise_for_code(v_call, v_decision);
+        end if;
+    end if;
     if approver is not null then
         v_decision := devart_private.require_confirmation(v_call, v_decision);
     end if;
     v_decision := devart_private.doubt_restored_call(v_call, v_decision);
-    if v_decision ->> 'verdict' <> 'ask' and v_call.effect = 'once' then
+    if v_decision ->> 'verdict' <> 'ask' and (v_call.effect = 'once' or v_is_under_policy) then
         perform devart_private.withdraw_tool_request(task_id, devart_private.tool_step_key(v_call));
     end if;
     if v_decision ->> 'verdict' = 'run' and devart_private.has_unused_waits(v_call) then
@@ -36600,7 +37772,8 @@ begin
         values ((v_decision ->> 'call_id')::uuid, context) on conflict do nothing;
     end if;
     return query select d.*, v_call.occurrence,
-        d.verdict = 'replay' and devart_private.has_streamed(task_id, d.call_id::text)
+        d.verdict = 'replay' and devart_private.has_streamed(task_id, d.call_id::text),
+        v_decision ? 'denied'
     from jsonb_to_record(v_decision)
         as d (verdict text, call_id uuid, result text, error text, approval_id uuid, extra text);
 end
@@ -36660,10 +37833,16 @@ begin
     perform devart_private.check_context(context);
     if v_call.outcome <> 'running' then
         return;
-    elsif error is null then
+    elsif v_call.untrusted then
+        perform devart_private.mark_external(array[task_id], null);
+    end if;
+    if error is null then
         perform devart.complete_step(task_id, lease_token, devart_private.tool_step_key(v_call));
     else
         perform devart.fail_step(task_id, lease_token, devart_private.tool_step_key(v_call), error);
+        if had_no_effect then
+            perform devart_private.release_counts(call_id);
+        end if;
     end if;
     update devart.tool_calls c
     set outcome = case when error is null then 'succeeded' else 'failed' end, result = result,
@@ -36804,7 +37983,7 @@ $$;
 -- Decides about a call. The first three arguments are those of gateway_caller. p_state has tags,
 -- hold_seconds, resumed, connected (the gateway has a session with the server), connect_error (it
 -- failed to open one), may_wait and awaited_id (the call_id of an earlier verdict running). For a
--- server with OAuth it also has account, public_url and the session's grant_id.
+-- server with OAuth it also has account, public_url, url_digest and the session's grant_id.
 --
 -- Returns an object whose verdict is one of those of begin_tool_call, or:
 --   connect          open a session and ask again, so that a server that is down uses no approval
@@ -36813,12 +37992,14 @@ $$;
 --   wait_for_limit   ask again soon; only if may_wait
 --   refused          with error
 --   unauthenticated
+-- The object has the member denied if a policy has just denied the call.
 create or replace function devart_private.begin_server_call(
     p_task_id uuid, p_key_id text, p_secret bytea, p_server text, p_tool text, p_arguments text,
     p_state jsonb
 )
 returns jsonb language plpgsql security definer
-set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan set jit = off
+as $$
 declare
     v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
     v_tool record;
@@ -36829,6 +38010,7 @@ declare
     v_connect jsonb;
     v_unknown constant text := format('the server %s has no such tool.', p_server);
     v_problem text;
+    v_is_under_policy boolean;
 begin
     if v_caller.project_id is null then
         return '{"verdict": "unauthenticated"}';
@@ -36877,10 +38059,15 @@ begin
         return devart_private.refuse_server_call(v_call, v_problem);
     end if;
 
+    v_call.digest := case when p_task_id is not null then devart_private.tool_digest(v_call) end;
+    v_is_under_policy := devart_private.is_under_policy(
+        v_call.project_id, p_server, v_call.tool, p_task_id, v_call.digest);
     if p_task_id is not null then
-        v_call.digest := devart_private.tool_digest(v_call);
         if v_call.effect = 'once' then
             perform devart_private.inherit_effects(p_task_id);
+        end if;
+        if p_state ->> 'url_digest' is not null then
+            perform devart_private.void_approvals_of_other_urls(v_call, p_state ->> 'url_digest');
         end if;
         v_previous := devart_private.previous_tool_call(v_call, p_state @> '{"resumed": true}');
         v_call.asked_by := devart_private.asking_response(v_call);
@@ -36899,8 +38086,14 @@ begin
         end if;
         v_decision := coalesce(
             devart_private.repeat_tool_call(v_call, v_previous, (p_state ->> 'awaited_id')::uuid),
+            case when v_is_under_policy then devart_private.replay_denial(v_call) end,
             devart_private.decide_tool_call(v_call, v_tool.action = 'ask', jsonb_build_object(
                 'replay', v_tool.replay, 'resumed', p_state -> 'resumed')));
+    end if;
+    if v_is_under_policy then
+        v_decision := devart_private.apply_policies(v_call, v_decision, v_tool.replay);
+    end if;
+    if p_task_id is not null then
         v_decision := devart_private.doubt_restored_call(v_call, v_decision);
     end if;
     if p_state ->> 'account' is not null
@@ -36913,7 +38106,8 @@ begin
         -- The server's entry may have changed since name_account.
         if exists (
             select from devart.approvals a
-            where a.id = (v_decision ->> 'approval_id')::uuid
+            where a.id in (
+                (v_decision ->> 'approval_id')::uuid, (v_decision #>> '{policy,approval_id}')::uuid)
               and split_part(a.detail ->> 'account', ' ', 1) <> p_state ->> 'account'
         ) then
             return devart_private.refuse_server_call(
@@ -36979,6 +38173,9 @@ begin
         perform devart_private.mark_external(array[v_call.task_id], null);
     end if;
     perform from devart.tasks t where t.id = v_call.task_id for no key update;
+    if p_had_no_effect and v_call.outcome in ('running', 'unknown') then
+        perform devart_private.release_counts(p_id);
+    end if;
     v_cost_usd := devart_private.settle_model_call(p_id, '{"call": 1}') ->> 'charged_usd';
     perform devart_private.end_limited_calls(array[p_id], array['{}'::jsonb]);
     update devart.tool_calls c
@@ -37017,6 +38214,7 @@ begin
     end if;
     update devart.approvals a set consumed_at = null, consumed_by = null
     where a.id = v_call.approval_id;
+    perform devart_private.release_counts(p_id);
     delete from devart.task_steps s
     where s.task_id = v_call.task_id and s.key = devart_private.tool_step_key(v_call)
       and s.hold_id = p_id and s.tries = 1;
@@ -37045,6 +38243,78 @@ begin
     end loop;
 end
 $$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/tools/tool_request_words.sql ----
+
+begin;
+-- How requests about tool calls appear in the inbox and in the audit log.
+
+-- The call that a request is about, such as "refund: 120, B-7001, for grace". Null for any other
+-- request. Every member may read the arguments of a call that waited.
+create or replace function devart_private.call_in_words(p_approval devart.approvals)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_call devart.tool_calls;
+    v_values text;
+begin
+    if p_approval.detail ->> 'tool_call_id' is null then
+        return null;
+    end if;
+    select c.* into v_call from devart.tool_calls c
+    where c.id = (p_approval.detail ->> 'tool_call_id')::uuid and c.outcome = 'waiting'
+      and c.task_id = p_approval.subject_id;
+    select string_agg(case
+            when jsonb_typeof(v.item) = 'boolean' then a.key || ' ' || v.item::text
+            when char_length(w.words) > 40 then left(w.words, 39) || '…' else w.words end,
+        ', ' order by a.key collate "C", v.place)
+    into v_values
+    from jsonb_path_query(devart.readable_json(case when octet_length(v_call.arguments) <= 65536
+            then devart_private.jsonb_or_null(v_call.arguments) end),
+            'strict $ ? (@.type() == "object")') o,
+        jsonb_each(o) a,
+        jsonb_path_query(a.value, 'strict $.** ? (@.type() != "object" && @.type() != "array")')
+            with ordinality v (item, place),
+        regexp_replace(v.item #>> '{}', '[[:space:][:cntrl:]]+', ' ', 'g') w (words)
+    where w.words <> '';
+    if char_length(v_values) > 120 then
+        v_values := left(v_values, 119) || '…';
+    end if;
+    return devart_private.tool_name(v_call) || coalesce(': ' || v_values, '') || coalesce((
+        select ', for ' || left(t.customer, 60) from devart.tasks t where t.id = v_call.task_id
+    ), '');
+end
+$$;
+
+-- Records a user's decision about a tool call. The log is permanent, so it gets neither the
+-- arguments nor the comment.
+create or replace function devart_private.audit_tool_decision(p_approval_id uuid, p_action text)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    insert into devart.audit_log (actor, action, table_name, row_id, after, project_id)
+    select devart_private.actor(), p_action, 'tool_calls', a.detail ->> 'tool_call_id',
+        jsonb_strip_nulls(jsonb_build_object(
+            'name', a.detail -> 'tool', 'task_id', a.subject_id, 'approval', a.id,
+            'policies', nullif(jsonb_path_query_array(a.detail, '$.policies[*].name'), '[]'),
+            'reason', case when a.detail ? 'repeats' then 'it may repeat an earlier call'
+                when a.subject = 'step' then 'it may have run already' end)),
+        a.project_id
+    from devart.approvals a where a.id = p_approval_id and a.detail ? 'tool_call_id'
+$$;
+
+create or replace function devart_private.audit_tool_vote()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.audit_tool_decision(new.approval_id, case
+        when new.approve then 'approve' when new.is_revision then 'revise' else 'reject' end);
+    return null;
+end
+$$;
+create or replace trigger approval_votes_audit after insert on devart.approval_votes
+    for each row execute function devart_private.audit_tool_vote();
 reset role;
 commit;
 
@@ -37865,8 +39135,9 @@ begin
     end if;
     return query
     select c.id, s.name, devart_private.account_kind(c), devart_private.account_owner(c), c.user_id,
-        case when c.grant_id is not null then 'connected'
-            when c.connected_at is null then 'requested' else 'expired' end,
+        case when c.grant_id is null and c.connected_at is null then 'requested'
+            when c.grant_id is null or c.url_digest <> s.url_digest then 'expired'
+            when c.failures >= 3 then 'failing' else 'connected' end,
         c.connected_at, (select count(*) from devart.task_waits w where w.connection_id = c.id)
     from devart_private.tool_connections c join devart.tool_servers s on s.id = c.server_id
     where c.project_id = v_project_id and (before is null or c.id < before)
@@ -38067,9 +39338,18 @@ begin
 end
 $$;
 
--- Finds the connection of a call whose task, if any, is locked. p_state has account and public_url.
--- The verdict is connect (with connection_id and grant_id), awaiting_connection (the task is
--- suspended), busy (a step is running), or refused (with error).
+-- A grant for another URL is kept, so that correcting a mistyped entry needs no new consents.
+create or replace function devart_private.has_grant_for(
+    p_of devart_private.tool_connections, p_state jsonb
+)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select p_of.grant_id is not null and (p_of.url_digest <> p_state ->> 'url_digest') is not true
+$$;
+
+-- Finds the connection of a call whose task, if any, is locked. p_state has account, public_url and
+-- url_digest. The verdict is connect (with connection_id and grant_id), awaiting_connection (the
+-- task is suspended), busy (a step is running), or refused (with error).
 create or replace function devart_private.require_connection(
     p_call devart.tool_calls, p_state jsonb
 )
@@ -38087,7 +39367,7 @@ declare
           and s.result ->> 'reason' in ('declined', 'expired')
           and devart_private.has_not_finished_since(s.task_id, s.finished_at)));
 begin
-    if v_error is null and v_found.grant_id is null then
+    if v_error is null and not devart_private.has_grant_for(v_found, p_state) then
         if p_call.task_id is null then
             v_error := devart_private.missing_connection(
                 v_wanted.connection, p_call.server, p_state ->> 'public_url');
@@ -38100,7 +39380,7 @@ begin
     end if;
     if v_error is not null then
         return jsonb_build_object('verdict', 'refused', 'error', v_error);
-    elsif v_found.grant_id is null then
+    elsif not devart_private.has_grant_for(v_found, p_state) then
         return devart_private.as_devart(
             'select devart_private.await_connection(($1 ->> 0)::uuid, ($1 ->> 1)::uuid)',
             jsonb_build_array(p_call.task_id, v_found.id));
@@ -38178,7 +39458,7 @@ returns void language plpgsql strict
 set search_path = pg_catalog, pg_temp as $$
 begin
     update devart.approvals a
-    set detail = a.detail || jsonb_build_object('account', o.name),
+    set detail = a.detail || jsonb_build_object('account', o.name, 'url_digest', c.url_digest),
         summary = left(a.summary, 495 - char_length(n.note)) || n.note
     from devart_private.tool_connections c,
         left(case devart_private.account_kind(c) when 'shared' then 'shared by the project'
@@ -38186,6 +39466,20 @@ begin
             210) o (name),
         format(' (account: %s)', o.name) n (note)
     where a.id = p_approval_id and c.id = p_connection_id;
+end
+$$;
+
+-- Voids the unused approvals that the call's tool has in its task for another URL of its server.
+create or replace function devart_private.void_approvals_of_other_urls(
+    p_call devart.tool_calls, p_url_digest text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.approvals a set voided_at = now()
+    where a.subject_id = p_call.task_id and a.status = 'APPROVED' and a.consumed_at is null
+      and a.voided_at is null and a.detail ->> 'tool' = devart_private.tool_name(p_call)
+      and a.detail ->> 'url_digest' <> p_url_digest;
 end
 $$;
 reset role;
@@ -38365,9 +39659,12 @@ begin
 end
 $$;
 
--- Stores a gateway's result: an error, the consent page with its state, or else the grant.
+-- Stores a gateway's result: an error, the consent page with its state, or else the grant,
+-- which is for the tool server's URL with p_url_digest.
+drop function if exists devart_private.advance_tool_authorization(uuid, text, bytea, text, text);
 create or replace function devart_private.advance_tool_authorization(
-    p_id uuid, p_error text, p_sealed bytea, p_url text, p_state text
+    p_id uuid, p_error text, p_sealed bytea, p_url text, p_state text,
+    p_url_digest text default null
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -38386,7 +39683,8 @@ begin
     where a.id = p_id and a.stage in ('preparing', 'exchanging') returning a.actor into v_actor;
     if found and p_error is null and p_url is null then
         update devart_private.tool_connections c
-        set grant_id = p_id, sealed = p_sealed, locked_until = null, connected_at = now()
+        set grant_id = p_id, sealed = p_sealed, locked_until = null, connected_at = now(),
+            url_digest = p_url_digest, failures = 0
         where c.id = v_of.id;
         perform devart_private.audit_connection(v_of, 'insert', v_actor);
         perform devart_private.end_connection_waits(v_of.id, 'connected');
@@ -38441,6 +39739,65 @@ set search_path = pg_catalog, pg_temp as $$
     select c.grant_id, c.sealed from devart_private.tool_connections c
     where c.grant_id > p_after and substr(c.sealed, 1, length(p_key_id)) <> p_key_id
     order by c.grant_id limit 100
+$$;
+
+-- The newest grants of a server, from which the gateway learns the issuer of its client.
+create or replace function devart_private.newest_tool_grants(p_server text)
+returns table (grant_id uuid, sealed bytea) language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select c.grant_id, c.sealed
+    from devart_private.tool_connections c join devart.tool_servers s on s.id = c.server_id
+    where s.name = p_server and c.grant_id is not null
+    order by c.connected_at desc limit 100
+$$;
+
+-- Counts the requests in a row that got no token which the server accepts.
+create or replace function devart_private.note_tool_grant_use(p_grant_id uuid, p_works boolean)
+returns void language sql security definer
+set search_path = pg_catalog, pg_temp as $$
+    update devart_private.tool_connections c
+    set failures = case when p_works then 0 else least(c.failures + 1, 1000) end
+    where c.grant_id = p_grant_id and (c.failures > 0 or not p_works)
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/tools/tool_clients.sql ----
+
+begin;
+-- The gateway's identity at the authorization servers of tool servers.
+
+-- Returns the issuer to which a client's secret is pinned. p_issuer is pinned if there is none yet,
+-- or with p_replaces. A null p_issuer only reads.
+create or replace function devart_private.pin_tool_issuer(
+    p_server text, p_client_id text, p_issuer text, p_replaces boolean
+)
+returns text language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into devart_private.tool_issuers as i (server, client_id, issuer)
+    select p_server, p_client_id, p_issuer where p_issuer is not null
+    on conflict (server, client_id) do update set issuer = excluded.issuer
+        where p_replaces and i.issuer <> excluded.issuer;
+    return (
+        select i.issuer from devart_private.tool_issuers i
+        where i.server = p_server and i.client_id = p_client_id);
+end
+$$;
+
+-- The server's registered client, if any. is_old: the authorization server may have purged it.
+create or replace function devart_private.read_tool_client(p_server text)
+returns table (sealed bytea, is_old boolean) language sql stable security definer rows 1
+set search_path = pg_catalog, pg_temp as $$
+    select c.sealed, c.registered_at < now() - interval '1 hour'
+    from devart_private.tool_clients c where c.server = p_server
+$$;
+
+create or replace function devart_private.save_tool_client(p_server text, p_sealed bytea)
+returns void language sql security definer
+set search_path = pg_catalog, pg_temp as $$
+    insert into devart_private.tool_clients (server, sealed) values (p_server, p_sealed)
+    on conflict (server) do update set sealed = excluded.sealed, registered_at = now()
 $$;
 reset role;
 commit;
@@ -38533,7 +39890,8 @@ begin
 end
 $$;
 
--- The calls of earlier attempts that this one may correspond to, the likeliest first.
+-- The calls of earlier attempts that this one may correspond to, the likeliest first. A denial
+-- corresponds only to a call of the response that received it.
 create or replace function devart_private.unclaimed_calls(p_call devart.tool_calls, p_steps text[])
 returns setof devart.tool_calls language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -38547,6 +39905,7 @@ begin
     select c.* from devart.tool_calls c
     where c.task_id = p_call.task_id and c.digest = p_call.digest and c.attempt < p_call.attempt
       and c.outcome <> 'refused' and c.occurrence not in (select unnest(v_taken))
+      and (c.denied is not true or c.asked_by is not distinct from p_call.asked_by)
     order by c.asked_by = p_call.asked_by is true desc, c.occurrence = p_call.occurrence desc,
         c.occurrence, c.created_at desc;
 end
@@ -39239,6 +40598,8 @@ declare
 begin
     if p_decision ? 'approver' then
         v_request := devart_private.for_customer(v_request);
+    elsif p_call.policies is not null then
+        v_request := devart_private.for_policies(v_request, p_call.policies);
     end if;
     if v_run.id is null then
         return v_request;
@@ -39247,6 +40608,8 @@ begin
         || jsonb_build_object('earlier_calls', v_runs[cardinality(v_runs) - 19:]);
     v_request.summary := case
         when p_decision ? 'repeats' then devart_private.repetition_in_words(p_decision, v_run)
+        when p_call.policies is not null then left(format(
+            '%s The tool was already called %s in this task.', v_request.summary, v_times), 500)
         when not p_decision ? 'approver'
         then format('%s, which was already called %s in this task', v_request.summary, v_times)
         when v_run.task_id = p_call.task_id then v_request.summary || ' again'
@@ -39264,7 +40627,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     update devart.approvals a set status = 'EXPIRED', decided_at = now()
     where a.subject_id = p_task_id and a.status = 'PENDING' and a.detail ? 'waits_until'
-      and (p_key is null or a.key in (p_key, p_key || ':customer'));
+      and (p_key is null or a.key in (p_key, p_key || ':customer', p_key || ':policy'));
 end
 $$;
 
@@ -39307,7 +40670,8 @@ declare
 begin
     select a.* into v_request from devart.approvals a
     where a.subject_id = p_task.id and a.status = 'PENDING' and a.detail ? 'waits_until'
-      and (a.key in (p_key, p_key || ':customer') or (a.detail -> 'attempt')::int = p_task.attempt)
+      and (a.key in (p_key, p_key || ':customer', p_key || ':policy')
+           or (a.detail -> 'attempt')::int = p_task.attempt)
       and devart_private.has_not_finished_since(p_task.id, a.created_at);
     if not found then
         return null;
@@ -39345,19 +40709,25 @@ declare
     v_request devart.approvals;
     v_joined jsonb := devart_private.join_pending_request(v_task, v_key, p_wait is not null);
     v_unused int := 0;
+    v_is_inside_step boolean := false;
     v_until timestamptz;
+    v_expires_in interval :=
+        make_interval(secs => devart_private.setting_number('approval_expiry_seconds')::float8);
 begin
     if v_joined is not null then
         return v_joined;
     end if;
+    p_call.policies := p_decision #> '{policy,objections}';
+    p_call.had_untrusted_input := p_decision #>> '{policy,untrusted}';
     if p_decision ->> 'verdict' = 'ask' then
         v_unused := devart_private.unused_approvals(p_call, p_wait is not null);
+        v_is_inside_step := p_wait is not null
+            and (p_decision ? 'repeats' or p_call.policies is not null)
+            and devart_private.is_inside_step(p_call);
         v_until := devart_private.in_place_until(v_task, case
-            -- A task cannot be suspended inside a step, and its program cannot foresee the guard.
-            when v_unused < 2 and p_wait is not null and p_decision ? 'repeats' and exists (
-                select from devart_private.plain_steps(p_call.task_id) s
-                where s.key = any (p_call.nested_in) and s.status = 'RUNNING'
-            ) then greatest(p_wait, 3600)
+            -- A task cannot be suspended inside a step, and its program cannot foresee the guard
+            -- or a policy.
+            when v_unused < 2 and v_is_inside_step then greatest(p_wait, 3600)
             when v_unused = 0 then p_wait
             when v_unused = 1 and p_wait is not null then greatest(p_wait, 3600) end);
     end if;
@@ -39368,7 +40738,11 @@ begin
     end if;
     p_call.id := devart.uuid_v7();
     p_call.effect := 'once';
-    v_request := devart_private.described_tool_request(p_call, p_decision);
+    v_request := devart_private.described_tool_request(
+        p_call, p_decision - '{policy,effect}'::text[]);
+    if p_call.policies is not null and v_is_inside_step then
+        v_expires_in := least(v_expires_in, v_until - now());
+    end if;
     if p_decision ->> 'verdict' = 'ask_again' then
         p_call.approval_id := devart_private.ask_about_step(p_call.task_id, v_lease_token, v_key);
         update devart.approvals a
@@ -39382,9 +40756,8 @@ begin
             v_request.detail := v_request.detail
                 || jsonb_build_object('waits_until', v_until, 'attempt', p_call.attempt);
         end if;
-        p_call.approval_id := (devart_private.ask_for_action(
-            v_request, v_lease_token, make_interval(
-                secs => devart_private.setting_number('approval_expiry_seconds')::float8))).id;
+        p_call.approval_id :=
+            (devart_private.ask_for_action(v_request, v_lease_token, v_expires_in)).id;
     end if;
     perform devart_private.name_account(p_call.approval_id, p_call.connection_id);
     return devart_private.record_tool_call(
@@ -42004,10 +43377,11 @@ begin;
 -- Hooks for creating, copying and deleting a task that handle its files, turn and stream.
 
 -- The part of create_task that needs the owner's rights. Errors: 22023, 55000, 42501.
-drop function if exists devart.equip_new_task(uuid, numeric, uuid[]);
+drop function if exists devart.equip_new_task(uuid, numeric, uuid[]),
+    devart.equip_new_task(uuid, numeric, uuid[], uuid, text, int);
 create or replace function devart.equip_new_task(
     task_id uuid, budget_usd numeric, files uuid[], replaces uuid default null,
-    on_question text default null, lease_seconds int default null
+    on_question text default null, lease_seconds int default null, untrusted boolean default false
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -42019,6 +43393,9 @@ begin
     ) then
         raise exception 'only the transaction that creates a task may do this'
             using errcode = '42501';
+    end if;
+    if untrusted then
+        perform devart_private.mark_external(array[task_id], null);
     end if;
     if num_nonnulls(replaces, on_question, lease_seconds) > 0 then
         perform devart_private.equip_new_turn(task_id, replaces, on_question, lease_seconds);
@@ -48048,6 +49425,9 @@ begin
     when 'tool_calls' then
         perform devart_private.note_erased_tags(p_erasure, array(
             select distinct c.tags from devart.tool_calls c where c.id = any (v_ids)));
+        if p_erasure.kind in ('customer', 'user') then
+            perform devart_private.erase_policy_counts(p_erasure.id, v_ids);
+        end if;
         delete from devart.tool_calls c where c.id = any (v_ids);
     when 'sandboxes' then
         if exists (
@@ -48136,6 +49516,8 @@ declare
     v_connections constant text := v_project || case v_kind
         when 'customer' then $sql$ and r.customer = ($1).tag ->> 'devart:customer'$sql$
         else ' and r.user_id = ($1).subject_id' end;
+    v_counts constant text :=
+        v_project || $sql$ and r.customer = ($1).tag ->> 'devart:customer'$sql$;
     v_alias constant text := 'devart_private.aliased_tags(($1).id, r.tags)';
     v_erased constant text := 'devart_private.is_erased_call($1, %s, r.task_id, r.user_id, r.tags)';
     v_erased_charge constant text := format(v_erased, 'coalesce(r.hold_id, r.id)');
@@ -48162,6 +49544,10 @@ begin
         from {source} r where {batch}$sql$),
     ('connections', v_kind in ('customer', 'user'), 'devart_private.tool_connections', 'id',
      v_connections, 'delete from {source} r where {batch}'),
+    ('find policy counts', v_kind = 'customer', 'devart_private.policy_counts', 'id', v_counts,
+     $sql$
+        select devart_private.note_erased(($1).id, 'records', array_agg(r.id), 'erased')
+        from {source} r where {batch}$sql$),
     ('find deleted tasks', v_kind in ('customer', 'user'), 'devart.audit_log', 'id',
      $sql$r.table_name = 'tasks'$sql$, $sql$
         select devart_private.note_erased(($1).id, 'tasks', array_agg(r.row_id::uuid))
@@ -48203,6 +49589,8 @@ begin
     ('erase', true, null, null, null, 'select devart_private.erase_work($1)'),
     ('budgets', v_kind in ('customer', 'user'), null, null, null,
      'select devart_private.erase_budget_records($1)'),
+    ('policy counts', v_kind = 'customer', 'devart_private.policy_counts', 'id', v_counts,
+     'delete from {source} r where {batch}'),
     ('await writers', v_has_messages, null, null, null,
      'select devart_private.await_message_writers()'),
     ('shared messages', v_has_messages, 'devart.model_calls', 'id', v_project || $sql$
@@ -51054,6 +52442,10 @@ begin
        or v_state = 'suspended'
           and p_topic not in ('github.check', 'github.comment', 'github.review') then
         return null;
+    end if;
+    if p_topic = 'github.review' then
+        -- The bridge recognizes a posted review by this id. A restore rewinds those of the outbox.
+        p_message := p_message || jsonb_build_object('review_id', gen_random_uuid());
     end if;
     v_id := devart_private.put_message(p_topic, p_key, p_message || jsonb_build_object(
         'installation_id', p_to.installation_id, 'repository', p_to.name));
@@ -55164,7 +56556,7 @@ declare
     v_known text[] := '{
         task.done, task.failed, task.cancelled, task.skipped, run.completed, run.failed,
         run.cancelled, approval.requested, approval.approved, approval.rejected, approval.expired,
-        budget.threshold, task.*, run.*, approval.*, budget.*, alert.*, *}';
+        budget.threshold, tool.denied, task.*, run.*, approval.*, budget.*, tool.*, alert.*, *}';
     v_event text;
 begin
     if length(p_url) > 2000
@@ -55784,6 +57176,1590 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/policies/policy_changes.sql ----
+
+begin;
+-- Stores policies, and matches their patterns against tools.
+
+-- A tool's name as the patterns of policy_pattern match it. The prefix keeps the patterns for
+-- function tools from matching those of servers.
+create or replace function devart_private.policy_subject(p_server text, p_tool text)
+returns text language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce('s ' || p_server || '/', 'f ') || p_tool;
+end
+$$;
+
+-- An element of a policy's `tools` as a LIKE pattern.
+create or replace function devart_private.policy_pattern(p_tools text)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select case when p_tools = '*' then '' when strpos(p_tools, '/') > 0 then 's ' else 'f ' end
+        || replace(regexp_replace(p_tools, '[\\%_]', '\\\&', 'g'), '*', '%')
+$$;
+
+-- Validates a policy, and returns it as a row with the derived columns. Errors: 22023.
+create or replace function devart_private.checked_policy(p_name text, p_definition jsonb)
+returns devart.policies language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_policy devart.policies;
+    v_zone text;
+begin
+    if coalesce(p_name, '') !~ '^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$' then
+        perform devart_private.refuse_argument(
+            'name', 'must have 1 to 64 letters, digits, hyphens or underscores');
+    end if;
+    v_policy.name := p_name;
+    v_policy.definition := p_definition;
+    v_policy.reads := devart_private.check_policy(coalesce(p_definition, 'null'));
+    v_policy.patterns := array(
+        select devart_private.policy_pattern(t)
+        from jsonb_array_elements_text(p_definition -> 'tools') t);
+    v_zone := p_definition #>> '{total,time_zone}';
+    begin
+        perform devart_private.check_time_zone(v_zone) where v_zone is not null;
+    exception when invalid_parameter_value then
+        perform devart_private.refuse_argument(
+            'total.time_zone', format('is not a known time zone: %s', left(v_zone, 100)));
+    end;
+    return v_policy;
+end
+$$;
+
+-- Validates an object that maps names to definitions, and returns its policies. The field of an
+-- error is a path such as policies.small-refunds.require. Errors: 22023.
+create or replace function devart_private.checked_policies(p_policies jsonb)
+returns setof devart.policies language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_name text;
+    v_definition jsonb;
+    v_detail text;
+begin
+    if jsonb_typeof(p_policies) is distinct from 'object'
+       or (select count(*) from jsonb_object_keys(p_policies)) not between 1 and 100 then
+        perform devart_private.refuse_argument('policies', 'must map 1 to 100 names to policies');
+    end if;
+    for v_name, v_definition in select e.key, e.value from jsonb_each(p_policies) e loop
+        begin
+            return next devart_private.checked_policy(v_name, v_definition);
+        exception when invalid_parameter_value then
+            get stacked diagnostics v_detail = pg_exception_detail;
+            perform devart_private.refuse_argument(
+                concat_ws('.', 'policies', left(v_name, 100),
+                    nullif(nullif(v_detail::jsonb ->> 'field', 'name'), 'definition')),
+                format('Policy %s: %s', left(v_name, 100), sqlerrm));
+        end;
+    end loop;
+end
+$$;
+
+-- The log has the fields of the definition, so that an entry shows which of them changed.
+create or replace function devart_private.audit_policy()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into devart.audit_log (actor, action, table_name, row_id, before, after, project_id)
+    values (devart_private.actor(), lower(tg_op), 'policies', coalesce(new.id, old.id),
+        old.definition || jsonb_build_object('name', old.name),
+        new.definition || jsonb_build_object('name', new.name),
+        coalesce(new.project_id, old.project_id));
+    return null;
+end
+$$;
+create or replace trigger policies_audit after insert or update or delete on devart.policies
+    for each row execute function devart_private.audit_policy();
+
+-- Adds a policy to the current project, or replaces the whole policy with this name.
+-- Errors: 22023 with the path of the invalid field, 55000 the change would restart a count or the
+-- project has 100 policies, 42501 not an admin.
+create or replace function devart.set_policy(name text, definition jsonb)
+returns devart.policies language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_project_id constant uuid := devart.current_project();
+    v_policy devart.policies;
+begin
+    perform devart_private.require_admin('people');
+    v_policy := devart_private.checked_policy(set_policy.name, set_policy.definition);
+    if (select count(*) from devart.policies p
+        where p.project_id = v_project_id and p.name <> v_policy.name) >= 100 then
+        perform devart_private.refuse_argument(
+            'name', 'A project can have at most 100 policies.', '55000');
+    end if;
+    if v_policy.definition ? 'total' then
+        perform devart_private.require_same_basis(v_project_id, v_policy);
+    end if;
+    insert into devart.policies as p (project_id, name, definition, patterns, reads)
+    values (v_project_id, v_policy.name, v_policy.definition, v_policy.patterns, v_policy.reads)
+    on conflict on constraint policies_name_key do update
+        set definition = excluded.definition, patterns = excluded.patterns, reads = excluded.reads,
+            updated_at = now()
+        where p.definition <> excluded.definition;
+    return (
+        select p from devart.policies p
+        where p.project_id = v_project_id and p.name = v_policy.name);
+end
+$$;
+
+-- Errors: P0002 no such policy, 42501 not an admin.
+create or replace function devart.delete_policy(name text)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_admin('people');
+    delete from devart.policies p
+    where p.project_id = devart.current_project() and p.name = delete_policy.name;
+    if not found then
+        perform devart_private.refuse_argument(
+            'name', format('No policy has the name %s.', left(delete_policy.name, 100)), 'P0002');
+    end if;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/policies/policy_verdicts.sql ----
+
+begin;
+-- Loads the facts of a tool call and evaluates policies. Only the facts that they read are loaded.
+
+-- The policies that cover a call, in the order in which their counts are locked. Each is an object
+-- with name, definition and reads.
+create or replace function devart_private.policies_for(p_call devart.tool_calls)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+declare
+    v_subject constant text := devart_private.policy_subject(p_call.server, p_call.tool);
+begin
+    return (
+        select coalesce(jsonb_agg(
+            jsonb_build_object('name', p.name, 'definition', p.definition, 'reads', p.reads)
+            order by p.name collate "C"), '[]')
+        from devart.policies p
+        where p.project_id = p_call.project_id and v_subject like any (p.patterns));
+end
+$$;
+
+-- The tasks whose results a task's policies read: itself, its ancestors, and the earlier turns of
+-- their conversations that had not been replaced.
+create or replace function devart_private.tasks_with_results(p_task_id uuid, p_has_parent boolean)
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_line uuid[] := array[p_task_id];
+begin
+    if p_has_parent then
+        v_line := (devart_private.line_of_work(null, p_task_id)).task_ids;
+    end if;
+    return v_line || array(
+        select e.task_id
+        from devart_private.conversation_turns o join devart_private.conversation_turns e
+            on e.key_id = o.key_id and not e.is_copy and e.turn < o.turn
+        where o.task_id = any (v_line) and (e.replaced_by is null or e.replaced_by > o.turn));
+end
+$$;
+
+-- The successful results that these tasks had at p_at, oldest first, each with its tool. p_tools
+-- limits the tools, unless it is null. All results of a tool are null if together they exceed
+-- 4 MiB.
+create or replace function devart_private.earlier_results(
+    p_task_ids uuid[], p_tools jsonb, p_at timestamptz, out tools text[], out results text[]
+)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+begin
+    select coalesce(array_agg(r.tool), '{}'),
+        coalesce(array_agg(case when r.bytes <= 4 << 20 then r.result end), '{}')
+    into tools, results
+    from (
+        select l.tool, l.result, sum(octet_length(l.result)) over (partition by l.tool) as bytes
+        from (
+            select distinct on (c.task_id, c.digest, c.occurrence)
+                coalesce(c.server || '/' || c.tool, c.tool) as tool,
+                coalesce(c.result, 'null') as result, c.created_at
+            from devart.tool_calls c
+            where c.task_id = any (p_task_ids) and c.outcome = 'succeeded'
+              and (p_tools is null or p_tools ? coalesce(c.server || '/' || c.tool, c.tool))
+              and coalesce(c.finished_at, c.created_at) <= p_at
+              -- A replay counts only if it has a copy of a result that is not listed otherwise.
+              and (c.replay_of is null or c.result is not null and (
+                  select o.outcome = 'succeeded' and o.task_id = any (p_task_ids)
+                  from devart.tool_calls o where o.id = c.replay_of) is not true)
+            order by c.task_id, c.digest, c.occurrence, c.created_at desc) l
+        order by l.created_at) r;
+end
+$$;
+
+-- The facts of a call at p_at, other than args and results, and the tasks that have its results.
+-- p_names lists the facts that are needed. The caller has set p_call.had_untrusted_input.
+create or replace function devart_private.facts_of_call(
+    p_call devart.tool_calls, p_names jsonb, p_at timestamptz, out facts jsonb, out task_ids uuid[]
+)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+declare
+    v_customer text := p_call.tags ->> 'devart:customer';
+    v_has_parent boolean;
+    v_task jsonb;
+    v_agent text;
+begin
+    if p_call.task_id is not null then
+        select t.customer, t.parent_task_id is not null, case when p_names ? 'task'
+            then jsonb_build_object(
+                'id', t.id, 'title', t.title, 'payload', devart.readable_json(t.payload)) end
+        into v_customer, v_has_parent, v_task
+        from devart.tasks t where t.id = p_call.task_id;
+        if p_names ? 'results' then
+            task_ids := devart_private.tasks_with_results(p_call.task_id, v_has_parent);
+        end if;
+    end if;
+    if p_names ? 'agent' then
+        select a.name into v_agent from devart.agents a where a.id = p_call.agent_id;
+    end if;
+    facts := jsonb_strip_nulls(jsonb_build_object(
+        'tool', coalesce(p_call.server || '/' || p_call.tool, p_call.tool), 'agent', v_agent,
+        'customer', v_customer, 'untrusted', p_call.had_untrusted_input,
+        'now', to_char(p_at at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"')));
+    if v_task is not null then
+        facts := facts || jsonb_build_object('task', v_task);
+    end if;
+end
+$$;
+
+-- Evaluates policies, in the format of policies_for, as of p_at. Returns them with the members of
+-- their verdicts (pg_devart/core/src/policy/verdict.rs). A policy holds if it has no reason, and
+-- with_count adds none.
+create or replace function devart_private.policy_verdicts(
+    p_call devart.tool_calls, p_policies jsonb, p_at timestamptz
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_call constant record := devart_private.facts_of_call(
+        p_call, jsonb_path_query_array(p_policies, '$[*].reads.facts[*]'), p_at);
+    v_tools text[] := '{}';
+    v_results text[] := '{}';
+    v_verdicts jsonb;
+begin
+    if v_call.task_ids is not null then
+        select r.tools, r.results into v_tools, v_results
+        from devart_private.earlier_results(
+            v_call.task_ids, jsonb_path_query_array(p_policies, '$[*].reads.results[*]'), p_at) r;
+    end if;
+    v_verdicts := devart_private.evaluate_policies(
+        jsonb_path_query_array(p_policies, '$[*].definition'), v_call.facts,
+        coalesce(p_call.arguments, ''), v_tools, v_results);
+    for v_index in 0..jsonb_array_length(p_policies) - 1 loop
+        v_verdicts[v_index] := (p_policies -> v_index) || (v_verdicts -> v_index);
+    end loop;
+    return v_verdicts;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/policies/policy_counts.sql ----
+
+begin;
+-- The counts of totals: checking, adding, releasing and resetting them.
+
+-- The fields of a total that decide which calls share a count.
+create or replace function devart_private.basis_of_total(p_total jsonb)
+returns jsonb language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_period constant text := nullif(p_total ->> 'period', 'none');
+begin
+    return jsonb_build_object('per', btrim(p_total ->> 'per'), 'period', v_period, 'time_zone',
+        case when v_period is not null then coalesce(p_total ->> 'time_zone', 'UTC') end);
+end
+$$;
+
+-- The end of the total's period that contains p_at, or infinity.
+create or replace function devart_private.end_of_total(p_total jsonb, p_at timestamptz)
+returns timestamptz language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (devart_private.budget_window(
+        coalesce(p_total ->> 'period', 'none')::devart.budget_period,
+        coalesce(p_total ->> 'time_zone', 'UTC'), p_at)).window_end;
+end
+$$;
+
+-- A verdict that has a count, with a reason if the call would take p_used over the limit.
+create or replace function devart_private.with_count(p_verdict jsonb, p_used numeric)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_total constant jsonb := p_verdict #> '{definition,total}';
+begin
+    if p_used + (p_verdict #>> '{count,amount}')::numeric > (p_verdict #>> '{count,max}')::numeric
+    then
+        return p_verdict || jsonb_build_object('reason', concat(
+            (p_verdict ->> 'reason') || ' ', 'The call would exceed the limit of ',
+            left(v_total ->> 'max', 100),
+            ' per ' || left(replace(v_total ->> 'per', 'args.', ''), 100),
+            ' a ' || nullif(v_total ->> 'period', 'none'), '.'));
+    end if;
+    return p_verdict;
+end
+$$;
+
+-- Locks the counts of these verdicts, and creates the missing ones. Returns the verdicts as
+-- with_count does, each with its count_id.
+create or replace function devart_private.lock_counts(p_project_id uuid, p_verdicts jsonb)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_now constant timestamptz := clock_timestamp();
+    v_verdict jsonb;
+    v_key devart_private.policy_counts;
+    v_id uuid;
+    v_used numeric;
+begin
+    for v_index in 0..jsonb_array_length(p_verdicts) - 1 loop
+        v_verdict := p_verdicts -> v_index;
+        continue when not v_verdict ? 'count';
+        v_key.policy := v_verdict ->> 'name';
+        v_key.per_digest := v_verdict #>> '{count,digest}';
+        v_key.window_end := devart_private.end_of_total(v_verdict #> '{definition,total}', v_now);
+        select c.id, c.used into v_id, v_used from devart_private.policy_counts c
+        where (c.project_id, c.policy, c.per_digest, c.window_end)
+            = (p_project_id, v_key.policy, v_key.per_digest, v_key.window_end)
+        for no key update;
+        if not found then
+            insert into devart_private.policy_counts as c (
+                project_id, policy, per_digest, window_end, basis, customer)
+            values (p_project_id, v_key.policy, v_key.per_digest, v_key.window_end,
+                devart_private.basis_of_total(v_verdict #> '{definition,total}'),
+                v_verdict #>> '{count,customer}')
+            on conflict on constraint policy_counts_key do update set used = c.used
+            returning c.id, c.used into v_id, v_used;
+        end if;
+        p_verdicts[v_index] := devart_private.with_count(v_verdict, v_used)
+            || jsonb_build_object('count_id', v_id);
+    end loop;
+    return p_verdicts;
+end
+$$;
+
+-- Adds a recorded call to the counts that lock_counts has locked for it.
+create or replace function devart_private.count_tool_call(
+    p_call_id uuid, p_key_id uuid, p_verdicts jsonb
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_stores_values constant boolean := devart_private.key_stores_prompts(p_key_id);
+    v_entry devart_private.policy_entries;
+    v_count jsonb;
+begin
+    for v_index in 0..jsonb_array_length(p_verdicts) - 1 loop
+        v_entry.count_id := p_verdicts -> v_index ->> 'count_id';
+        continue when v_entry.count_id is null;
+        v_count := p_verdicts -> v_index -> 'count';
+        v_entry.call_id := p_call_id;
+        v_entry.amount := v_count ->> 'amount';
+        v_entry.per := case when v_stores_values then v_count ->> 'per' end;
+        update devart_private.policy_counts c
+        set used = c.used + v_entry.amount, max = coalesce((v_count ->> 'max')::numeric, c.max)
+        where c.id = v_entry.count_id;
+        insert into devart_private.policy_entries values (v_entry.*);
+    end loop;
+end
+$$;
+
+-- Subtracts a call that had no effect from its counts. Calling it again changes nothing.
+create or replace function devart_private.release_counts(p_call_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform from devart_private.policy_counts c
+    where c.id in (
+        select e.count_id from devart_private.policy_entries e where e.call_id = p_call_id)
+    order by c.policy collate "C" for no key update;
+    if found then
+        with released as (
+            delete from devart_private.policy_entries e where e.call_id = p_call_id returning e.*
+        )
+        update devart_private.policy_counts c set used = c.used - r.amount
+        from released r where c.id = r.count_id;
+    end if;
+end
+$$;
+
+-- Refuses a new definition of a total whose calls would no longer find their counts, and deletes
+-- the unused counts of other definitions. Errors: 55000.
+create or replace function devart_private.require_same_basis(
+    p_project_id uuid, p_policy devart.policies
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_basis constant jsonb := devart_private.basis_of_total(p_policy.definition -> 'total');
+begin
+    if exists (
+        select from devart_private.policy_counts c
+        where c.project_id = p_project_id and c.policy = p_policy.name and c.basis <> v_basis
+          and c.used > 0 and c.window_end > now()
+    ) then
+        perform devart_private.refuse_argument('total', format(
+            'Changing per, period or time_zone would restart the counts of %1$s. Reset them first '
+            'with `devart policy reset %1$s --all`, or use a new name.', p_policy.name), '55000');
+    end if;
+    delete from devart_private.policy_counts c
+    where c.project_id = p_project_id and c.policy = p_policy.name and c.basis <> v_basis
+      and c.used = 0;
+end
+$$;
+
+-- Resets counts of a policy, which may have been deleted, and returns their number. Exactly one of
+-- the other arguments selects them. The audit log does not get the value of per.
+-- Errors: 22023, P0002 no such count, 42501 not an admin.
+create or replace function devart.reset_policy_counts(
+    policy text, per text default null, count_id uuid default null, every boolean default false
+)
+returns int language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_project_id constant uuid := devart.current_project();
+    v_digest constant uuid := left(encode(sha256(convert_to(per, 'UTF8')), 'hex'), 32);
+    v_counts int;
+    v_used numeric;
+begin
+    perform devart_private.require_admin('people');
+    perform devart_private.check_length('policy', coalesce(policy, ''), 64);
+    if num_nonnulls(per, count_id, nullif(every, false)) <> 1 then
+        perform devart_private.refuse_argument(
+            'per', 'Give exactly one of per, count_id and every.');
+    end if;
+    with deleted as (
+        delete from devart_private.policy_counts c
+        where c.project_id = v_project_id and c.policy = policy and c.window_end > now()
+          and (every or c.per_digest = v_digest or c.id = count_id)
+        returning c.used
+    )
+    select count(*), sum(d.used) into v_counts, v_used from deleted d where d.used > 0;
+    if v_counts > 0 then
+        insert into devart.audit_log (actor, action, table_name, row_id, after, project_id)
+        values (devart_private.actor(), 'reset', 'policy_counts', coalesce(count_id::text, policy),
+            jsonb_build_object('name', policy, 'counts', v_counts, 'used', v_used), v_project_id);
+    elsif every is not true then
+        perform devart_private.refuse_argument(
+            case when per is null then 'count_id' else 'per' end,
+            format('The policy %s has no such count.', policy), 'P0002');
+    elsif not exists (
+        select from devart.policies p where p.project_id = v_project_id and p.name = policy
+    ) then
+        perform devart_private.refuse_argument(
+            'policy', format('No policy has the name %s.', policy), 'P0002');
+    end if;
+    return v_counts;
+end
+$$;
+
+-- Deletes the counts that consist only of calls that an erasure covers, among those of p_call_ids.
+-- Their digests would confirm a guessed value of `per`. Totals by agent or tool, or without `per`,
+-- are shared, and stay.
+create or replace function devart_private.erase_policy_counts(p_erasure_id uuid, p_call_ids uuid[])
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    delete from devart_private.policy_counts c
+    where c.id in (
+        select e.count_id from devart_private.policy_entries e where e.call_id = any (p_call_ids))
+      and case when c.basis ->> 'per' not in ('agent', 'tool') then not exists (
+            select from devart_private.policy_entries e
+            where e.count_id = c.id and not devart_private.is_erased(p_erasure_id, e.call_id)
+        ) and c.used = (
+            select sum(e.amount) from devart_private.policy_entries e where e.count_id = c.id) end
+$$;
+
+-- Deletes up to p_limit counts whose period ended a day ago, and the tests that were abandoned.
+-- Returns the number of counts.
+create or replace function devart_private.forget_policy_counts(p_limit int)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_count int;
+begin
+    if not devart_private.clock_is_steady() then
+        return 0;
+    end if;
+    delete from devart_private.policy_tests t where t.created_at < now() - interval '1 day';
+    delete from devart_private.policy_counts c where c.id = any (array(
+        select o.id from devart_private.policy_counts o
+        where o.window_end < now() - interval '1 day' and o.window_end < 'infinity'
+        order by o.window_end limit p_limit for update skip locked));
+    get diagnostics v_count = row_count;
+    return v_count;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/policies/policy_requests.sql ----
+
+begin;
+-- The approval request of the policies that ask about a call. It has a key of its own, so that no
+-- other approval answers it, and no standing grant is looked up for it.
+
+-- The verdicts that do not hold, as they are stored with calls and requests.
+create or replace function devart_private.objections_among(p_verdicts jsonb)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not p_verdicts @? '$[*].reason' then
+        return '[]';
+    end if;
+    return (
+        select jsonb_agg(jsonb_strip_nulls(jsonb_build_object(
+            'name', v -> 'name', 'version', v -> 'version', 'action', v -> 'action',
+            'reason', v -> 'reason', 'message', v #> '{definition,message}',
+            'quorum', v #> '{definition,quorum}',
+            'is_uncounted', nullif(v -> 'definition' ? 'total' and not v ? 'count', false))))
+        from jsonb_array_elements(p_verdicts) v where v ? 'reason');
+end
+$$;
+
+-- Turns a call's ordinary request into that of these objections.
+create or replace function devart_private.for_policies(
+    p_request devart.approvals, p_objections jsonb
+)
+returns devart.approvals language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    p_request.key := p_request.key || ':policy';
+    p_request.detail := p_request.detail || jsonb_build_object('policies', p_objections);
+    select greatest(p_request.quorum, max((o -> 'quorum')::int)),
+        left(concat_ws('. ', p_request.summary, string_agg(concat(
+            'The policy ', o ->> 'name', ' asks. ', o ->> 'reason',
+            case when o ? 'is_uncounted' then ' It will not be counted if you approve it.' end),
+            ' ')), 500)
+    into p_request.quorum, p_request.summary
+    from jsonb_array_elements(p_objections) o;
+    return p_request;
+end
+$$;
+
+-- The decision about the call's latest policy request, if it still applies. A request that is
+-- about to pass its deadline in place expires here, so that the call is not told to wait elsewhere.
+create or replace function devart_private.policy_answer(p_call devart.tool_calls)
+returns devart.approvals language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_request devart.approvals;
+    v_answer devart.approvals;
+    v_quorum int;
+begin
+    if not exists (
+        select from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.digest = p_call.digest
+          and c.occurrence = p_call.occurrence and c.policies is not null
+    ) then
+        return null;
+    end if;
+    v_request := devart_private.for_policies(devart_private.tool_approval_request(p_call), '[]');
+    update devart.approvals a set status = 'EXPIRED', decided_at = now(), decision = 'expire'
+    where a.subject_id = p_call.task_id and a.key = v_request.key and a.status = 'PENDING'
+      and a.detail ? 'waits_until' and a.expires_at <= clock_timestamp() + interval '1 second';
+    -- A rejection stands even if the quorum has been raised since.
+    v_quorum := v_request.quorum;
+    v_request.quorum := 1;
+    v_answer := devart_private.answer_to(v_request);
+    return case when v_answer.status <> 'APPROVED' or v_answer.quorum >= v_quorum then v_answer end;
+end
+$$;
+
+-- The objections of the call's latest policy request if that was rejected, or null. After a manual
+-- retry such a call asks again, even if its policies now hold.
+create or replace function devart_private.rejected_objections(p_call devart.tool_calls)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key constant text := devart_private.tool_step_key(p_call) || ':policy';
+begin
+    return (
+        select case when a.status = 'REJECTED' then a.detail -> 'policies' end
+        from devart.approvals a
+        where a.subject_id = p_call.task_id and a.key = v_key
+          and a.decision in ('approve', 'reject', 'revise')
+        order by a.id desc limit 1);
+end
+$$;
+
+-- Whether the approvers were shown each of these objections' policies, as it is defined now.
+create or replace function devart_private.covers_objections(
+    p_approval devart.approvals, p_objections jsonb
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_objections = '[]' or p_approval.id is null then
+        return p_objections = '[]';
+    end if;
+    return (
+        select bool_and(o ->> 'action' = 'ask' and p_approval.detail -> 'policies'
+            @> jsonb_build_array(
+                jsonb_build_object('name', o -> 'name', 'version', o -> 'version')))
+        from jsonb_array_elements(p_objections) o);
+end
+$$;
+
+-- Whether a step of the agent's code is running that may enclose the call. Only a function tool
+-- says which steps enclose it.
+create or replace function devart_private.is_inside_step(p_call devart.tool_calls)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart_private.plain_steps(p_call.task_id) s
+        where s.status = 'RUNNING' and case when p_call.server is null
+            then s.key = any (p_call.nested_in)
+            else s.attempt = p_call.attempt and s.hold_id is null end)
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/policies/policy_denials.sql ----
+
+begin;
+-- Denials: recording and replaying them, and telling the agent and users.
+
+-- Replays the denial of this call, or returns null. Deciding again could run a call that the rest
+-- of the record was made without. So a manual retry decides again only if the task has had no
+-- effect since.
+create or replace function devart_private.replay_denial(p_call devart.tool_calls)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_denial devart.tool_calls;
+begin
+    select c.* into v_denial from devart.tool_calls c
+    where c.task_id = p_call.task_id and c.digest = p_call.digest
+      and c.occurrence = p_call.occurrence and (c.replay_of is null or c.denied is not true)
+      and c.outcome <> 'refused'
+    order by c.created_at desc limit 1;
+    if v_denial.denied is not true or v_denial.asked_by is distinct from p_call.asked_by then
+        return null;
+    elsif not devart_private.has_not_finished_since(p_call.task_id, v_denial.created_at)
+        and not exists (
+            select from devart.tool_calls c
+            where c.task_id = p_call.task_id and c.created_at > v_denial.created_at
+              and c.effect <> 'pure' and c.replay_of is null
+              and c.outcome in ('running', 'succeeded', 'failed', 'unknown')) then
+        return null;
+    end if;
+    p_call.replay_of := v_denial.id;
+    p_call.policies := v_denial.policies;
+    p_call.denied := true;
+    p_call.arguments := null;
+    return devart_private.record_tool_call(p_call, 'rejected', 'rejected', v_denial.error);
+end
+$$;
+
+-- What the model is told: the policies' messages, but neither their names nor their reasons.
+create or replace function devart_private.denial_in_words(p_call devart.tool_calls)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select concat_ws(' ',
+        case when d.is_denied then 'a policy denies this call.'
+            when p_call.task_id is null
+                then 'a policy requires approval, and only a task can wait for that.'
+            else 'a policy requires approval, and a task cannot wait for that inside a step.' end,
+        (select string_agg(distinct o ->> 'message', ' ')
+         from jsonb_array_elements(p_call.policies) o
+         where o ->> 'action' = 'deny' or not d.is_denied))
+    from (select p_call.policies @> '[{"action": "deny"}]') d (is_denied)
+$$;
+
+-- Fails a running task permanently. The caller has locked it.
+create or replace function devart_private.fail_denied_task(p_task_id uuid, p_error text)
+returns jsonb language sql
+set search_path = pg_catalog, pg_temp as $$
+    select to_jsonb(devart.report_task_failure(
+        t.id, devart_private.unseal_lease_token(t.lease_token), p_error, false))
+    from devart.tasks t where t.id = p_task_id
+$$;
+
+create or replace function devart_private.emit_denial(p_call devart.tool_calls)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.emit_webhook_event(
+        p_call.project_id, 'tool.denied', coalesce('/tasks/' || p_call.task_id, '/tools'),
+        jsonb_build_object(
+            'message', format('A policy denied a call of %s.', devart_private.tool_name(p_call)),
+            'tool_call_id', p_call.id, 'tool', devart_private.tool_name(p_call),
+            'policies', jsonb_path_query_array(p_call.policies, '$[*].name'),
+            'task_id', p_call.task_id,
+            'title', (select t.title from devart.tasks t where t.id = p_call.task_id),
+            'agent', (select a.name from devart.agents a where a.id = p_call.agent_id)))
+$$;
+
+-- Records that the call is denied because of p_call.policies, and returns the verdict. The
+-- twentieth denial of an attempt fails the task.
+create or replace function devart_private.deny_tool_call(p_call devart.tool_calls)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_reason constant text := devart_private.denial_in_words(p_call);
+    v_decision jsonb;
+    v_error text;
+begin
+    p_call.id := devart.uuid_v7();
+    p_call.denied := true;
+    perform devart_private.emit_denial(p_call);
+    if p_call.task_id is null then
+        return devart_private.refuse_server_call(p_call, v_reason) || '{"denied": true}';
+    end if;
+    v_decision := devart_private.record_tool_call(p_call, 'rejected', 'rejected',
+        devart_private.not_run_in_words(p_call) || ': ' || v_reason) || '{"denied": true}';
+    if (select count(*) from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.attempt = p_call.attempt and c.denied
+          and c.replay_of is null) < 20 then
+        return v_decision;
+    end if;
+    v_error := format('Policies denied 20 tool calls in this attempt, the last of them a call of '
+        '%s. `devart why` lists the reasons.', devart_private.tool_name(p_call));
+    if p_call.server is null then
+        perform devart_private.fail_denied_task(p_call.task_id, v_error);
+        -- Every SDK ends its attempt at the verdict waiting.
+        return v_decision || jsonb_build_object('verdict', 'waiting', 'error', v_error);
+    end if;
+    perform devart_private.as_devart(
+        'select devart_private.fail_denied_task(($1 ->> 0)::uuid, $1 ->> 1)',
+        jsonb_build_array(p_call.task_id, v_error));
+    return v_decision || jsonb_build_object('error', v_error);
+end
+$$;
+
+-- Turns the verdict rejected into a replayed error, which every SDK raises, unless a model will
+-- read the rejection. Code that did not expect one would otherwise continue as if the call had run.
+create or replace function devart_private.raise_for_code(p_call devart.tool_calls, p_decision jsonb)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case when exists (
+            select from devart.model_calls m
+            where m.id = p_call.asked_by and (m.outcome = 'running'
+                or devart_private.times_called(m.turn, null, p_call.tool) > 0)
+        ) and not exists (select from unnest(p_call.nested_in) n where n like 'tool:%')
+        then p_decision
+        else p_decision || jsonb_build_object('verdict', 'replay', 'result', jsonb_build_object(
+            -- The TypeScript SDK reads the name, and the Python SDK the other members.
+            'name', 'ToolRejected', 'classes', jsonb '[["devart", "ToolRejected"]]',
+            'args', jsonb_build_array(p_decision -> 'error'),
+            'repr', format('ToolRejected(%s)', p_decision -> 'error'))::text) end
+$$;
+
+-- A task's ten latest denials, oldest first, for devart.why. Null if it has none. An agent is not
+-- told the reasons.
+create or replace function devart_private.denials_of_task(p_task devart.tasks)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_agg(jsonb_build_object(
+        'call_id', d.id, 'tool', coalesce(d.server || '/' || d.tool, d.tool), 'attempt', d.attempt,
+        'at', d.created_at, 'policies', (
+            select jsonb_agg(jsonb_build_object('name', o -> 'name', 'reason',
+                case when devart_private.sees_project(p_task.project_id) then o -> 'reason' end))
+            from jsonb_array_elements(d.policies) o
+            where o ->> 'action' = 'deny' or not d.policies @> '[{"action": "deny"}]'))
+        order by d.created_at)
+    from (
+        select c.id, c.server, c.tool, c.attempt, c.created_at, c.policies from devart.tool_calls c
+        where c.task_id = p_task.id and c.denied and c.replay_of is null
+        order by c.created_at desc limit 10) d
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/policies/policy_decisions.sql ----
+
+begin;
+-- Applies policies to the verdict that a tool call would get without them. The caller has locked
+-- the call's task, if it has one.
+
+-- Whether a policy covers the call, or has objected to an identical call of its task. Denials and
+-- rejections outlast their policies.
+create or replace function devart_private.is_under_policy(
+    p_project_id uuid, p_server text, p_tool text, p_task_id uuid, p_digest uuid
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+begin
+    return exists (
+        select from devart.policies p
+        where p.project_id = p_project_id
+          and (select devart_private.policy_subject(p_server, p_tool)) like any (p.patterns)
+    ) or exists (
+        select from devart.tool_calls c
+        where c.task_id = p_task_id and c.digest = p_digest and c.policies is not null);
+end
+$$;
+
+-- Checks the totals of these verdicts. may_start says whether every policy holds or is covered by
+-- p_approval. The counts stay locked only if the call starts next, because a call that waits or is
+-- denied can go on to lock other tasks.
+create or replace function devart_private.check_totals(
+    p_project_id uuid, inout verdicts jsonb, p_approval devart.approvals, p_starts_next boolean,
+    out objections jsonb, out may_start boolean
+)
+language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    verdicts := devart_private.lock_counts(p_project_id, verdicts);
+    objections := devart_private.objections_among(verdicts);
+    may_start := devart_private.covers_objections(p_approval, objections);
+    if not (may_start and p_starts_next) then
+        raise sqlstate 'DVPOL';
+    end if;
+exception when sqlstate 'DVPOL' then
+    -- The locks are released, and the variables keep their values.
+    return;
+end
+$$;
+
+-- Whether the task was suspended inside this run. The call's next run continues it, and is neither
+-- checked nor counted again.
+create or replace function devart_private.was_suspended(p_run devart.tool_calls)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_run.yielded is true and p_run.outcome = 'unknown' and exists (
+        select from devart.task_events e
+        where e.task_id = p_run.task_id and e.attempt = p_run.attempt
+          and e.to_status in ('AWAITING_APPROVAL', 'WAITING'));
+end
+$$;
+
+-- p_decision is the verdict of decide_tool_call, and p_replays its option replay. Returns it
+-- unchanged unless it is run or an ordinary ask. Otherwise the result is a denial, a rejection, or
+-- run or ask with the member policy, which has:
+--   verdicts, approval_id, runs_each_attempt  for start_under_policies
+--   continues                                 for the same: the id of a run that was_suspended
+--   objections                                for ask_about_tool_call
+--   untrusted                                 the fact of that name, if a policy reads it
+create or replace function devart_private.apply_policies(
+    p_call devart.tool_calls, p_decision jsonb, p_replays boolean
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    -- Such a call does not become `once`, and one approval covers all of its runs.
+    v_runs_each_attempt constant boolean := not p_replays and p_decision = '{"verdict": "run"}';
+    v_run devart.tool_calls;
+    v_approval devart.approvals;
+    v_rejected jsonb;
+    v_policies jsonb;
+    v_verdicts jsonb;
+    v_checked record;
+    v_policy jsonb;
+    v_doubt jsonb;
+begin
+    if p_decision ? 'repeats'
+       or p_decision ->> 'verdict' not in ('run', 'ask') and not p_decision ? 'is_lost_run' then
+        return p_decision;
+    elsif p_call.attempt > 1 and p_decision ->> 'verdict' = 'run' then
+        v_run := devart_private.last_tool_run(p_call);
+        if devart_private.was_suspended(v_run) then
+            return p_decision
+                || jsonb_build_object('policy', jsonb_build_object('continues', v_run.id));
+        end if;
+    end if;
+    v_policies := devart_private.policies_for(p_call);
+    if v_policies @> '[{"reads": {"facts": ["untrusted"]}}]' then
+        p_call.had_untrusted_input := p_call.task_id is not null
+            and devart_private.has_untrusted_input(p_call.task_id);
+    end if;
+    v_verdicts := devart_private.policy_verdicts(p_call, v_policies, clock_timestamp());
+    if p_decision ? 'is_lost_run' then
+        perform devart_private.count_tool_call((p_decision ->> 'call_id')::uuid, null,
+            devart_private.lock_counts(p_call.project_id, v_verdicts));
+        return p_decision;
+    end if;
+
+    v_approval := devart_private.policy_answer(p_call);
+    if v_approval.status <> 'APPROVED' then
+        p_call.policies := v_approval.detail -> 'policies';
+        return devart_private.reject_tool_call(p_call, v_approval);
+    elsif v_approval.consumed_at is not null and not v_runs_each_attempt then
+        v_approval := null;
+    elsif v_approval.id is null and p_call.attempt > 1 then
+        v_rejected := devart_private.rejected_objections(p_call);
+    end if;
+    v_checked := devart_private.check_totals(p_call.project_id, v_verdicts, v_approval,
+        v_rejected is null and (p_decision ->> 'verdict' = 'run' or v_approval.id is not null));
+    if v_checked.may_start and v_rejected is not null then
+        v_checked.may_start := false;
+        v_checked.objections := v_rejected;
+    end if;
+    v_policy := jsonb_build_object('untrusted', p_call.had_untrusted_input);
+    if v_checked.may_start and v_approval.id is null and p_decision ->> 'verdict' = 'ask' then
+        return p_decision || jsonb_build_object('policy', v_policy);
+    elsif v_checked.may_start then
+        -- The policy request also covers the tool's ordinary approval.
+        v_policy := v_policy || jsonb_build_object('verdicts', v_checked.verdicts,
+            'approval_id', v_approval.id, 'runs_each_attempt', v_runs_each_attempt);
+        return p_decision || jsonb_build_object('verdict', 'run', 'policy', v_policy);
+    elsif not v_checked.objections @> '[{"action": "deny"}]' and p_call.task_id is not null
+        and (p_call.server is null or not devart_private.is_inside_step(p_call)) then
+        return p_decision - 'approval_id' || jsonb_build_object('verdict', 'ask',
+            'policy', v_policy || jsonb_build_object('objections', v_checked.objections));
+    end if;
+
+    -- A call that may have run before a restore must not be reported as not run.
+    v_doubt := devart_private.doubt_restored_call(p_call, '{"verdict": "run"}');
+    if v_doubt ->> 'verdict' <> 'run' then
+        return v_doubt;
+    end if;
+    p_call.policies := v_checked.objections;
+    return devart_private.deny_tool_call(p_call);
+end
+$$;
+
+-- start_tool_call for a verdict of apply_policies, which also counts the call and uses up the
+-- policy request. That request becomes the call's approval, unless the call runs in every attempt.
+create or replace function devart_private.start_under_policies(
+    p_call devart.tool_calls, p_decision jsonb
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_policy constant jsonb := p_decision -> 'policy';
+    v_approval_id constant uuid := v_policy ->> 'approval_id';
+    v_started jsonb;
+begin
+    p_call.had_untrusted_input := v_policy ->> 'untrusted';
+    if v_approval_id is not null then
+        update devart.approvals a
+        set consumed_at = clock_timestamp(), consumed_by = 'agent:' || p_call.agent_id
+        where a.id in (v_approval_id, (p_decision ->> 'approval_id')::uuid)
+          and a.consumed_at is null;
+        if not v_policy @> '{"runs_each_attempt": true}' then
+            p_decision := p_decision || jsonb_build_object('approval_id', v_approval_id);
+        end if;
+    end if;
+    v_started := devart_private.start_tool_call(p_call, p_decision - 'policy');
+    if v_policy ? 'continues' then
+        update devart_private.policy_entries e set call_id = (v_started ->> 'call_id')::uuid
+        where e.call_id = (v_policy ->> 'continues')::uuid;
+    else
+        perform devart_private.count_tool_call(
+            (v_started ->> 'call_id')::uuid, p_call.key_id, v_policy -> 'verdicts');
+    end if;
+    return v_started;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/policies/policy_lists.sql ----
+
+begin;
+-- What members see of policies: the counts of totals, the policies of a request, and the activity
+-- of tools. Values of `per`, and amounts that depend on results, need the right to read prompts.
+
+-- Errors: 42501.
+create or replace function devart_private.require_member()
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not devart_private.sees_project(devart.current_project()) then
+        raise exception 'you do not have access to this project' using errcode = '42501';
+    end if;
+end
+$$;
+
+-- Lists the used counts of the current periods: of each policy, the max_rows (1 to 1000) highest.
+-- policy and per are optional filters. Errors: 22023, 42501.
+create or replace function devart.policy_totals(
+    policy text default null, per text default null, max_rows int default 50
+)
+returns table (
+    id uuid, policy_name text, value text, has_value boolean, used numeric, max numeric,
+    resets_at timestamptz, counts bigint
+)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_reads_prompts constant boolean := devart.reads_prompts();
+    v_digest constant uuid := left(encode(sha256(convert_to(per, 'UTF8')), 'hex'), 32);
+begin
+    perform devart_private.require_member();
+    perform devart_private.check_max_rows(max_rows);
+    if per is not null and not v_reads_prompts then
+        raise exception 'finding a count by its value requires the right to read prompts'
+            using errcode = '42501';
+    end if;
+    return query
+    select c.id, c.policy,
+        case when v_reads_prompts then coalesce((
+            select e.per from devart_private.policy_entries e
+            where e.count_id = c.id and e.per is not null limit 1), c.customer) end,
+        c.basis ->> 'per' is not null,
+        case when v_reads_prompts or not p.reads -> 'private' ? 'sum' then c.used end,
+        case when jsonb_typeof(p.definition #> '{total,max}') = 'number'
+                then (p.definition #> '{total,max}')::numeric
+            when v_reads_prompts or not p.reads -> 'private' ? 'max' then c.max end,
+        nullif(c.window_end, 'infinity'), c.counts
+    from (
+        select o.*, count(*) over (partition by o.policy) as counts,
+            row_number() over (partition by o.policy order by o.used desc, o.id) as place
+        from devart_private.policy_counts o
+        where o.project_id = devart.current_project() and o.used > 0 and o.window_end > now()
+          and (policy_totals.policy is null or o.policy = policy_totals.policy)
+          and (v_digest is null or o.per_digest = v_digest)) c
+    left join devart.policies p on p.project_id = c.project_id and p.name = c.policy
+    where c.place <= max_rows
+    order by c.policy, c.place;
+end
+$$;
+
+-- The policies that ask in a request, each with its reason. While the request is pending, a policy
+-- with a total also has the call's amount and its count as it is now. Errors: 42501.
+create or replace function devart.approval_policies(approval_id uuid)
+returns table (
+    name text, reason text, message text, is_uncounted boolean, value text, amount numeric,
+    used numeric, max numeric, resets_at timestamptz
+)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_reads_prompts constant boolean := devart.reads_prompts();
+    v_approval devart.approvals;
+    v_call devart.tool_calls;
+    v_verdicts jsonb := '[]';
+begin
+    perform devart_private.require_member();
+    select a.* into v_approval from devart.approvals a
+    where a.id = approval_policies.approval_id and devart_private.in_project(a.project_id)
+      and a.detail ? 'policies';
+    select c.* into v_call from devart.tool_calls c
+    where c.id = (v_approval.detail ->> 'tool_call_id')::uuid and v_approval.status = 'PENDING';
+    if found then
+        v_verdicts := devart_private.policy_verdicts(
+            v_call, devart_private.policies_for(v_call), now());
+    end if;
+    return query
+    select o ->> 'name', o ->> 'reason', o ->> 'message', o ? 'is_uncounted',
+        case when v_reads_prompts then v #>> '{count,per}' end,
+        case when s.shows_sum then (v #>> '{count,amount}')::numeric end,
+        case when s.shows_sum then coalesce((
+            select c.used from devart_private.policy_counts c
+            where (c.project_id, c.policy, c.per_digest, c.window_end)
+                = (v_call.project_id, v ->> 'name', (v #>> '{count,digest}')::uuid, s.window_end)
+        ), 0) end,
+        case when v_reads_prompts or not v #> '{reads,private}' ? 'max'
+            then (v #>> '{count,max}')::numeric end,
+        nullif(s.window_end, 'infinity')
+    from jsonb_array_elements(v_approval.detail -> 'policies') o
+    left join jsonb_array_elements(v_verdicts) v on v -> 'name' = o -> 'name' and v ? 'count'
+    cross join lateral (
+        select v ? 'count' and (v_reads_prompts or not v #> '{reads,private}' ? 'sum'),
+            devart_private.end_of_total(v #> '{definition,total}', now())
+    ) s (shows_sum, window_end)
+    order by 1;
+end
+$$;
+
+-- The tools of the project's servers, and the function tools that were called in the last week,
+-- with that week's figures. calls counts runs, and approvals and rejections the decisions of users.
+-- Errors: 42501.
+create or replace function devart.tool_activity()
+returns table (
+    server text, tool text, effect devart.step_effect, calls bigint, approvals bigint,
+    rejections bigint, denials bigint, last_called_at timestamptz, policies text[]
+)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set jit = off as $$
+#variable_conflict use_column
+declare
+    v_project_id constant uuid := devart.current_project();
+    v_first_id constant uuid := devart_private.first_id_at(now() - interval '7 days');
+begin
+    perform devart_private.require_member();
+    return query
+    with called as (
+        select c.server, c.tool,
+            -- An approval makes any call `once`.
+            min(c.effect) as effect,
+            count(*) filter (where c.outcome in ('running', 'succeeded', 'failed', 'unknown'))
+                as calls,
+            count(*) filter (where d.status = 'APPROVED') as approvals,
+            count(*) filter (where d.status = 'REJECTED') as rejections,
+            count(*) filter (where c.denied) as denials, max(c.created_at) as last_called_at
+        from devart.tool_calls c
+        cross join lateral (
+            select case when c.outcome = 'waiting' then (
+                select a.status from devart.approvals a
+                where a.id = c.approval_id and not a.detail ? 'approver') end as status offset 0) d
+        where c.project_id = v_project_id and c.id >= v_first_id and c.replay_of is null
+          and c.attempt is distinct from 0 and (c.outcome <> 'refused' or c.denied)
+        group by c.server, c.tool
+    ), offered as (
+        select s.name as server, t.name as tool, t.effect
+        from devart.server_tools t join devart.tool_servers s on s.id = t.server_id
+        where devart_private.service_usable(s.id, v_project_id)
+    )
+    select n.server, n.tool, coalesce(o.effect, c.effect), coalesce(c.calls, 0),
+        coalesce(c.approvals, 0), coalesce(c.rejections, 0), coalesce(c.denials, 0),
+        c.last_called_at, array(
+            select p.name from devart.policies p
+            where p.project_id = v_project_id
+              and devart_private.policy_subject(n.server, n.tool) like any (p.patterns)
+            order by p.name)
+    from called c full join offered o on o.server = c.server and o.tool = c.tool
+    cross join lateral (select coalesce(c.server, o.server), coalesce(c.tool, o.tool))
+        n (server, tool)
+    order by n.server nulls first, n.tool;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/policies/policy_warnings.sql ----
+
+begin;
+-- Warnings about policies that are valid but probably do not do what their author expects.
+
+-- The tools of the project's servers, and those among its latest 100,000 calls of the last 30 days.
+-- effect is that of the latest call that no approval made `once`, and null without such a call.
+create or replace function devart_private.known_tools(p_project_id uuid)
+returns table (
+    server text, tool text, effect devart.step_effect, first_at timestamptz, last_at timestamptz
+)
+language sql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+    select k.server, k.tool, (array_agg(k.effect order by k.effect is null, k.last_at desc))[1],
+        min(k.first_at), max(k.last_at)
+    from (
+        select c.server, c.tool, c.effect, min(c.created_at), max(c.created_at)
+        from (
+            select l.server, l.tool, l.created_at,
+                case when l.approval_id is null and l.replay_of is null then l.effect end as effect
+            from devart.tool_calls l
+            where l.project_id = p_project_id and (l.outcome <> 'refused' or l.denied)
+              and l.id >= (select devart_private.first_id_at(now() - interval '30 days'))
+            order by l.id desc limit 100000) c
+        group by c.server, c.tool, c.effect
+        union all
+        select s.name, t.name, null, null, null
+        from devart.server_tools t join devart.tool_servers s on s.id = t.server_id
+        where devart_private.service_usable(s.id, p_project_id)
+    ) k (server, tool, effect, first_at, last_at)
+    group by k.server, k.tool
+$$;
+
+-- p_policies maps names to valid definitions.
+create or replace function devart_private.warnings_of_policies(p_project_id uuid, p_policies jsonb)
+returns table (policy text, message text) language sql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+    with known as materialized (
+        select coalesce(k.server || '/' || k.tool, k.tool) as name, k.effect, k.first_at, k.last_at,
+            devart_private.policy_subject(k.server, k.tool) as subject
+        from devart_private.known_tools(p_project_id) k
+    ), pattern as materialized (
+        select p.key as policy, p.value ? 'total' as has_total, t as written,
+            devart_private.policy_pattern(t) as pattern
+        from jsonb_each(p_policies) p, jsonb_array_elements_text(p.value -> 'tools') t
+    )
+    select p.policy, format(
+        'the pattern %s matches no tool that a server offers or that was called recently. '
+        'Check its spelling', p.written)
+    from pattern p where not exists (select from known k where k.subject like p.pattern)
+    union all
+    select p.policy, format(
+        'no call has matched the pattern %s since the first call of %s, which no policy covers. '
+        'Check whether the tool was renamed', p.written, left(string_agg(n.name, ', '), 200))
+    from pattern p join known n on n.effect is distinct from 'pure'
+        and n.first_at > (select max(k.last_at) from known k where k.subject like p.pattern)
+    where not exists (select from pattern o where n.subject like o.pattern)
+    group by p.policy, p.written
+    union all
+    select p.key, format(
+        'it reads the results of %s, which no server offers and which was not called recently. '
+        'Check its spelling', r)
+    from jsonb_each(p_policies) p,
+        jsonb_array_elements_text(devart_private.check_policy(p.value) -> 'results') r
+    where not exists (select from known k where k.name = r)
+    union all
+    select p.policy, format(
+        'it has a total over %s, whose effect is not once. After a crash such a call runs and is '
+        'counted again. Give a tool that must not repeat the effect once',
+        left(string_agg(distinct k.name, ', '), 200))
+    from pattern p join known k on k.subject like p.pattern
+    where p.has_total and k.effect <> 'once' group by p.policy
+    order by 1, 2
+$$;
+
+-- The warnings about the current project's policies. Errors: 42501.
+create or replace function devart.policy_warnings()
+returns table (policy text, message text) language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_member();
+    return query
+    select w.policy, w.message
+    from (
+        select p.project_id, jsonb_object_agg(p.name, p.definition) as policies
+        from devart.policies p where p.project_id = devart.current_project() group by p.project_id
+    ) d cross join lateral devart_private.warnings_of_policies(d.project_id, d.policies) w;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/policies/policy_tests.sql ----
+
+begin;
+-- Tests policies on recorded calls, in batches that lock nothing but the test's own rows.
+
+-- An expression can reveal any value of a call, so a test is no less than reading the prompts.
+-- Errors: 42501.
+create or replace function devart_private.require_policy_tester()
+returns void language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.require_member();
+    if not devart.reads_prompts() then
+        raise exception 'testing policies requires the right to read prompts'
+            using errcode = '42501';
+    end if;
+end
+$$;
+
+-- Whether a recorded call had untrusted input. If no policy read that then, it is estimated: a task
+-- that has called an untrusted tool is taken to have been trusted until that call.
+create or replace function devart_private.was_untrusted(p_call devart.tool_calls)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce(p_call.had_untrusted_input, exists (
+        select from devart.tasks t where t.id = p_call.task_id and t.trust = 'external'
+    ) and coalesce((
+        select min(c.finished_at) <= p_call.created_at from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.untrusted), true));
+end
+$$;
+
+-- The facts of the latest call in the last 30 days of a tool that matches this pattern, or null.
+-- results has only the latest result of each tool, and none over 16 KiB. Errors: 42501.
+create or replace function devart.policy_facts(tool text)
+returns jsonb language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_pattern constant text := devart_private.policy_pattern(left(policy_facts.tool, 200));
+    v_call devart.tool_calls;
+    v_known record;
+begin
+    perform devart_private.require_policy_tester();
+    select c.* into v_call from devart.tool_calls c
+    where c.project_id = devart.current_project() and octet_length(c.arguments) <= 65536
+      and c.id >= (select devart_private.first_id_at(now() - interval '30 days'))
+      and coalesce('s ' || c.server || '/', 'f ') || c.tool like v_pattern
+    order by c.id desc limit 1;
+    if not found then
+        return null;
+    end if;
+    v_call.had_untrusted_input := devart_private.was_untrusted(v_call);
+    v_known := devart_private.facts_of_call(
+        v_call, '["task", "agent", "results"]', v_call.created_at);
+    return devart.readable_json(v_known.facts || jsonb_build_object(
+        'args', devart_private.jsonb_or_null(v_call.arguments), 'results', (
+            select coalesce(jsonb_object_agg(l.tool, jsonb_build_array(coalesce(
+                case when octet_length(l.result) <= 16384
+                    then devart_private.result_for_policies(l.tool, l.result)::jsonb end,
+                '"(too large to show)"'))), '{}')
+            from (
+                select distinct on (r.tool) r.tool, r.result
+                from devart_private.earlier_results(v_known.task_ids, null, v_call.created_at) e,
+                    unnest(e.tools, e.results) with ordinality r (tool, result, place)
+                order by r.tool, r.place desc limit 20) l)));
+end
+$$;
+
+-- Evaluates a recorded call, and adds it to the test's counts if it would have run. A call that
+-- policies would ask about is taken to have run if it did. Returns the verdicts.
+create or replace function devart_private.test_tool_call(
+    p_test_id uuid, p_call devart.tool_calls, p_policies jsonb
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+declare
+    v_verdicts jsonb;
+    v_verdict jsonb;
+    v_count devart_private.policy_test_counts;
+    v_counts devart_private.policy_test_counts[] := '{}';
+begin
+    if p_policies @> '[{"reads": {"facts": ["untrusted"]}}]' then
+        p_call.had_untrusted_input := devart_private.was_untrusted(p_call);
+    end if;
+    v_verdicts := devart_private.policy_verdicts(p_call, p_policies, p_call.created_at);
+    for v_index in 0..jsonb_array_length(v_verdicts) - 1 loop
+        v_verdict := v_verdicts -> v_index;
+        if v_verdict ? 'count' then
+            v_count := row(p_test_id, v_verdict ->> 'name', v_verdict #>> '{count,digest}',
+                devart_private.end_of_total(v_verdict #> '{definition,total}', p_call.created_at),
+                v_verdict #>> '{count,amount}');
+            v_counts := v_counts || v_count;
+            v_verdict := devart_private.with_count(v_verdict, coalesce((
+                select c.used from devart_private.policy_test_counts c
+                where (c.test_id, c.policy, c.per_digest, c.window_end)
+                    = (p_test_id, v_count.policy, v_count.per_digest, v_count.window_end)), 0));
+        end if;
+        if p_call.task_id is null then
+            v_verdict := v_verdict || '{"action": "deny"}';
+        end if;
+        v_verdicts[v_index] := v_verdict;
+    end loop;
+    if v_counts <> '{}' and p_call.outcome <> 'waiting' and p_call.had_no_effect is not true
+       and not v_verdicts @? '$[*] ? (exists (@.reason) && @.action == "deny")'
+       and not (p_call.denied is true and v_verdicts @? '$[*].reason') then
+        insert into devart_private.policy_test_counts as c select n.* from unnest(v_counts) n
+        on conflict on constraint policy_test_counts_pkey
+            do update set used = c.used + excluded.used;
+    end if;
+    return v_verdicts;
+end
+$$;
+
+-- Whether a recorded call follows a run of the same call inside which its task was suspended.
+create or replace function devart_private.continues_suspended_run(p_call devart.tool_calls)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce((
+        select devart_private.was_suspended(o) from devart.tool_calls o
+        where o.task_id = p_call.task_id and o.digest = p_call.digest
+          and o.occurrence = p_call.occurrence and o.id < p_call.id
+          and o.outcome in ('running', 'succeeded', 'failed', 'unknown')
+        order by o.id desc limit 1), false);
+end
+$$;
+
+-- How users decided a call that waited: approved, rejected, or null.
+create or replace function devart_private.decision_of_users(p_call devart.tool_calls)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+begin
+    return (
+        select lower(a.status::text)
+        from devart.tool_calls w join devart.approvals a on a.id = w.approval_id
+        where w.task_id = p_call.task_id and w.digest = p_call.digest
+          and w.occurrence = p_call.occurrence and w.outcome = 'waiting' and w.id >= p_call.id
+          and a.subject = 'command' and not a.detail ?| '{approver,repeats}'
+          and a.status in ('APPROVED', 'REJECTED')
+        order by w.id desc limit 1);
+end
+$$;
+
+-- The names of the counters that a call's verdicts add one to. Those of a policy begin with its
+-- name and a space.
+create or replace function devart_private.counters_of_verdicts(p_verdicts jsonb, p_decision text)
+returns text[] language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_verdict jsonb;
+    v_prefix text;
+    v_counters text[] := array[case
+        when p_verdicts @? '$[*] ? (exists (@.reason) && @.action == "deny")' then 'denied'
+        when p_verdicts @? '$[*].reason' then 'asked' else 'allowed' end];
+begin
+    for v_index in 0..jsonb_array_length(p_verdicts) - 1 loop
+        v_verdict := p_verdicts -> v_index;
+        v_prefix := (v_verdict ->> 'name') || ' ';
+        v_counters := v_counters || array[
+            v_prefix || 'matched',
+            v_prefix || case when v_verdict ? 'reason' then
+                case v_verdict ->> 'action' when 'ask' then 'asked' else 'denied' end end,
+            v_prefix || case when v_verdict -> 'is_error' = 'true' then 'errors' end,
+            v_prefix || case when v_verdict ? 'reason' then '' else 'passed_' end || p_decision];
+    end loop;
+    return array_remove(v_counters, null);
+end
+$$;
+
+-- Tests calls for about a second, and returns the test's new state. At the end, after_id is
+-- before_id. A call is reported as it was first made, and counted when it ran.
+create or replace function devart_private.test_next_calls(p_test devart_private.policy_tests)
+returns devart_private.policy_tests language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set enable_bitmapscan = off
+set jit = off set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_until constant timestamptz := clock_timestamp() + interval '1 second';
+    v_call devart.tool_calls;
+    v_by_tool jsonb := '{}';
+    v_subject text;
+    v_verdicts jsonb;
+    v_verdict jsonb;
+    v_counters text[] := '{}';
+    v_read int := 0;
+begin
+    for v_call in
+        select c.* from devart.tool_calls c
+        where c.project_id = p_test.project_id
+          and c.id > p_test.after_id and c.id < p_test.before_id
+        order by c.id
+    loop
+        exit when v_read > 0 and clock_timestamp() > v_until;
+        v_read := v_read + 1;
+        p_test.after_id := v_call.id;
+        continue when v_call.replay_of is not null or v_call.attempt = 0
+            or v_call.outcome in ('rejected', 'refused') and v_call.denied is not true;
+        v_subject := devart_private.policy_subject(v_call.server, v_call.tool);
+        if not v_by_tool ? v_subject then
+            v_by_tool[v_subject] := (
+                select coalesce(jsonb_agg(p), '[]') from jsonb_array_elements(p_test.policies) p
+                where v_subject like any (
+                    array(select jsonb_array_elements_text(p -> 'patterns'))));
+        end if;
+        continue when v_by_tool -> v_subject = '[]';
+        continue when v_call.attempt > 1 and devart_private.continues_suspended_run(v_call);
+        if v_call.arguments is null then
+            v_counters := v_counters || text 'skipped';
+            continue;
+        end if;
+        v_verdicts := devart_private.test_tool_call(p_test.id, v_call, v_by_tool -> v_subject);
+        continue when (v_call.attempt > 1 or v_call.approval_id is not null or v_call.denied
+                or v_call.outcome = 'waiting') and (
+            select o.outcome = 'waiting' from devart.tool_calls o
+            where o.task_id = v_call.task_id and o.digest = v_call.digest
+              and o.occurrence = v_call.occurrence and o.id < v_call.id and o.outcome <> 'refused'
+            order by o.id desc limit 1);
+        v_counters := v_counters || devart_private.counters_of_verdicts(v_verdicts,
+            case when v_call.outcome = 'waiting' then devart_private.decision_of_users(v_call) end);
+        continue when not v_verdicts @? '$[*].reason';
+        for v_verdict in select jsonb_path_query(v_verdicts, '$[*] ? (exists (@.reason))') loop
+            if jsonb_array_length(jsonb_path_query_array(
+                p_test.examples, '$[*] ? (@.policy == $name)', v_verdict)) < 5 then
+                p_test.examples := p_test.examples || jsonb_build_object(
+                    'policy', v_verdict -> 'name', 'call_id', v_call.id,
+                    'reason', v_verdict -> 'reason');
+            end if;
+        end loop;
+    end loop;
+    if v_call.id is null or v_call.id = p_test.after_id then
+        p_test.after_id := p_test.before_id;
+    end if;
+    select jsonb_object_agg(s.name, s.calls) into p_test.counters
+    from (
+        select n.name, sum(n.calls) as calls
+        from (
+            select e.key, e.value::bigint from jsonb_each(p_test.counters) e
+            union all
+            select c, 1 from unnest(v_counters) c
+            union all
+            select 'read', v_read) n (name, calls)
+        group by n.name) s;
+    return p_test;
+end
+$$;
+
+create or replace function devart_private.policy_test_report(p_test devart_private.policy_tests)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+    select jsonb_build_object(
+        'id', p_test.id, 'done', p_test.after_id = p_test.before_id, 'recorded', p_test.recorded,
+        'policies', (
+            select jsonb_agg(jsonb_build_object('name', p -> 'name', 'examples', (
+                    select coalesce(jsonb_agg(jsonb_build_object(
+                        'call_id', c.id, 'task_id', c.task_id, 'tool', devart_private.tool_name(c),
+                        'arguments', left(c.arguments, 500), 'at', c.created_at,
+                        'reason', e -> 'reason') order by c.id), '[]')
+                    from jsonb_array_elements(p_test.examples) e
+                    join devart.tool_calls c on c.id = (e ->> 'call_id')::uuid
+                    where e -> 'policy' = p -> 'name')
+                ) || (
+                    select jsonb_object_agg(
+                        k, coalesce(p_test.counters -> concat(p ->> 'name', ' ', k), '0'))
+                    from unnest('{matched, asked, denied, errors, approved, rejected,
+                        passed_approved, passed_rejected}'::text[]) k))
+            from jsonb_array_elements(p_test.policies) p),
+        'warnings', case when p_test.after_id <> p_test.before_id then '[]' else (
+            select coalesce(jsonb_agg(to_jsonb(w)), '[]')
+            from devart_private.warnings_of_policies(p_test.project_id, (
+                select jsonb_object_agg(p ->> 'name', p -> 'definition')
+                from jsonb_array_elements(p_test.policies) p)) w) end
+    ) || (
+        select jsonb_object_agg(k, coalesce(p_test.counters -> k, '0'))
+        from unnest('{read, skipped, allowed, asked, denied}'::text[]) k)
+$$;
+
+-- Tests the next batch of calls, and returns the report so far. The last batch deletes the test.
+-- Errors: P0002 the caller has no such test, 42501.
+create or replace function devart.continue_policy_test(test_id uuid)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_test devart_private.policy_tests;
+begin
+    perform devart_private.require_policy_tester();
+    select t.* into v_test from devart_private.policy_tests t
+    where t.id = continue_policy_test.test_id and t.project_id = devart.current_project()
+      and t.actor = devart_private.actor()
+    for update;
+    if not found then
+        perform devart_private.refuse_argument(
+            'test_id', 'This test has ended. Start it again.', 'P0002');
+    end if;
+    v_test := devart_private.test_next_calls(v_test);
+    if v_test.after_id = v_test.before_id then
+        delete from devart_private.policy_tests t where t.id = v_test.id;
+    else
+        update devart_private.policy_tests t
+        set after_id = v_test.after_id, counters = v_test.counters, examples = v_test.examples
+        where t.id = v_test.id;
+    end if;
+    return devart_private.policy_test_report(v_test);
+end
+$$;
+
+-- Starts a test of policies, an object that maps names to definitions, on the project's calls since
+-- a time. Returns as continue_policy_test does. A caller keeps only their ten latest tests.
+-- Errors: 22023, 42501.
+create or replace function devart.test_policies(policies jsonb, since timestamptz default null)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_test devart_private.policy_tests;
+begin
+    perform devart_private.require_policy_tester();
+    since := coalesce(since, now() - interval '30 days');
+    if since not between 'epoch' and now() then
+        perform devart_private.refuse_argument('since', 'must be from 1970 to now');
+    end if;
+    select jsonb_agg(jsonb_build_object(
+            'name', p.name, 'definition', p.definition, 'reads', p.reads, 'patterns', p.patterns)
+        order by p.name collate "C")
+    into v_test.policies from devart_private.checked_policies(test_policies.policies) p;
+    v_test.project_id := devart.current_project();
+    v_test.actor := devart_private.actor();
+    v_test.after_id := devart_private.first_id_at(since);
+    v_test.before_id := devart.uuid_v7();
+    delete from devart_private.policy_tests t where t.id in (
+        select o.id from devart_private.policy_tests o
+        where o.project_id = v_test.project_id and o.actor = v_test.actor
+        order by o.created_at desc offset 9);
+    insert into devart_private.policy_tests as t (
+        project_id, actor, policies, after_id, before_id, recorded)
+    select v_test.project_id, v_test.actor, v_test.policies, v_test.after_id, v_test.before_id,
+        count(*)
+    from devart.tool_calls c
+    where c.project_id = v_test.project_id and c.id > v_test.after_id and c.id < v_test.before_id
+    returning t.id into v_test.id;
+    return devart.continue_policy_test(v_test.id);
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/system/as_caller.sql ----
 
 begin;
@@ -55811,6 +58787,9 @@ drop function if exists devart_private.create_task_as(
 drop function if exists devart_private.create_task_as(
     text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
     boolean, text, text, int, text, int, text, text, numeric, uuid[]);
+drop function if exists devart_private.create_task_as(
+    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int);
 create or replace function devart_private.create_task_as(
     caller_role text, caller_claims text, title text, description text, priority text,
     payload jsonb, parent_task_id uuid, service_id uuid, required_capabilities text[],
@@ -55820,7 +58799,7 @@ create or replace function devart_private.create_task_as(
     concurrency_key text default null, concurrency_limit int default null,
     customer text default null, conversation text default null, budget_usd numeric default null,
     files uuid[] default null, replaces uuid default null, on_question text default null,
-    lease_seconds int default null
+    lease_seconds int default null, untrusted boolean default false
 )
 returns devart.tasks language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -55837,7 +58816,7 @@ begin
         concurrency_key => concurrency_key, concurrency_limit => concurrency_limit,
         customer => customer, conversation => conversation, budget_usd => budget_usd,
         files => files, replaces => replaces, on_question => on_question,
-        lease_seconds => lease_seconds);
+        lease_seconds => lease_seconds, untrusted => untrusted);
 end
 $$;
 
@@ -56718,7 +59697,8 @@ begin
     when 'holds_forgotten' then return devart_private.forget_old_holds(3000);
     when 'model_calls_forgotten' then
         return devart_private.forget_old_model_calls(1000)
-            + devart_private.forget_old_tool_calls(1000);
+            + devart_private.forget_old_tool_calls(1000)
+            + devart_private.forget_policy_counts(100);
     when 'erasures_continued' then return devart_private.continue_erasures();
     when 'messages_swept' then return devart_private.sweep_messages(50);
     when 'streams_forgotten' then return devart_private.forget_old_streams(50000);
@@ -57757,6 +60737,22 @@ select jsonb '{
           "additionalProperties": {"type": "object", "additionalProperties": false, "properties": {
             "weight": {"$ref": "#/definitions/count"},
             "limits": {"$ref": "#/definitions/limits"}}}}}},
+    "expression": {"type": ["string", "number", "boolean"]},
+    "policy": {"type": "object", "additionalProperties": false, "required": ["tools", "else"],
+      "properties": {
+        "tools": {"type": "array", "items": {"type": "string"},
+          "description": "Function tools as NAME and those of servers as SERVER/TOOL, with *."},
+        "require": {"$ref": "#/definitions/expression"},
+        "with": {"type": "object", "additionalProperties": {"$ref": "#/definitions/expression"}},
+        "total": {"type": "object", "additionalProperties": false, "required": ["max"],
+          "properties": {
+            "sum": {"$ref": "#/definitions/expression"},
+            "per": {"$ref": "#/definitions/expression"},
+            "max": {"$ref": "#/definitions/expression"},
+            "period": {"$ref": "#/definitions/period"}, "time_zone": {"type": "string"}}},
+        "else": {"enum": ["ask", "deny"]},
+        "message": {"type": "string", "description": "What the model is told of a denial."},
+        "quorum": {"$ref": "#/definitions/count"}}},
     "project": {"type": "object", "additionalProperties": false, "properties": {
       "prompt_role": {"$ref": "#/definitions/role"},
       "archived": {"type": "boolean"},
@@ -57776,6 +60772,7 @@ select jsonb '{
       "groups": {"type": "object", "additionalProperties": {"$ref": "#/definitions/role"}},
       "tool_rules": {"type": "object", "description": "Each key is SERVER/TOOL, and may contain *.",
         "additionalProperties": {"enum": ["allow", "ask", "deny"]}},
+      "policies": {"type": "object", "additionalProperties": {"$ref": "#/definitions/policy"}},
       "agents": {"$ref": "#/definitions/callers"},
       "keys": {"$ref": "#/definitions/callers"},
       "services": {"type": "object", "additionalProperties": {
@@ -57861,6 +60858,9 @@ begin
                         || case when v_problem like '%"object"' then ' such as {}' else '' end
                 -- These messages omit the value, which can contain secrets.
                 when v_misfit ->> 'path' like '%.webhooks.%.secret' then 'must be a string'
+                when v_misfit ->> 'path' like '%.policies.%' and v_problem ~ '^[[{].*"boolean"'
+                    then 'must be one expression. Join conditions with `and`, and in YAML quote '
+                        'an expression that begins with [ or {'
                 when v_problem like '[%' then 'must not be a list. Write entries as NAME: VALUE'
                 when v_problem like '{%' then 'must not be a mapping'
                 when v_problem like '% is not of type "object"' then 'must be a mapping'
@@ -57921,7 +60921,8 @@ set search_path = pg_catalog, pg_temp as $$
         else m.value end), '{}')
     from devart_private.config_members(p_config) m, devart_private.config_kind(m.path) k (kind)
     where k.kind = any (case cardinality(m.path) % 2
-        when 0 then '{settings,projects,models,deployments,groups,tool_rules,webhooks}'::text[]
+        when 0
+        then '{settings,projects,models,deployments,groups,tool_rules,policies,webhooks}'::text[]
         else '{prompt_role,archived,budget,budget_defaults,limits,retention,fallback,shared_with}'
     end)
 $$;
@@ -58056,8 +61057,9 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.listed_prices(
         devart_private.catalog_defaults(p_model.provider, p_model.upstream)) l
     join devart_private.current_prices(p_model.id) p on p.unit = l.unit
-    where l.usd is null
-       or p.usd_per_unit is distinct from (p_model.catalog_prices ->> l.unit)::numeric
+    -- An entry has no fields for the surcharges for media.
+    where l.place <= 6 and (l.usd is null
+        or p.usd_per_unit is distinct from (p_model.catalog_prices ->> l.unit)::numeric)
 $$;
 
 create or replace function devart_private.config_of_projects()
@@ -58084,6 +61086,9 @@ set search_path = pg_catalog, pg_temp as $$
         union all
         select array['tool_rules', r.pattern], to_jsonb(r.action)
         from devart.tool_rules r where r.project_id = p.id
+        union all
+        select array['policies', o.name], o.definition
+        from devart.policies o where o.project_id = p.id
         union all
         select array['webhooks', w.name], jsonb_build_object(
             'url', w.url, 'events', w.events, 'format', w.format,
@@ -58578,6 +61583,18 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
                        where devart_private.config_kind(e.path) = 'models'
                          and not p_before ? e.key))
         union
+        select k.path, 'removing a policy lets the calls that it asked about or denied run. Its '
+            'counts are kept, and a policy with another name does not take them over'
+        from jsonb_object_keys(p_before) b (key), cast(b.key as text[]) k (path)
+        where k.path[3] = 'policies' and not p_after ? b.key
+        union
+        select array['projects', d.name, 'policies', o.policy], o.message
+        from (
+            select p.id, p.name, jsonb_object_agg(e.path[4], e.value) as policies
+            from entry e join devart.projects p on p.name = e.path[2]
+            where e.path[3] = 'policies' group by p.id) d,
+            devart_private.warnings_of_policies(d.id, d.policies) o
+        union
         select e.path[:2], format('The gateway has no provider named %s (it has: %s). Correct the '
             'name, or configure it and restart the gateway', split_part(e.path[4], '/', 1),
             coalesce(nullif(array_to_string(g.names, ', '), ''), 'none'))
@@ -58624,8 +61641,10 @@ begin
                 || (new - array(select u.field from devart_private.config_unset_variables(new) u));
         end if;
         continue when kind = 'shared_with' and old @> new and new @> old;
-        -- A model with another provider or upstream does not inherit the prices.
-        if not p_prune and jsonb_typeof(old) = 'object' and (old -> 'provider', old -> 'upstream')
+        -- A model with another provider or upstream does not inherit the prices. A policy is
+        -- replaced whole.
+        if not p_prune and jsonb_typeof(old) = 'object' and kind <> 'policies'
+           and (old -> 'provider', old -> 'upstream')
            is not distinct from (new -> 'provider', new -> 'upstream') then
             new := old || new;
         end if;
@@ -58670,6 +61689,10 @@ begin
         where r.project_id = devart.current_project() and r.pattern = v_name;
     when v_kind = 'tool_rules' then
         perform devart.set_tool_rule(v_name, v_text);
+    when v_kind = 'policies' and p_new is null then
+        perform devart.delete_policy(v_name);
+    when v_kind = 'policies' then
+        perform devart.set_policy(v_name, p_new);
     when v_kind = 'webhooks' then
         perform devart_private.put_config_webhook(v_name, p_old, p_new);
     when v_kind = 'budget_defaults' then
@@ -58742,7 +61765,8 @@ exception when data_exception or integrity_constraint_violation or no_data_found
         raise;
     end if;
     v_field := substring(v_detail from '^[{]"field": ?"([^"]*)');
-    perform devart_private.refuse_config(v_path || case when v_new ? v_field then v_field end, case
+    v_path := v_path || case when v_new ? split_part(v_field, '.', 1) then v_field end;
+    perform devart_private.refuse_config(v_path, case
         when v_field = 'substitute_service_id' then replace(sqlerrm, v_field || ' ', '')
         when v_field is not null then sqlerrm
         when sqlstate = '23505' then 'the name is already taken'
@@ -58770,7 +61794,7 @@ declare
 begin
     perform devart_private.put_config_entries(p_entries, p_prune, '{projects,settings}');
     perform devart_private.put_config_entries(
-        p_entries, p_prune, '{archived,prompt_role,retention,groups,tool_rules,webhooks}');
+        p_entries, p_prune, '{archived,prompt_role,retention,groups,tool_rules,policies,webhooks}');
     perform devart_private.lock_config_money(
         array_agg(c.path[2]) filter (where c.kind = 'budget_defaults'))
     from devart_private.config_plan(v_before, p_entries, p_prune,
@@ -59047,6 +62071,8 @@ create policy server_tools_read on devart.server_tools for select to authenticat
     using ((select devart.get_my_role()) is not null
            and server_id in (select s.id from devart.tool_servers s));
 create policy tool_rules_read on devart.tool_rules for select to authenticated
+    using ((select devart.get_my_role()) is not null);
+create policy policies_read on devart.policies for select to authenticated
     using ((select devart.get_my_role()) is not null);
 create policy tool_calls_read on devart.tool_calls for select to authenticated
     using ((select devart.get_my_role()) is not null
@@ -59986,7 +63012,8 @@ comment on function devart.begin_tool_call is
     'calls within the attempt. With wait, the verdict is pending (call again soon) for up to that '
     'many seconds before the task is suspended. With the approver customer, the customer confirms '
     'the call instead of a user. context has a digest of each field of the tool''s context: if '
-    'one differs from the recorded call''s, a user decides whether this is the same work.';
+    'one differs from the recorded call''s, a user decides whether this is the same work. With '
+    'untrusted, the result is untrusted input. denied says that a policy has just denied the call.';
 comment on function devart.yield_tool_call is
     'Lets the task be suspended while this call of a function tool is running. The next attempt '
     'treats the call as interrupted.';
@@ -60480,6 +63507,52 @@ comment on function devart.resend_webhook is 'Sends a webhook message again. For
 reset role;
 commit;
 
+-- ---- sql/idempotent/comments/comments_policies.sql ----
+
+begin;
+-- Descriptions: Policies.
+
+comment on table devart.policies is 'Conditions and totals for the tool calls of a project.';
+comment on column devart.policies.definition is
+    'The fields tools, require, with, total, else, message and quorum, as they were given.';
+comment on column devart.policies.patterns is 'The tools of the definition, in an internal format.';
+comment on column devart.policies.reads is 'The facts that the expressions read.';
+comment on column devart.tool_calls.policies is
+    'The policies that asked about the call or denied it, each with its name, action and reason.';
+comment on column devart.tool_calls.denied is 'A policy denied the call.';
+comment on column devart.tool_calls.had_untrusted_input is
+    'Whether the task had untrusted input when the call was made. Null unless a policy read this.';
+
+comment on function devart.set_policy is
+    'Adds a policy, or replaces the whole policy with this name. For admins.';
+comment on function devart.delete_policy is 'Deletes a policy. Its counts remain. For admins.';
+comment on function devart.reset_policy_counts is
+    'Resets the count with this value of per or this id, or with every all counts of the policy. '
+    'Returns their number. For admins.';
+comment on function devart.policy_totals is
+    'Lists the highest counts of each policy''s total in its current period. counts is how many '
+    'the policy has. value, and amounts that depend on results, require the right to read prompts.';
+comment on function devart.approval_policies is
+    'Lists the policies that ask in an approval request, with their reasons. While the request is '
+    'pending, a total also has the call''s amount and the current count.';
+comment on function devart.tool_activity is
+    'Lists function tools and the tools of servers, with their runs, approvals, rejections and '
+    'denials of the last seven days, and the policies that cover them.';
+comment on function devart.policy_warnings is
+    'Lists patterns and results that match no known tool, and totals over tools whose effect is '
+    'not once.';
+comment on function devart.policy_facts is
+    'Returns the values that a policy could read for the latest call of a tool, or null. Requires '
+    'the right to read prompts.';
+comment on function devart.test_policies is
+    'Starts a test of policies, given as an object by name, on the calls since a time, by default '
+    '30 days ago. Until the report is done, pass its id to continue_policy_test. Requires the '
+    'right to read prompts.';
+comment on function devart.continue_policy_test is
+    'Tests further calls for about a second, and returns the report so far.';
+reset role;
+commit;
+
 -- ---- sql/idempotent/privileges/grafana_settings.sql ----
 
 begin;
@@ -60613,7 +63686,8 @@ grant delete on devart.budgets to authenticated;
 grant execute on function
     devart.create_task(
         text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric,
-        uuid[], boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int),
+        uuid[], boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int,
+        boolean),
     devart.create_tasks(jsonb),
     devart.task_request_digest(
         text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric,
@@ -60928,7 +64002,8 @@ grant execute on function
 grant select on devart.models, devart.model_status, devart.model_catalog to authenticated;
 grant select on devart.model_health to authenticated;
 -- model_status calls it with the reader's rights.
-grant execute on function devart_private.model_retirement to authenticated;
+grant execute on function devart_private.model_retirement, devart_private.model_price_warning
+    to authenticated;
 grant select on devart.model_deployments, devart.deployment_status to authenticated;
 grant execute on function devart.add_model_deployment, devart.remove_model_deployment
     to authenticated;
@@ -60982,6 +64057,15 @@ grant execute on function
     devart_private.readiness(text[])
     to devart_gateway;
 
+-- Policies. Only set_policy can validate one and derive its columns.
+revoke insert, update on devart.policies from service_role, devart_operator;
+grant select on devart.policies to authenticated;
+grant execute on function
+    devart.set_policy, devart.delete_policy, devart.reset_policy_counts, devart.policy_totals,
+    devart.approval_policies, devart.tool_activity, devart.policy_warnings, devart.policy_facts,
+    devart.test_policies, devart.continue_policy_test
+    to authenticated;
+
 -- Tools and their calls
 grant select on devart.tool_servers, devart.server_tools, devart.tool_rules, devart.tools
     to authenticated;
@@ -60998,7 +64082,9 @@ grant execute on function
     devart_private.withdraw_server_call, devart_private.gateway_tool_connection,
     devart_private.take_tool_authorizations, devart_private.advance_tool_authorization,
     devart_private.read_tool_grant, devart_private.lock_tool_grant, devart_private.save_tool_grant,
-    devart_private.outdated_tool_grants
+    devart_private.outdated_tool_grants, devart_private.newest_tool_grants,
+    devart_private.note_tool_grant_use, devart_private.pin_tool_issuer,
+    devart_private.read_tool_client, devart_private.save_tool_client
     to devart_gateway;
 grant execute on function
     devart.list_tool_connections, devart.authorize_tool, devart.confirm_tool_consent,

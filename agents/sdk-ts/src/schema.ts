@@ -861,7 +861,10 @@ export interface components {
             /** @description The user's email address, or the customer. */
             owner?: string | null;
             server: string;
-            /** @description `connected`, `requested` before the first consent, or `expired` if it needs a new one. */
+            /**
+             * @description `connected`, `requested` before the first consent, `expired` if it needs a new one, or
+             *     `failing` after three requests in a row got no token that the server accepts.
+             */
             status: string;
             /** Format: uuid */
             user_id?: string | null;

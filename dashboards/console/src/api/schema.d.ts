@@ -13414,6 +13414,8 @@ export interface components {
             name: string;
             output_price: components["schemas"]["Usd"] | null;
             period: components["schemas"]["BudgetPeriod"];
+            /** @description A warning if the prices are those of a similar name, because the catalog lacks this one. */
+            price_warning: string | null;
             provider: string;
             /** @description A notice if the catalog lists the model as retired, deprecated, or retiring within 90 days. */
             retirement: string | null;
@@ -15021,6 +15023,8 @@ export interface components {
                 name: string;
                 output_price: components["schemas"]["Usd"] | null;
                 period: components["schemas"]["BudgetPeriod"];
+                /** @description A warning if the prices are those of a similar name, because the catalog lacks this one. */
+                price_warning: string | null;
                 provider: string;
                 /** @description A notice if the catalog lists the model as retired, deprecated, or retiring within 90 days. */
                 retirement: string | null;
@@ -15778,7 +15782,10 @@ export interface components {
                 /** @description The user's email address, or the customer. */
                 owner: string | null;
                 server: string;
-                /** @description `connected`, `requested` before the first consent, or `expired` if it needs a new one. */
+                /**
+                 * @description `connected`, `requested` before the first consent, `expired` if it needs a new one, or
+                 *     `failing` after three requests in a row got no token that the server accepts.
+                 */
                 status: string;
                 /** Format: uuid */
                 user_id: string | null;
@@ -18026,7 +18033,10 @@ export interface components {
             /** @description The user's email address, or the customer. */
             owner?: string | null;
             server: string;
-            /** @description `connected`, `requested` before the first consent, or `expired` if it needs a new one. */
+            /**
+             * @description `connected`, `requested` before the first consent, `expired` if it needs a new one, or
+             *     `failing` after three requests in a row got no token that the server accepts.
+             */
             status: string;
             /** Format: uuid */
             user_id?: string | null;
