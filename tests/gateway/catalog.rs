@@ -3,11 +3,15 @@
 use super::*;
 use crate::support::api::Api;
 
+/// A variant such as `-tts` gets the same price, but with a warning. At Azure, OpenAI's own entry for
+/// a name precedes an alias for many names.
 const DIFFERENT: &str = "
     select coalesce(jsonb_agg(jsonb_build_array(e, (l.entry).model, l.is_guess)), '[]')
     from jsonb_array_elements($1) e,
         devart_private.catalog_lookup(e ->> 'provider', e ->> 'name') l
-    where l.is_guess or (l.entry).model is null or exists (
+    where l.is_guess and e ->> 'name' not like '%-tts' or (l.entry).model is null
+       or (e ->> 'provider', (l.entry).provider, (l.entry).model) <> ('azure', 'openai', e ->> 'name')
+       and exists (
         select from unnest(array[(l.entry).input_price, (l.entry).output_price,
             (l.entry).cached_input_price]) with ordinality as p (usd, place)
         where abs(coalesce(p.usd, 0) - (e -> 'usd' ->> (p.place::int - 1))::numeric) > 1e-6)";
@@ -29,6 +33,27 @@ async fn every_name_that_genai_prices_matches_has_its_price() -> Result<()> {
     let different = sqlx::query_scalar(DIFFERENT).bind(json!(expected));
     let different: Value = different.fetch_one(&db.owner).await?;
     assert_eq!(different, json!([]));
+    for (provider, name, model, is_guess) in [
+        (
+            "azure",
+            "o4-mini-deep-research",
+            "o4-mini-deep-research",
+            false,
+        ),
+        ("anthropic", "claude-opus-4-10", "claude-opus-4-1", true),
+        (
+            "gemini",
+            "gemini-2.5-pro-deep-think",
+            "gemini-2.5-pro",
+            true,
+        ),
+    ] {
+        let lookup =
+            "select (entry).model::text, is_guess from devart_private.catalog_lookup($1, $2)";
+        let lookup = sqlx::query_as(lookup).bind(provider).bind(name);
+        let found: (String, bool) = lookup.fetch_one(&db.owner).await?;
+        assert_eq!(found, (model.to_owned(), is_guess));
+    }
     Ok(())
 }
 
@@ -82,6 +107,12 @@ async fn aliases_media_and_searches_cost_what_google_charges() -> Result<()> {
         assert_eq!(call["cost_usd"], usd, "{model} {usage}");
         assert_eq!(call["partly_priced"], false, "{model} {usage}");
     }
+
+    let free = "select devart.add_model('free', 'gemini', upstream => 'gemini-3.1-flash-lite',
+        input_price => 0, output_price => 0)";
+    world.sql(free).await?;
+    let call = call_with(&world, "free", none.clone(), audio).await?;
+    assert_eq!(call["cost_usd"].as_f64(), Some(0.0));
 
     // A price from a similar name comes with a warning.
     let unlisted = "gemini-3.1-flash-lite-latest";

@@ -83,10 +83,11 @@ fn entry(model: &Model) -> Value {
     })
 }
 
-/// Pickers show only the models with the method that they need, so Anthropic's get none.
+/// Pickers show only the models with the method that they need, so patterns and Anthropic's models
+/// get none.
 fn gemini_entry(gateway: &Gateway, model: &Model) -> Value {
     let provider = gateway.providers.get(&model.provider);
-    let methods = match provider.is_some_and(Provider::is_anthropic) {
+    let methods = match model.name.contains('*') || provider.is_some_and(Provider::is_anthropic) {
         true => Vec::new(),
         false => gemini::methods(&model.upstream).to_vec(),
     };

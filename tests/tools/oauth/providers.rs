@@ -112,7 +112,16 @@ async fn a_secret_is_sent_only_to_the_issuer_of_its_grants_or_first_use() -> Res
     assert_eq!(notes_of(&client, "team").await?, EMPTY);
     assert_eq!(setup.notes.control(json!({})).await?["asked"], json!([]));
 
+    // A mistyped issuer neither ends the connection nor replaces the pin.
     let issuer = format!("{}/google", url.as_str().context("a URL")?);
+    let servers = json!({"team": setup.entry(Some(&issuer.replace("google", "gogle")))});
+    setup.configure(servers, &[]).await?;
+    let (_, client) = setup.world.task().await?;
+    fails(notes_of(&client, "team").await?, "but oauth.issuer is");
+    assert_eq!(connections(&admin).await?, json!([[null, "connected"]]));
+    let pins = "select count(*) from devart_private.tool_issuers where issuer like '%gogle'";
+    assert_eq!(setup.world.value(pins).await?, 0);
+
     let servers = json!({"team": setup.entry(Some(&issuer))});
     setup.configure(servers, &[]).await?;
     let (_, client) = setup.world.task().await?;

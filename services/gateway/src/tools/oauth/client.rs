@@ -159,6 +159,13 @@ impl OAuth {
     pub(super) async fn refresh(&self, grant: Grant) -> Result<Option<Grant>> {
         let (registration, mut credentials) = (grant.registration, grant.credentials);
         if !self.is_current(&registration) {
+            let issuer = issuer_of(&registration.metadata);
+            let configured = self.config.issuer.as_deref();
+            if configured.is_some_and(|it| !is_same_issuer(it, issuer)) {
+                // A mistyped issuer must not end grants, so the server has to confirm it.
+                let mut exchange = Exchange::new(self, self.config.resource.clone()).await?;
+                self.discover(&mut exchange.manager).await?;
+            }
             return Ok(None);
         }
         let mut exchange = self.resume(&registration).await?;

@@ -7,6 +7,8 @@ use rmcp::transport::auth::AuthorizationMetadata;
 /// The scope that asks for a refresh token.
 pub const OFFLINE_ACCESS: &str = "offline_access";
 
+const OPENID_SCOPES: [&str; 3] = ["openid", "profile", "email"];
+
 /// Stands for the user's tenant in the issuer of Entra's endpoints for several tenants.
 const TENANT: &str = "{tenantid}";
 
@@ -46,9 +48,13 @@ impl Dialect {
     }
 
     /// The scopes to send in a refresh. Entra needs them, and leaves `offline_access` out of the
-    /// granted ones. Salesforce refuses any.
+    /// granted ones. It also lists what `.default` stands for, but refuses those scopes beside it.
+    /// Salesforce refuses any.
     pub fn refresh_scopes(self, granted: &[String]) -> Option<Vec<String>> {
+        let is_default = |scope: &str| scope.ends_with("/.default");
+        let has_default = granted.iter().any(|it| is_default(it));
         let named = granted.iter().map(String::as_str);
+        let named = named.filter(|it| !has_default || is_default(it) || OPENID_SCOPES.contains(it));
         let named = named.filter(|it| !it.is_empty() && *it != OFFLINE_ACCESS);
         (self == Self::Entra).then(|| named.chain([OFFLINE_ACCESS]).map(str::to_owned).collect())
     }
@@ -63,4 +69,16 @@ pub fn is_template_of(issuer: &str, other: &str) -> bool {
         other.strip_suffix(after).filter(|_| is_in_path)
     };
     tenant().is_some_and(|it| !it.is_empty() && !it.contains('/'))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn entra_is_not_asked_for_default_and_its_parts_together() {
+        let granted = ["api://x/notes", "openid", "api://x/.default"].map(str::to_owned);
+        let scopes = Dialect::Entra.refresh_scopes(&granted).expect("scopes");
+        assert_eq!(scopes, ["openid", "api://x/.default", OFFLINE_ACCESS]);
+    }
 }

@@ -47,14 +47,15 @@ impl OAuth {
         Ok(metadata)
     }
 
-    /// The issuer to which the client's secret is pinned. The first pin is `oauth.issuer`, or that
-    /// of the client's newest grant, or else `found`. `None` for a client without a secret.
+    /// The issuer to which the client's secret is pinned. The first pin is that of the client's
+    /// newest grant, or else `found`. `oauth.issuer` replaces it once the server has named that
+    /// issuer. `None` for a client without a secret.
     pub(super) async fn pin_issuer(&self, found: Option<&str>) -> Result<Option<String>> {
         let (Some(client_id), Some(_)) = (&self.config.client_id, &self.config.client_secret)
         else {
             return Ok(None);
         };
-        let (store, configured) = (&self.store, self.config.issuer.as_deref());
+        let (store, configured) = (&self.store, found.and(self.config.issuer.as_deref()));
         let pinned = store.pin_issuer(&self.name, client_id, configured, true);
         if let Some(pinned) = pinned.await? {
             return Ok(Some(pinned));
@@ -105,10 +106,10 @@ impl OAuth {
              oauth.issuer"
         );
         let own = Url::parse(issuer)?;
-        if own.origin() == url.origin() || self.config.client_secret.is_none() {
+        if own.origin() == url.origin() || self.config.client_id.is_none() {
             return Ok(metadata);
         }
-        // Any server can claim an issuer, and list its own endpoint for the secret.
+        // Any server can claim an issuer, and list its own endpoint for the secret and the code.
         self.published_metadata(own).await
     }
 
