@@ -23671,7 +23671,8 @@ end
 $$;
 
 -- The entry that lists a name, itself or as an alias. All nulls if there is none. As in
--- genai-prices, the first id in order wins, and a date may lack its dashes.
+-- genai-prices, the first id in order wins, and a date may lack its dashes. An alias for many
+-- names does not hide a later provider's entry with exactly this name.
 create or replace function devart_private.listed_entry(p_providers text[], p_name text)
 returns devart.model_catalog language plpgsql stable
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
@@ -23679,6 +23680,9 @@ declare
     v_dashed constant text := regexp_replace(
         lower(p_name), '-(20[0-9]{2})([01][0-9])([0-3][0-9])(?=[-:]|$)',
         e'-\\1-\\2-\\3', 'g');
+    v_has_entry constant boolean := exists (
+        select from devart.model_catalog c
+        where c.provider = any (p_providers) and c.model = lower(p_name));
     v_provider text;
     v_name text;
     v_entry devart.model_catalog;
@@ -23693,7 +23697,7 @@ begin
             from devart.model_catalog c, jsonb_array_elements(c.aliases) as a (clause)
             where c.provider = v_provider and c.aliases is not null and coalesce(
                 lower(a.clause ->> 'equals') = v_name,
-                devart_private.genai_matches(a.clause, v_name))
+                not v_has_entry and devart_private.genai_matches(a.clause, v_name))
             order by c.model collate "C" limit 1;
             exit when found;
         end loop;
@@ -23703,9 +23707,32 @@ begin
 end
 $$;
 
+-- Whether the name is one that an entry spells out, or a version or date of one. An alias for all
+-- names that begin with a text also matches variants that may have other prices.
+create or replace function devart_private.is_spelled_out(p_entry devart.model_catalog, p_name text)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from (
+            select p_entry.model
+            union all
+            select lower(t #>> '{}')
+            from jsonb_path_query(p_entry.aliases, 'strict $.** ? (@.type() == "string")') t
+        ) s (text)
+        where strpos(p_name, s.text) > 0 and substr(
+            p_name, strpos(p_name, s.text) + length(rtrim(s.text, '-'))
+        ) ~ ('^([-:@]+(preview|latest|exp|customtools|[0-9]{3,}|[0-9]{2,4}(-[0-9]{2,4})+|v[0-9:]+'
+            '|$))*$')
+    ) or exists (
+        select from jsonb_array_elements(p_entry.aliases) a (clause)
+        where a.clause ->> 'regex' like '%$' and devart_private.genai_matches(a.clause, p_name));
+end
+$$;
+
 -- The catalog's entry for a model, with all nulls if there is none. Without a provider, looks among
 -- the models of OpenAI and Anthropic. is_guess: the name is not listed, but is without its date or
--- -latest.
+-- -latest, or is a variant of a listed name.
 create or replace function devart_private.catalog_lookup(
     p_provider text, p_upstream text, out entry devart.model_catalog, out is_guess boolean
 )
@@ -23743,8 +23770,8 @@ begin
         end if;
         entry := v_listed;
     end if;
-    is_guess := entry.model is not null and v_listed.model is null
-        and entry.model not in (p_upstream, v_name);
+    is_guess := entry.model is not null and entry.model not in (p_upstream, v_name)
+        and (v_listed.model is null or not devart_private.is_spelled_out(v_listed, lower(v_name)));
 end
 $$;
 
@@ -23871,7 +23898,10 @@ begin
             where p.unit = v_price.unit
               and p.usd_per_unit is distinct from (v_copied ->> p.unit)::numeric);
         v_copied := v_copied - v_price.unit;
-        if p_given[v_price.place] is not null then
+        if v_price.place > 6 and v_price.usd is not null and p_given[1] = 0 and p_given[2] = 0 then
+            -- A free model has no surcharges.
+            perform devart.set_service_price(p_id, v_price.unit, 0);
+        elsif p_given[v_price.place] is not null then
             perform devart.set_service_price(p_id, v_price.unit, p_given[v_price.place] * 1e-6);
         elsif v_price.usd is not null then
             perform devart.set_service_price(
