@@ -41,6 +41,11 @@ async fn play(
         let mut has_sent = false;
         'attempt: loop {
             let response = talk.ask(attempt).await?;
+            // The mock follows its plan, whereas a model would repeat only an email that did not run.
+            if has_sent && response.tool.as_deref() == Some("send_email") {
+                talk.answer(&response, "It has been sent already.");
+                continue;
+            }
             let fault = if faults > 0 { dice.roll(14) } else { 4 };
             if fault < 4 {
                 faults -= 1;
@@ -69,11 +74,6 @@ async fn play(
                 }
                 return Ok(allowed);
             };
-            // The mock follows its plan, whereas a model would repeat only an email that did not run.
-            if tool == "send_email" && has_sent {
-                talk.answer(&response, "It has been sent already.");
-                continue;
-            }
             while attempt.status().await? != "IN_PROGRESS"
                 || !attempt.act(&mut talk, &response).await?
             {
