@@ -2,11 +2,13 @@ import { currentContext } from "./context.js";
 import { ApiError } from "./errors.js";
 import { gatewayFetch } from "./gateway-fetch.js";
 import type { GatewayOptions } from "./gateway.js";
+import { errorClasses } from "./no-effect.js";
 import { type Logger, required, variable } from "./runtime.js";
 import type { Api } from "./schema.js";
 import { leaseOf, type Task, type TaskRecord } from "./task.js";
 import { ToolCall, type ToolOptions, toolSettings } from "./tools.js";
 import { Transport } from "./transport.js";
+import type { Class } from "./values.js";
 import { type Handler, type RunOptions, Worker } from "./worker.js";
 
 export interface AgentOptions {
@@ -24,6 +26,8 @@ export interface AgentOptions {
   fetch?: typeof fetch;
   /** The fields of tools' contexts that differ in each attempt, such as `request_id`. */
   volatile?: readonly string[];
+  /** Errors of these classes mean that a tool did nothing, as `NoEffect` does. For all tools. */
+  noEffectErrors?: readonly Class[];
 }
 
 /** An agent's connection to devart. */
@@ -33,6 +37,7 @@ export class Agent {
   readonly #key: string;
   readonly #fetch: typeof fetch;
   readonly #volatile: ReadonlySet<string>;
+  readonly #noEffectErrors: readonly Class[];
   #worker: Pick<Worker<unknown>, "stop" | "requeue"> | undefined;
 
   constructor(options: AgentOptions = {}) {
@@ -47,6 +52,7 @@ export class Agent {
       throw new TypeError("volatile must be an array of field names");
     }
     this.#volatile = new Set(volatile);
+    this.#noEffectErrors = errorClasses(options.noEffectErrors);
   }
 
   /**
@@ -88,7 +94,7 @@ export class Agent {
     }
     if (typeof work !== "function") throw new TypeError(`tool ${name} must be a function`);
     const { approval: asks = false } = options;
-    const settings = toolSettings(options);
+    const settings = toolSettings(options, this.#noEffectErrors);
     const given = leaseOf(options.task);
     return async (...args): Promise<Awaited<Result>> => {
       // An approver would not see them, and calls that differ only there would look identical.

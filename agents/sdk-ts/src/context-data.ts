@@ -55,8 +55,8 @@ function ownForm(value: object, classes: readonly Class[] = []): unknown {
   const [prototype] = prototypesOf(value);
   const isCollection = [Array, Map, Set, Uint8Array].some((it) => value instanceof it);
   if (!prototype || isCollection || classes.some((it) => it.prototype === prototype)) return value;
-  // LangChain's messages have new ids in each attempt.
-  if (unwatched.has(value) || "lc_namespace" in value) return undefined;
+  // LangChain's messages and callback managers have new ids in each attempt.
+  if (unwatched.has(value) || "lc_namespace" in value || "inheritableHandlers" in value) return undefined;
   try {
     if ("toJSON" in value) return (value as { toJSON(): unknown }).toJSON();
     const isLibrary = LIBRARY_METHODS.some((it) => typeof Reflect.get(value, it) === "function");

@@ -1,6 +1,7 @@
 // Digests of a context's fields, by which the database tells whether a call is the recorded one.
 import { dataOf, type Texts, textsOf } from "./context-data.js";
 import { sha256, storable } from "./json.js";
+import { isMastra, mastraData } from "./mastra.js";
 import type { Present } from "./present.js";
 import { contextIn } from "./tool-contexts.js";
 import { type Class, isObject } from "./values.js";
@@ -47,7 +48,7 @@ export function fieldsIn(
     }
   }
 
-  visit(["context"], contextIn(argument));
+  visit(["context"], isMastra(argument) ? mastraData(argument) : contextIn(argument));
   if (isObject(argument) && "configurable" in argument) {
     const { configurable, state } = argument as Record<string, unknown>;
     for (const [key, item] of without(FRAMEWORK_CONFIG, configurable)) visit(["config", key], item);

@@ -2,6 +2,7 @@
 //
 // A change cannot be attributed to one of several running calls. So whenever a call starts or ends,
 // the changes so far become a patch that every running call stores. A replay applies each patch once.
+import { isMastra, mastraContext } from "./mastra.js";
 import { show } from "./members.js";
 import { Present } from "./present.js";
 import { applyChanges, changedPaths, existingPaths, Snapshot } from "./snapshot.js";
@@ -27,6 +28,7 @@ interface RunningCall {
 /** Returns the application's state in a tool's second argument. */
 export function contextIn(argument: unknown): object | undefined {
   if (!isObject(argument)) return undefined;
+  if (isMastra(argument)) return mastraContext(argument);
   const { context, experimental_context: experimental } = argument as Record<string, unknown>;
   // The Vercel AI SDK, the OpenAI Agents SDK and LangChain keep their own state beside it.
   const isWrapper = ["toolCallId", "isToolApproved", "configurable", "toolCall"].some(

@@ -2,7 +2,7 @@
 import { digestsOf, type Fields, fieldsIn } from "./context-fields.js";
 import { hasStatus, isLeaseGone, StepRefused, TaskStopped, ToolRejected } from "./errors.js";
 import type { Lease } from "./lease.js";
-import { hadNoEffect } from "./no-effect.js";
+import { errorClasses, hadNoEffect } from "./no-effect.js";
 import { outcomeOfError } from "./outcome.js";
 import { Busy, type Work } from "./parallel.js";
 import { Present } from "./present.js";
@@ -44,6 +44,8 @@ export interface ToolOptions<Input = unknown> extends StepOptions {
   untrusted?: boolean;
   /** The classes whose instances are restored in the result and in changes to the context. */
   classes?: readonly Class[];
+  /** Errors of these classes mean that the tool did nothing, as `NoEffect` does. Adds to the agent's. */
+  noEffectErrors?: readonly Class[];
   /** The default is the task that is current at each call. */
   task?: Task;
 }
@@ -54,8 +56,8 @@ type Settings = Required<Omit<ToolOptions, "approval" | "approver" | "task">> &
 const MAX_WAIT_SECONDS = 86_400;
 const MAX_REPLAYED_STEPS = 1000;
 
-/** Validates a tool's options and fills in the defaults. */
-export function toolSettings(options: ToolOptions<never>): Settings {
+/** Validates a tool's options and fills in the defaults. `shared` is the agent's `noEffectErrors`. */
+export function toolSettings(options: ToolOptions<never>, shared: readonly Class[]): Settings {
   const { wait = 0, replay = true, untrusted = false, classes = [] } = options;
   const effect = options.approval ? "once" : (options.effect ?? "idempotent");
   if (!["pure", "idempotent", "once"].includes(effect)) {
@@ -77,12 +79,14 @@ export function toolSettings(options: ToolOptions<never>): Settings {
   if (approver !== undefined && (approver !== "customer" || !options.approval)) {
     throw new TypeError('approver must be "customer", together with the option approval');
   }
-  return { effect, wait: Math.ceil(wait), replay, untrusted, classes, approver };
+  const noEffectErrors = [...errorClasses(options.noEffectErrors), ...shared];
+  return { effect, wait: Math.ceil(wait), replay, untrusted, classes, noEffectErrors, approver };
 }
 
 export class ToolCall {
   readonly #request: ToolRequest;
   readonly #classes: readonly Class[];
+  readonly #noEffectErrors: readonly Class[];
   readonly #context: object | undefined;
   readonly #readFields: () => Fields;
   /** The fields of the context when the call was made. */
@@ -96,7 +100,7 @@ export class ToolCall {
 
   constructor(
     lease: Lease,
-    { classes, ...call }: Settings & { tool: string; approval: boolean },
+    { classes, noEffectErrors, ...call }: Settings & { tool: string; approval: boolean },
     [input, context]: unknown[],
     volatile: ReadonlySet<string>,
   ) {
@@ -105,6 +109,7 @@ export class ToolCall {
     this.#lease = lease;
     this.#work.isOnce = call.effect === "once";
     this.#classes = classes;
+    this.#noEffectErrors = noEffectErrors;
     this.#context = call.replay ? contextIn(context) : undefined;
     this.#readFields = () =>
       fieldsIn(call.replay ? context : undefined, volatile, classes, new Present(lease.started));
@@ -248,7 +253,7 @@ export class ToolCall {
     );
     const newest: Newest = { context: await digestsOf(changed) };
     if (error) {
-      if (this.#work.isOnce && hadNoEffect(error)) newest.had_no_effect = true;
+      if (this.#work.isOnce && hadNoEffect(error, this.#noEffectErrors)) newest.had_no_effect = true;
       // The tool's own error says more than a failure to record it.
       await this.#finish(record, newest).catch(() => undefined);
       throw record.error === error.message ? error : restoreError(record);

@@ -34,12 +34,13 @@ class AgentSDK(Client):
         project: the name of the project. The key of another project gets `Forbidden`.
         volatile: the fields of tools' contexts that differ between attempts at the same work, such
             as `request_id`. A user is asked when any other field differs from the recorded call's.
+        no_effect_errors: the classes of error that mean no effect in every tool; see `tool`.
 
     Raises:
         TypeError, ValueError: a URL, the key or a proxy variable is invalid.
     """
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - keyword options
         self,
         api_url: str,
         api_key: str,
@@ -49,6 +50,7 @@ class AgentSDK(Client):
         json_hook: Hook | None = None,
         project: str | None = None,
         volatile: Iterable[str] = (),
+        no_effect_errors: Iterable[type[Exception]] = (),
     ) -> None:
         super().__init__(
             api_url,
@@ -57,23 +59,31 @@ class AgentSDK(Client):
             json_hook=json_hook,
             project=project,
             volatile=volatile,
+            no_effect_errors=no_effect_errors,
         )
         self._rabbitmq_url = None if rabbitmq_url is None else arguments.broker_url(rabbitmq_url)
 
     @classmethod
-    def from_env(cls: type[_AgentT], *, volatile: Iterable[str] = ()) -> _AgentT:
+    def from_env(
+        cls: type[_AgentT],
+        *,
+        volatile: Iterable[str] = (),
+        no_effect_errors: Iterable[type[Exception]] = (),
+    ) -> _AgentT:
         """Create a client from DEVART_API_URL, DEVART_API_KEY and, if set, RABBITMQ_URL.
 
         DEVART_PROJECT, if set, is the `project`.
 
         Args:
             volatile: as for the constructor.
+            no_effect_errors: as for the constructor.
 
         Raises:
             ValueError: a required variable is missing or empty, or a URL is invalid.
         """
-        # A subclass may have a constructor without it.
-        return cls(**environment(), volatile=volatile) if volatile else cls(**environment())
+        options: dict[str, Any] = {"volatile": volatile, "no_effect_errors": no_effect_errors}
+        # A subclass may have a constructor without them.
+        return cls(**environment(), **{name: it for name, it in options.items() if it})
 
     def start_consuming(
         self,

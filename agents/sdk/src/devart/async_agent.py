@@ -69,7 +69,7 @@ class AsyncAgentSDK(Tools):
         sdk: the underlying blocking client.
     """
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - keyword options
         self,
         api_url: str,
         api_key: str,
@@ -79,6 +79,7 @@ class AsyncAgentSDK(Tools):
         json_hook: Hook | None = None,
         project: str | None = None,
         volatile: Iterable[str] = (),
+        no_effect_errors: Iterable[type[Exception]] = (),
     ) -> None:
         self.sdk = AgentSDK(
             api_url,
@@ -88,24 +89,32 @@ class AsyncAgentSDK(Tools):
             json_hook=json_hook,
             project=project,
             volatile=volatile,
+            no_effect_errors=no_effect_errors,
         )
         self._threads: ThreadPoolExecutor | None = None
         self._process_id = os.getpid()
 
     @classmethod
-    def from_env(cls: type[_AgentT], *, volatile: Iterable[str] = ()) -> _AgentT:
+    def from_env(
+        cls: type[_AgentT],
+        *,
+        volatile: Iterable[str] = (),
+        no_effect_errors: Iterable[type[Exception]] = (),
+    ) -> _AgentT:
         """Create a client from DEVART_API_URL, DEVART_API_KEY and, if set, RABBITMQ_URL.
 
         DEVART_PROJECT, if set, is the `project`.
 
         Args:
             volatile: as for the constructor.
+            no_effect_errors: as for the constructor.
 
         Raises:
             ValueError: a required variable is missing or empty, or a URL is invalid.
         """
-        # A subclass may have a constructor without it.
-        return cls(**environment(), volatile=volatile) if volatile else cls(**environment())
+        options: dict[str, Any] = {"volatile": volatile, "no_effect_errors": no_effect_errors}
+        # A subclass may have a constructor without them.
+        return cls(**environment(), **{name: it for name, it in options.items() if it})
 
     async def __aenter__(self: _AgentT) -> _AgentT:
         return self

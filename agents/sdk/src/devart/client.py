@@ -84,6 +84,7 @@ class Client(
         project: the name of the project. The key of another project gets `Forbidden`.
         volatile: the fields of tools' contexts that differ between attempts at the same work, such
             as `request_id`. A user is asked when any other field differs from the recorded call's.
+        no_effect_errors: the classes of error that mean no effect in every tool; see `tool`.
 
     Raises:
         TypeError, ValueError: the URL, the key, `retry_seconds` or a proxy variable is invalid.
@@ -98,11 +99,13 @@ class Client(
         json_hook: Hook | None = None,
         project: str | None = None,
         volatile: Iterable[str] = (),
+        no_effect_errors: Iterable[type[Exception]] = (),
     ) -> None:
         if json_hook is not None:
             arguments.function("json_hook", json_hook)
         self._json_hook = json_hook
         self._volatile = frozenset(arguments.names("volatile", volatile))
+        self._no_effect_errors = arguments.error_classes("no_effect_errors", no_effect_errors)
         api_url, api_key = arguments.api_url(api_url), arguments.api_key(api_key)
         self._transport = Transport(api_url, api_key, json_hook, arguments.project(project))
         self._patience = Patience(retry_seconds=arguments.seconds("retry_seconds", retry_seconds))

@@ -120,6 +120,19 @@ def names(name: str, value: Iterable[str]) -> list[str]:
     return [identifier(name, item) for item in items]
 
 
+def error_classes(name: str, value: Iterable[type[Exception]]) -> tuple[type[Exception], ...]:
+    """Return subclasses of `Exception` as a tuple, for `isinstance`."""
+    if isinstance(value, (str, bytes)) or not isinstance(value, Iterable):
+        raise TypeError(f"{name} must be a list of exception classes, not {_shown(value)}")
+    items = tuple(value)
+    for item in items:
+        if not (isinstance(item, type) and issubclass(item, Exception)):
+            raise TypeError(
+                f"{name} must be a list of exception classes, but contains {_shown(item)}"
+            )
+    return items
+
+
 def idempotency_key(name: str, value: str | None) -> str | None:
     """Return a key of 1 to 200 printable ASCII characters, which is what a header can carry."""
     if value is None:

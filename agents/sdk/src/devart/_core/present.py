@@ -14,6 +14,7 @@ TIME = re.compile(
     r"(?<![\d:-])(?:(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?::\d\d(?:\.\d+)?)?(Z|[+-]\d\d:\d\d)?)?"
     r"|(\d\d:\d\d)(?::\d\d(?:\.\d+)?)?)(?![\d:])"
 )
+_UNIX_TIME = re.compile(r"\b(?:\d{13}|\d{10})(?:\.\d+)?\b", re.ASCII)
 
 
 class Present:
@@ -40,8 +41,9 @@ class Present:
         )
 
     def masked(self, text: str) -> str:
-        """Return a text with a placeholder for each date or time that is the current one."""
-        return TIME.sub(lambda it: "<now>" if self._has_match(*it.groups()) else it[0], text)
+        """Return a text with a placeholder for each current ISO date, time or Unix time."""
+        text = TIME.sub(lambda it: "<now>" if self._has_match(*it.groups()) else it[0], text)
+        return _UNIX_TIME.sub(lambda it: "<now>" if self.has_number(float(it[0])) else it[0], text)
 
     def _has_match(
         self, day: str | None, clock: str | None, zone: str | None, clock_alone: str | None

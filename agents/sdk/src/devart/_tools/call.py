@@ -52,6 +52,7 @@ class ToolCall:
         injected: the framework's arguments.
         raises: whether a rejection is raised instead of returned.
         volatile: the fields of the context that are not compared.
+        no_effect_errors: the application's classes of error that mean that the tool did nothing.
     """
 
     def __init__(
@@ -62,11 +63,13 @@ class ToolCall:
         *,
         raises: bool,
         volatile: frozenset[str],
+        no_effect_errors: tuple[type[Exception], ...],
     ) -> None:
         self._permit = permit
         self._values = values
         self._injected = injected
         self._raises = raises
+        self._no_effect_errors = no_effect_errors
         self._name = permit.tool
         self._task = permit.task
         self._work = permit.work
@@ -200,7 +203,7 @@ class ToolCall:
         if self._permit.response["verdict"] == "rejected":
             if self._raises:
                 raise ToolRejected(error)
-            return self._values.rejection(f"Error: {error}")
+            return self._values.message(f"Error: {error}")
         if error is not None and exceptions.is_rejection(result):
             raise ToolRejected(error)
         _log.info("replayed tool %s of task %s", self._name, self._task.id)
@@ -246,7 +249,9 @@ class ToolCall:
         else:
             text, description = exceptions.record(error)
             with contextlib.suppress(DevartError):  # The tool's own error says more.
-                had_no_effect = self._permit.is_once and exceptions.had_no_effect(error)
+                had_no_effect = self._permit.is_once and exceptions.had_no_effect(
+                    error, self._no_effect_errors
+                )
                 self._finish({"error": text, "result": description}, had_no_effect=had_no_effect)
             if text != text_of(error) and self._permit.replay:
                 raise exceptions.rebuild(text, description) from error

@@ -22,11 +22,13 @@ _FRAMEWORK_ERRORS = frozenset({("langchain_core", "ToolException"), ("pydantic_a
 _REJECTION_CLASSES = [["devart", "ToolRejected"]]
 
 
-def had_no_effect(error: Exception) -> bool:
-    """Return whether an exception says that the tool did nothing."""
+def had_no_effect(error: Exception, listed: tuple[type[Exception], ...]) -> bool:
+    """Return whether an exception says that the tool did nothing, as the `listed` classes do."""
     classes = {(package_of(cls), cls.__name__) for cls in type(error).__mro__}
     # A subclass of ValueError may be about a response, such as JSONDecodeError.
-    if type(error) is ValueError or isinstance(error, NoEffect) or classes & _FRAMEWORK_ERRORS:
+    if type(error) is ValueError or isinstance(error, (NoEffect, *listed)):
+        return True
+    if classes & _FRAMEWORK_ERRORS:
         return True
     # The refusal must be the error's own cause, not an earlier one that the tool handled.
     is_about_connecting = any("Connect" in name or name == "URLError" for _, name in classes)

@@ -6,7 +6,7 @@ import functools
 import inspect
 import math
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any, TypeVar, overload
 
 from devart._core import arguments
@@ -41,6 +41,7 @@ class Tools:
         replay: bool = ...,
         approver: str | None = ...,
         untrusted: bool = ...,
+        no_effect_errors: Iterable[type[Exception]] = ...,
     ) -> _F: ...
 
     @overload
@@ -56,6 +57,7 @@ class Tools:
         replay: bool = ...,
         approver: str | None = ...,
         untrusted: bool = ...,
+        no_effect_errors: Iterable[type[Exception]] = ...,
     ) -> Callable[[_F], _F]: ...
 
     def tool(  # noqa: PLR0913 - keyword options
@@ -71,6 +73,7 @@ class Tools:
         replay: bool = True,
         approver: str | None = None,
         untrusted: bool = False,
+        no_effect_errors: Iterable[type[Exception]] = (),
     ) -> Any:
         """Wrap a tool so that its calls are recorded, and replayed in later attempts.
 
@@ -98,6 +101,9 @@ class Tools:
             approver: `customer` asks the task's customer for the approval; None asks a supervisor.
             untrusted: whether its results are untrusted input, such as web pages or email. After
                 one, the task's `once` calls need approval.
+            no_effect_errors: classes of error that mean that the tool did nothing, as `NoEffect`
+                does, so that a `once` tool can be called again without asking a user. Subclasses
+                count, and so does the client's list.
 
         Raises:
             TypeError, ValueError: an argument is invalid.
@@ -117,6 +123,7 @@ class Tools:
         if approver and not approval:
             raise ValueError("approver needs approval=True, or a function as approval")
         arguments.flag("untrusted", untrusted)
+        no_effect_errors = arguments.error_classes("no_effect_errors", no_effect_errors)
         if function is None:
             return functools.partial(
                 self.tool,
@@ -129,6 +136,7 @@ class Tools:
                 replay=replay,
                 approver=approver,
                 untrusted=untrusted,
+                no_effect_errors=no_effect_errors,
             )
         effect = "once" if approval else effect
         return _Tool(
@@ -143,6 +151,7 @@ class Tools:
             replay=replay,
             approver=approver,
             untrusted=untrusted,
+            no_effect_errors=no_effect_errors,
         ).wrapper()
 
 
@@ -161,6 +170,7 @@ class _Tool:
         replay: bool,
         approver: str | None,
         untrusted: bool,
+        no_effect_errors: tuple[type[Exception], ...],
     ) -> None:
         if not callable(function):
             raise TypeError(
@@ -182,6 +192,7 @@ class _Tool:
         self._untrusted = untrusted
         self._task = task
         self._raises = raises
+        self._no_effect_errors = no_effect_errors
         self._permit = functools.partial(Permit, client, wait=wait, replay=replay)
         self._values = Values(client, function)
 
@@ -214,9 +225,14 @@ class _Tool:
                 request["approver"] = self._approver
             if self._untrusted:
                 request["untrusted"] = True
-            permit = self._permit(task, request)
-            volatile = self._client._volatile
-            return ToolCall(permit, self._values, injected, raises=self._raises, volatile=volatile)
+            return ToolCall(
+                self._permit(task, request),
+                self._values,
+                injected,
+                raises=self._raises,
+                volatile=self._client._volatile,
+                no_effect_errors=self._no_effect_errors + self._client._no_effect_errors,
+            )
         if self._client._is_consuming():
             raise RuntimeError(
                 f"tool {self._name} was called in a thread that has no current task: wrap it "

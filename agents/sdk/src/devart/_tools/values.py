@@ -18,6 +18,8 @@ from devart._tools.typed_json import Decoder, Encoder, is_scalar
 from devart._transport.calls import Calls
 
 _MAX_BYTES = 8 * 1024 * 1024
+# The API's result for a model's call that a user confirmed without giving one.
+_CONFIRMED = "A user confirmed that this call succeeded."
 
 
 class Values:
@@ -67,11 +69,11 @@ class Values:
     def read(self, text: str, extra: Mapping[str, Any], injected: Injected) -> Any:
         """Return the result that `write` was given, or for plain data its stored form."""
         if (typed := extra.get("typed")) is None:
-            return self._read_plain(text)
+            return self.message(_CONFIRMED) if text == f'"{_CONFIRMED}"' else self._read_plain(text)
         form = json.loads(text) if typed is True else typed
         return Decoder(self.home, injected.resolve).decode(form)
 
-    def rejection(self, message: str) -> object:
+    def message(self, message: str) -> object:
         """Return a message for the model, as a pair if LangChain expects content and artifact."""
         returns = str(self._signature.return_annotation).removeprefix("typing.").lower()
         pair = (message, None)

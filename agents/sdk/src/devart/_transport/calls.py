@@ -34,6 +34,7 @@ class Calls:
 
     _newer_api: NewerApi
     _volatile: frozenset[str]
+    _no_effect_errors: tuple[type[Exception], ...]
 
     def json_form(self, value: object, name: str = "the value", *, escape: bool = False) -> Any:
         """Return what a value is sent as; see `Client.json_form`."""
