@@ -399,6 +399,15 @@ STRICT VOLATILE PARALLEL UNSAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'begun_work_wrapper';
 
+CREATE  FUNCTION devart_private."cause_of_miss"(
+	"recorded" TEXT, /* & str */
+	"request" TEXT, /* & str */
+	"list" TEXT /* & str */
+) RETURNS jsonb /* RawJsonb */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'cause_of_miss_wrapper';
+
 CREATE  FUNCTION devart_private."check_agent_manifest"(
 	"manifest" jsonb /* RawJsonb */
 ) RETURNS VOID /* Result < (), ErrorReport > */
@@ -435,6 +444,49 @@ CREATE  FUNCTION devart_private."check_workflow"(
 IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'check_workflow_wrapper';
+
+CREATE  FUNCTION devart_private."compare_tool_calls"(
+	"recorded" jsonb, /* RawJsonb */
+	"call" jsonb /* RawJsonb */
+) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'compare_tool_calls_wrapper';
+
+CREATE  FUNCTION devart_private."difference_of_contexts"(
+	"recorded" jsonb, /* RawJsonb */
+	"context" jsonb /* RawJsonb */
+) RETURNS TEXT[] /* Result < Vec < String > , ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'difference_of_contexts_wrapper';
+
+CREATE  FUNCTION devart_private."difference_of_requests"(
+	"recorded" TEXT, /* & str */
+	"response" TEXT, /* & str */
+	"turn_of_bare_call" TEXT, /* & str */
+	"request" TEXT, /* & str */
+	"periods" jsonb /* RawJsonb */
+) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'difference_of_requests_wrapper';
+
+CREATE  FUNCTION devart_private."differing_arguments"(
+	"earlier" TEXT, /* & str */
+	"later" TEXT /* & str */
+) RETURNS jsonb /* RawJsonb */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'differing_arguments_wrapper';
+
+CREATE  FUNCTION devart_private."differing_excerpt"(
+	"own" TEXT, /* & str */
+	"other" TEXT /* & str */
+) RETURNS TEXT /* String */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'differing_excerpt_wrapper';
 
 CREATE  FUNCTION devart_private."evaluate_policies"(
 	"definitions" jsonb, /* RawJsonb */
@@ -486,6 +538,13 @@ STRICT STABLE PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'is_api_caller_wrapper';
 
+CREATE  FUNCTION devart_private."judge_runs"(
+	"runs" jsonb /* RawJsonb */
+) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'judge_runs_wrapper';
+
 CREATE  FUNCTION devart_private."lock_lease"(
 	"task_id" uuid, /* Option < Uuid > */
 	"lease_token" uuid /* Option < Uuid > */
@@ -509,6 +568,14 @@ CREATE  FUNCTION devart_private."next_cron"(
 IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'next_cron_wrapper';
+
+CREATE  FUNCTION devart_private."number_after_skipped"(
+	"number" INT, /* i32 */
+	"skipped" INT[] /* Vec < Option < i32 > > */
+) RETURNS INT /* i32 */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'number_after_skipped_wrapper';
 
 CREATE  FUNCTION devart_private."plan_tasks"(
 	"template" jsonb, /* RawJsonb */
@@ -610,6 +677,14 @@ STRICT VOLATILE PARALLEL UNSAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'settle_model_calls_wrapper';
 
+CREATE  FUNCTION devart_private."shared_arguments"(
+	"one" TEXT, /* & str */
+	"other" TEXT /* & str */
+) RETURNS INT /* i32 */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'shared_arguments_wrapper';
+
 CREATE  FUNCTION devart_private."split_document"(
 	"content" TEXT /* & str */
 ) RETURNS TABLE (
@@ -651,6 +726,13 @@ STRICT VOLATILE PARALLEL UNSAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'take_lock_wrapper';
 
+CREATE  FUNCTION devart_private."tools_offered_in"(
+	"request" TEXT /* & str */
+) RETURNS TEXT[] /* Vec < String > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'tools_offered_in_wrapper';
+
 CREATE  FUNCTION devart_private."try_lock"(
 	"number" bigint /* i64 */
 ) RETURNS bool /* bool */
@@ -664,6 +746,13 @@ CREATE  FUNCTION devart_private."unseal_lease_token"(
 STRICT STABLE PARALLEL UNSAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'unseal_lease_token_wrapper';
+
+CREATE  FUNCTION devart_private."user_message_in"(
+	"request" TEXT /* & str */
+) RETURNS TEXT /* Option < String > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'user_message_in_wrapper';
 
 CREATE  FUNCTION devart_private."usual_costs"(
 	"costs" double precision[], /* Vec < f64 > */

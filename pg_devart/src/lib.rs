@@ -41,6 +41,7 @@ mod outliers;
 mod pg;
 mod policies;
 mod projects;
+mod replay;
 mod retired;
 mod row_reader;
 mod settings;

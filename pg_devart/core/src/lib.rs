@@ -15,7 +15,8 @@
 //!   and `settlement` splits the real cost into ledger rows. See also `usd`, `output_cap` and
 //!   `outlier`.
 //! - Workflows: `workflow`, `template` and `cron`.
-//! - Tool calls: `policy`, which uses the expressions of `workflow`.
+//! - Tool calls: `policy`, which uses the expressions of `workflow`. `replay` compares calls with a
+//!   task's record.
 //! - Input limits: `json`, `jsonb`, `moment` and `schema_references`. Invalid arguments are
 //!   reported as `argument_error`.
 //! - Knowledge and the marketplace: `passages`, `feature_hashing` and `marketplace`.
@@ -50,6 +51,7 @@ pub mod policy;
 pub mod price;
 #[cfg(any(test, fuzzing))]
 pub mod properties;
+pub mod replay;
 pub mod retry;
 pub mod runnable;
 pub mod schema_references;

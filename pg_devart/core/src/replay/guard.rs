@@ -1,0 +1,118 @@
+//! Ranks the earlier runs that a `once` call may repeat, and applies users' decisions about them.
+//! A run is one execution of a tool.
+
+use std::cmp::Reverse;
+
+use serde::{Deserialize, Serialize};
+
+/// An earlier run that the call may repeat.
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Run {
+    pub id: String,
+    /// Why it is suspect. `None` for a run of an earlier attempt that this one has not replayed.
+    pub reason: Option<String>,
+    /// The number of arguments that it shares with the call.
+    pub similarity: u32,
+    /// Newest first.
+    pub decisions: Vec<Decision>,
+}
+
+/// A user's answer to a question that showed this run beside some call.
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Decision {
+    pub approval_id: String,
+    /// The shown call was to run too. Otherwise it was to get the run's result.
+    pub is_approved: bool,
+    pub is_consumed: bool,
+    /// Whether the shown call is the present one.
+    pub is_about_call: bool,
+    pub shown: Shown,
+    /// How the present call differs: for an approval from the run, and otherwise from the shown
+    /// call.
+    pub has_other_context: bool,
+    pub has_other_message: bool,
+    /// Whether the run was replayed after the decision.
+    pub was_replayed: bool,
+}
+
+/// How the shown call related to the most similar run.
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Shown {
+    pub similarity: u32,
+    pub has_reason: bool,
+    pub has_other_context: bool,
+    pub has_other_message: bool,
+}
+
+/// What happens to the call.
+#[derive(Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case", tag = "verdict")]
+pub enum Verdict<'a> {
+    Run,
+    /// A user decides about the runs in `repeats`, of which `closest` is the most similar.
+    Ask {
+        closest: &'a str,
+        repeats: Vec<&'a str>,
+        similarity: u32,
+        reason: Option<&'a str>,
+    },
+    /// The call gets the result of the run `closest`.
+    Reuse {
+        closest: &'a str,
+        approval_id: &'a str,
+        reason: Option<&'a str>,
+    },
+}
+
+/// Decides about a call, given its suspect runs, oldest first.
+pub fn judge(runs: &[Run]) -> Verdict<'_> {
+    let open = runs
+        .iter()
+        .map(|run| (run, run.decisions.iter().find(|it| applies(it, run))))
+        .filter(|(_, decision)| !decision.is_some_and(|it| it.is_approved));
+    let best = open.min_by_key(|(run, decision)| (Reverse(run.similarity), decision.is_none()));
+    let Some((run, decision)) = best else {
+        return Verdict::Run;
+    };
+    let (closest, reason) = (run.id.as_str(), run.reason.as_deref());
+    let alike = runs.iter().filter(|it| it.reason == run.reason);
+    match decision {
+        Some(decision) => Verdict::Reuse {
+            closest,
+            approval_id: &decision.approval_id,
+            reason,
+        },
+        None => Verdict::Ask {
+            closest,
+            repeats: alike.map(|it| it.id.as_str()).collect(),
+            similarity: run.similarity,
+            reason,
+        },
+    }
+}
+
+/// A decision about a call to Bob says nothing about a call to Ada, so it applies only if the case
+/// that the user saw was no clearer.
+///
+/// An approval ends when an unreplayed run is replayed, since that is then part of the
+/// conversation again. A rejection covers the call shown and, for an unreplayed run, a rewording
+/// of it. If the user message varies anyway, the rewording must share an argument with the run.
+fn applies(decision: &Decision, run: &Run) -> bool {
+    let shown = &decision.shown;
+    if decision.is_about_call && !(decision.is_approved && decision.is_consumed) {
+        true
+    } else if decision.is_approved {
+        let was_other_item = shown.has_other_context || shown.has_other_message;
+        run.similarity <= shown.similarity
+            && (!was_other_item || decision.has_other_context || decision.has_other_message)
+            && (run.reason.is_some() || !decision.was_replayed)
+    } else {
+        run.reason.is_none()
+            && !(shown.has_reason || shown.has_other_context || decision.has_other_context)
+            && run.similarity >= shown.similarity
+            && (shown.has_other_message && run.similarity > 0 || !decision.has_other_message)
+    }
+}

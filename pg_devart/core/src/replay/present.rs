@@ -1,0 +1,164 @@
+//! Recognizes the current time in a request. It differs between attempts at the same work.
+//!
+//! The agent's time zone is unknown. So a word counts as the time of its request only if the other
+//! request has its own time in the same format and zone. The SDKs share `present.json` as tests.
+
+use chrono::{DateTime, Datelike, NaiveDate};
+use serde::Deserialize;
+
+/// The clock may have been read a little before the attempt's first call, or be a little ahead.
+const EARLIER_SECONDS: i64 = 120;
+const LATER_SECONDS: i64 = 60;
+
+/// Time zones are 15 minutes apart, from UTC-12 to UTC+14.
+const ZONES: i64 = 105;
+
+const DATE_FORMATS: usize = 15;
+const CLOCK: usize = DATE_FORMATS;
+const UNIX_TIME: usize = DATE_FORMATS + 1;
+
+const WEEKDAYS: &str = "monday tuesday wednesday thursday friday saturday sunday";
+const MONTHS: &str =
+    "january february march april may june july august september october november december";
+
+/// When a request was built, in Unix seconds.
+#[derive(Debug, Clone, Copy, Deserialize)]
+pub struct Period {
+    /// The time of its attempt's first model call.
+    pub began: i64,
+    pub sent: i64,
+}
+
+/// For each format, a bit for each zone in which a word denotes a time of the period.
+type Readings = [u128; UNIX_TIME + 1];
+
+/// The ways to write the times of a period.
+struct Times {
+    from: i64,
+    to: i64,
+    /// Each date in all formats, with the zones in which the period touches it.
+    dates: Vec<(NaiveDate, [String; DATE_FORMATS], u128)>,
+}
+
+/// The times of a recorded request and of a new one.
+pub struct Present {
+    old: Times,
+    new: Readings,
+}
+
+impl Present {
+    /// `added` are the words that only the new request has.
+    pub fn new<'a>(old: Period, new: Period, added: impl Iterator<Item = &'a str>) -> Self {
+        let times = Times::of(new);
+        let mut new = Readings::default();
+        for word in added {
+            for (all, zones) in new.iter_mut().zip(times.readings(word)) {
+                *all |= zones;
+            }
+        }
+        let old = Times::of(old);
+        Self { old, new }
+    }
+
+    /// Whether a word of the recorded request denotes its time, and the new request has its own.
+    pub fn has(&self, word: &str) -> bool {
+        let readings = self.old.readings(word);
+        readings
+            .iter()
+            .zip(self.new)
+            .any(|(old, new)| old & new != 0)
+    }
+}
+
+impl Times {
+    fn of(period: Period) -> Self {
+        let from = period.began.saturating_sub(EARLIER_SECONDS);
+        let to = period.sent.saturating_add(LATER_SECONDS);
+        let mut dates: Vec<(NaiveDate, _, u128)> = Vec::new();
+        for (zone, end) in (0..ZONES).flat_map(|zone| [(zone, from), (zone, to)]) {
+            let local = DateTime::from_timestamp(end.saturating_add(minutes_of(zone) * 60), 0);
+            let date = local.unwrap_or_default().date_naive();
+            match dates.iter_mut().find(|it| it.0 == date) {
+                Some(known) => known.2 |= 1 << zone,
+                None => dates.push((date, formats(date), 1 << zone)),
+            }
+        }
+        Self { from, to, dates }
+    }
+
+    fn readings(&self, word: &str) -> Readings {
+        let mut readings = Readings::default();
+        for (_, texts, zones) in &self.dates {
+            for (reading, _) in readings.iter_mut().zip(texts).filter(|it| it.1 == word) {
+                *reading |= zones;
+            }
+        }
+        readings[CLOCK] = self.zones_of_clock(word).unwrap_or(0);
+        let is_now = unix_time(word).is_some_and(|it| (self.from..=self.to).contains(&it));
+        readings[UNIX_TIME] = u128::from(is_now);
+        readings
+    }
+
+    /// Reads a time of day on a clock of 12 or 24 hours, which may follow an ISO date.
+    fn zones_of_clock(&self, word: &str) -> Option<u128> {
+        let after_date = |date: &str| word.strip_prefix(date)?.strip_prefix('t');
+        let clock = self.dates.iter().find_map(|it| after_date(&it.1[0]));
+        let (hour, rest) = clock.unwrap_or(word).split_once(':')?;
+        let minute = number(hour).filter(|_| hour.len() <= 2)? * 60 + number(rest.get(..2)?)?;
+        let length = self.to.saturating_sub(self.from).saturating_add(59) / 60;
+        let first = self.from.div_euclid(60);
+        let fits = |zone: &i64| (minute - minutes_of(*zone) - first).rem_euclid(720) <= length;
+        Some((0..ZONES).filter(fits).fold(0, |all, it| all | 1 << it))
+    }
+}
+
+fn minutes_of(zone: i64) -> i64 {
+    zone * 15 - 720
+}
+
+fn number(digits: &str) -> Option<i64> {
+    let is_plain = digits.bytes().all(|it| it.is_ascii_digit());
+    digits.parse().ok().filter(|_| is_plain)
+}
+
+/// Reads seconds, which may have a fraction, or milliseconds.
+fn unix_time(word: &str) -> Option<i64> {
+    let (seconds, rest) = word.split_at_checked(10)?;
+    let fraction = rest.strip_prefix('.');
+    let is_plain = fraction
+        .unwrap_or(rest)
+        .bytes()
+        .all(|it| it.is_ascii_digit());
+    number(seconds).filter(|_| is_plain && (fraction.is_some() || matches!(rest.len(), 0 | 3)))
+}
+
+/// The ISO date comes first.
+fn formats(date: NaiveDate) -> [String; DATE_FORMATS] {
+    let name = |names: &'static str, at: u32| names.split(' ').nth(at as usize).unwrap_or(names);
+    let weekday = name(WEEKDAYS, date.weekday().num_days_from_monday());
+    let month_name = name(MONTHS, date.month0());
+    let (year, month, day) = (date.year(), date.month(), date.day());
+    let ordinal = match day {
+        1 | 21 | 31 => "st",
+        2 | 22 => "nd",
+        3 | 23 => "rd",
+        _ => "th",
+    };
+    [
+        format!("{year}-{month:02}-{day:02}"),
+        format!("{year}/{month:02}/{day:02}"),
+        format!("{year}{month:02}{day:02}"),
+        format!("{month:02}/{day:02}/{year}"),
+        format!("{month}/{day}/{year}"),
+        format!("{day:02}/{month:02}/{year}"),
+        format!("{day:02}.{month:02}.{year}"),
+        format!("{day:02}"),
+        day.to_string(),
+        format!("{day}{ordinal}"),
+        year.to_string(),
+        weekday.to_owned(),
+        weekday[..3].to_owned(),
+        month_name.to_owned(),
+        month_name[..3].to_owned(),
+    ]
+}

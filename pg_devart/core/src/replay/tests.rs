@@ -1,0 +1,239 @@
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+
+use super::misses::{Cause, first_difference};
+use super::present::Period;
+use super::requests::{Difference, Periods, Record};
+use super::*;
+
+const VECTORS: &str = include_str!("present.json");
+
+fn read<T: DeserializeOwned>(value: Value) -> T {
+    serde_json::from_value(value).unwrap()
+}
+
+fn request(system: &str, user: &str) -> String {
+    json!({"system": system, "messages": [{"role": "user", "content": user}]}).to_string()
+}
+
+fn compare(record: Record<'_>, system: &str) -> Difference {
+    let vectors: Value = serde_json::from_str(VECTORS).unwrap();
+    let [old, new] = ["earlier", "later"].map(|it| {
+        let sent = vectors[it].as_i64().unwrap();
+        Period { began: sent, sent }
+    });
+    requests::compare(record, &request(system, "Pay it."), Periods { old, new })
+}
+
+/// The difference of two system prompts, if the response calls a tool with these arguments.
+fn difference(before: &str, after: &str, arguments: &str) -> Difference {
+    let call = json!({"function": {"name": "pay", "arguments": arguments}});
+    let response = json!({"choices": [{"message": {"tool_calls": [call]}}]});
+    let record = Record {
+        request: &request(before, "Pay it."),
+        response: &response.to_string(),
+        turn_of_bare_call: None,
+    };
+    compare(record, after)
+}
+
+#[test]
+fn the_current_time_is_recognized_as_the_shared_vectors_say() {
+    let vectors: Value = serde_json::from_str(VECTORS).unwrap();
+    for case in vectors["cases"].as_array().unwrap() {
+        let [before, after] = ["before", "after"].map(|it| case[it].as_str().unwrap());
+        let found = difference(before, after, &json!({"at": before}).to_string());
+        assert_eq!(found.values.is_empty(), case["is_now"], "{case}: {found:?}");
+    }
+}
+
+#[test]
+fn a_value_is_lost_if_only_the_recorded_request_has_it() {
+    for (before, after, value, is_lost) in [
+        ("Pay INV-1.", "Pay INV-10.", r#""INV-1""#, true),
+        ("Pay 1. Rule 7", "Pay 2. Rule 7", "1", true),
+        ("Pay Zoë Ltd", "Pay Acme Ltd", r#""ZOË Ltd""#, true),
+        ("发票1001号", "发票1002号", r#""Paid 1001 today""#, true),
+        ("Total 10.00", "Total 12.00", "10", true),
+        ("Total 150.10", "Total 12.00", "150.10", true),
+        (
+            "Pay 123456789012345678901",
+            "Pay 1",
+            "123456789012345678901",
+            true,
+        ),
+        ("Pay INV-1", "Pay INV-2", r#""INV-1\u0000\ud83d""#, true),
+        ("v1: pay INV-1", "v2: kindly pay INV-1", r#""INV-1""#, false),
+        (
+            "Pay INV-1\nSee inv-1",
+            "Pay\nSee inv-1",
+            r#""INV-1""#,
+            false,
+        ),
+        ("Pay INV-1", "Pay INV-2", r#""other""#, false),
+    ] {
+        let found = difference(before, after, &format!(r#"{{"it": {value}}}"#));
+        assert_eq!(!found.values.is_empty(), is_lost, "{before}: {found:?}");
+    }
+}
+
+#[test]
+fn a_call_without_arguments_loses_an_id_unless_the_user_message_has_one() {
+    for (user, lost) in [("Pay it.", &["INV-1001"][..]), ("Pay number 7.", &[])] {
+        let old = request("Pay INV-1001. Rule 7.", user);
+        let record = Record {
+            request: &old,
+            response: "{}",
+            turn_of_bare_call: Some(&old),
+        };
+        assert_eq!(compare(record, "Pay INV-1002. Rule 8.").values, lost);
+    }
+}
+
+#[test]
+fn the_passage_with_a_lost_value_comes_first() {
+    let (before, after) = (r#"Hi. {"a":1,"b":"X-1"}"#, r#"Hello. {"a":1,"b":"X-2"}"#);
+    let found = difference(before, after, r#"{"it": "X-1"}"#);
+    assert_eq!(found.removed, [r#""b":"X-1"}"#, "Hi."]);
+    assert_eq!(found.added, [r#""b":"X-2"}"#, "Hello."]);
+    let files = ["A", "B"].map(|it| format!("data:image/png;base64,{}", it.repeat(600)));
+    assert!(difference(&files[0], &files[1], "{}").removed.is_empty());
+}
+
+#[test]
+fn only_escapes_that_text_cannot_hold_are_dropped() {
+    let json = r#""a\u0000b\\u0000\ud83d\ude00\ude00\é""#;
+    assert_eq!(lenient::readable(json), r#""ab\\u0000\ud83d\ude00\é""#);
+    assert_eq!(lenient::readable("\\"), "\\");
+}
+
+#[test]
+fn the_user_message_is_found_in_each_api() {
+    for request in [
+        json!({"input": "Pay\nit"}),
+        json!({"messages": [{"role": "user", "content": "Hi"},
+            {"role": "user", "content": [{"text": "Pay"}, {"text": "it"}]}]}),
+        json!({"contents": [{"parts": [{"text": "Pay it"}]}, {"role": "model", "parts": []}]}),
+    ] {
+        let message = messages::user_message(&request.to_string());
+        assert_eq!(message.as_deref(), Some("Pay it"));
+    }
+    let [one, other] = [1, 2].map(|it| format!("{}number {it}", "word ".repeat(20)));
+    let part = messages::differing_part(&one, Some(&other));
+    assert_eq!(part, format!("... {}number 1", "word ".repeat(7)));
+}
+
+#[test]
+fn a_miss_is_explained_by_its_first_difference() {
+    let talk = |system: &str, result: &str, more: usize| {
+        let call = json!({"id": "1", "function": {"name": "look_up"}});
+        let mut messages = vec![
+            json!({"role": "system", "content": system}),
+            json!({"role": "assistant", "tool_calls": [call]}),
+            json!({"role": "tool", "tool_call_id": "1", "content": result}),
+        ];
+        messages.extend(vec![json!({"role": "user"}); more]);
+        json!({"messages": messages}).to_string()
+    };
+    let old = talk("a", "x", 0);
+    for (new, cause) in [
+        (talk("b", "y", 0), Cause::Result("look_up".into())),
+        (talk("b", "x", 0), Cause::Message(1)),
+        (talk("b", "x", 1), Cause::Continues),
+        (
+            old.replacen('{', r#"{"n":2,"stream":true,"#, 1),
+            Cause::Member("n".into()),
+        ),
+        ("not JSON".into(), Cause::Unknown),
+    ] {
+        assert_eq!(first_difference(&old, &new, "messages"), cause);
+    }
+}
+
+#[test]
+fn arguments_are_compared_by_value() {
+    let before =
+        r#"{"a": 1.0, "b": {"x": 1, "y": 2}, "c": 123456789012345678901234567890123, "d": 1}"#;
+    let now = r#"{"a": 1, "b": {"y":2,"x":1}, "c": 123456789012345678901234567890124}"#;
+    assert_eq!(arguments::shared(before, now), 2);
+    assert_eq!(arguments::shared("[", now), 0);
+    let changed = arguments::differing(before, now);
+    assert_eq!(changed.len(), 2);
+    assert_eq!(
+        json!(changed[1]),
+        json!({"name": "d", "before": "1", "now": null})
+    );
+}
+
+#[test]
+fn a_field_differs_if_no_digest_fits() {
+    let recorded = read(json!({"id": "a", "time": "b now", "gone": "c"}));
+    let context = read(json!({"id": "x", "time": "y now", "new": "z"}));
+    assert_eq!(contexts::differing_fields(&recorded, &context), ["id"]);
+}
+
+#[test]
+fn a_call_is_the_recorded_one_another_one_or_in_doubt() {
+    use calls::Verdict::{AskAboutFields, AskAboutMessage, Other, Same};
+    let ask = || AskAboutFields(vec!["id".into()]);
+    let written = |value: &str, is_reached: bool, attempt: i32| {
+        let call =
+            json!({"id": "w", "attempt": attempt, "asked_by": "r", "context": {"id": value}});
+        json!({"differing_fields": ["id"], "writes": [{"call": call, "is_reached": is_reached}]})
+    };
+    for (effect, mut record, verdict) in [
+        ("once", json!({}), Same),
+        ("once", json!({"differing_fields": ["id"]}), ask()),
+        ("pure", json!({"differing_fields": ["id"]}), Other),
+        ("once", json!({"has_other_message": true}), AskAboutMessage),
+        ("pure", json!({"has_other_message": true}), Same),
+        (
+            "once",
+            json!({"has_other_message": true, "is_same_work": true}),
+            Same,
+        ),
+        (
+            "once",
+            json!({"has_other_message": true, "is_other_work": true}),
+            Other,
+        ),
+        ("once", written("new", false, 0), Same),
+        ("once", written("old", false, 0), Same),
+        ("once", written("new", true, 0), ask()),
+        ("once", written("third", true, 1), Same),
+    ] {
+        let call = |value: &str| json!({"attempt": 1, "effect": effect, "asked_by": "r", "context": {"id": value}});
+        record["call"] = call("old");
+        let found = calls::compare(&read(record.clone()), &read(call("new")));
+        assert_eq!(found, verdict, "{record}");
+    }
+    assert_eq!(calls::number_in_task(2, vec![7, 3, 1]), 4);
+}
+
+#[test]
+fn the_guard_asks_about_the_most_similar_run_that_no_decision_covers() {
+    let verdict = |decision: Value| {
+        let runs: Vec<guard::Run> = read(json!([
+            {"id": "far", "similarity": 0, "decisions": [decision]},
+            {"id": "near", "similarity": 1, "decisions": [decision]},
+        ]));
+        let verdict = json!(guard::judge(&runs));
+        json!([verdict["verdict"], verdict["closest"]])
+    };
+    let (ask, run) = (json!(["ask", "near"]), json!(["run", null]));
+    let shown = |similarity: u32| json!({"similarity": similarity});
+    for (decision, expected) in [
+        (json!({"is_approved": true, "shown": shown(1)}), &run),
+        (json!({"is_approved": true, "shown": shown(0)}), &ask),
+        (json!({"is_approved": true, "is_about_call": true}), &run),
+        (
+            json!({"is_approved": true, "shown": shown(1), "was_replayed": true}),
+            &ask,
+        ),
+        (json!({"shown": shown(1)}), &json!(["reuse", "near"])),
+        (json!({"shown": shown(2)}), &ask),
+        (json!({"shown": shown(1), "has_other_context": true}), &ask),
+    ] {
+        assert_eq!(verdict(decision.clone()), *expected, "{decision}");
+    }
+}

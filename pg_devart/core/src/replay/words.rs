@@ -1,0 +1,169 @@
+//! The text of requests, and the values that a response may quote from it.
+
+use std::collections::{BTreeMap, HashSet};
+
+use serde_json::Value;
+use serde_json::value::RawValue;
+
+use super::lenient;
+
+/// The members of a request whose text the model sees.
+const SHOWN: [&str; 9] = [
+    "system",
+    "instructions",
+    "systemInstruction",
+    "system_instruction",
+    "prompt",
+    "messages",
+    "input",
+    "contents",
+    "tools",
+];
+
+/// A longer text is not a value, in characters.
+const LONGEST_VALUE: usize = 200;
+
+/// Deeper parts of a response are not searched.
+const DEEPEST: usize = 64;
+
+/// Each value, and whether it is a whole argument of a tool call.
+pub type Quoted = BTreeMap<String, bool>;
+
+/// The lines of text that a request shows the model.
+pub fn lines_of_request(request: &Value) -> Vec<&str> {
+    SHOWN.iter().flat_map(|it| lines(&request[it])).collect()
+}
+
+/// The lines of all strings in a value. Files and signatures are left out.
+pub fn lines(value: &Value) -> Vec<&str> {
+    let mut lines = Vec::new();
+    lenient::walk(value, &mut |it| {
+        let text = it.as_str().unwrap_or_default();
+        lines.extend(text.split('\n').filter(|it| is_text(it)));
+    });
+    lines
+}
+
+fn is_text(line: &str) -> bool {
+    let data = line.strip_prefix("data:").and_then(|it| it.split_once(','));
+    let is_base64 = |it: u8| it.is_ascii_alphanumeric() || b"+/=_-".contains(&it);
+    match line.len() {
+        0 => false,
+        1..500 => true,
+        _ => !data.map_or(line, |it| it.1).bytes().all(is_base64),
+    }
+}
+
+/// The distinct texts that `others` lacks, in order.
+pub fn without<'a>(texts: &[&'a str], others: &[&'a str]) -> Vec<&'a str> {
+    let mut seen: HashSet<&str> = others.iter().copied().collect();
+    texts.iter().copied().filter(|it| seen.insert(it)).collect()
+}
+
+/// A text in lowercase, with one space around each word, so that a value is found only as a whole.
+/// A number, date or time is one word, and so is each character of a script without spaces.
+pub fn as_words(text: &str) -> String {
+    let mut words = String::from(" ");
+    let mut previous = ' ';
+    let lowercase = text.to_lowercase();
+    let mut characters = lowercase.chars().peekable();
+    while let Some(character) = characters.next() {
+        let is_in_number =
+            previous.is_ascii_digit() && characters.peek().is_some_and(char::is_ascii_digit);
+        match character {
+            '0'..='9' | 'a'..='z' | '@' | '\u{C0}'..='\u{1FFF}' => words.push(character),
+            '.' | ':' | '/' | '-' if is_in_number => words.push(character),
+            '\u{3040}'..='\u{FEFF}' => {
+                end_word(&mut words);
+                words.extend([character, ' ']);
+            }
+            _ => end_word(&mut words),
+        }
+        previous = character;
+    }
+    end_word(&mut words);
+    words
+}
+
+/// Ends the last word, and writes a number such as 10.00 as 10.
+fn end_word(words: &mut String) {
+    if words.ends_with(' ') {
+        return;
+    }
+    if let Some(whole) = words.trim_end_matches('0').strip_suffix('.')
+        && whole
+            .trim_end_matches(|it: char| it.is_ascii_digit())
+            .ends_with(' ')
+    {
+        words.truncate(whole.len());
+    }
+    words.push(' ');
+}
+
+/// The values that a response may quote from its request: each argument value of its tool calls,
+/// and each word that contains a digit or an `@`.
+pub fn quoted_values(response: &str) -> Quoted {
+    let mut quoted = Quoted::new();
+    walk_text(&lenient::readable(response), 0, &mut |json| {
+        let members = lenient::members(json);
+        let member = |name: &str| members.get(name).map(|it| it.get());
+        for text in ["text", "content"].map(member).into_iter().flatten() {
+            add_words(&string(text).unwrap_or_default(), &mut quoted);
+        }
+        if !members.contains_key("name") {
+            return;
+        }
+        for arguments in ["arguments", "input", "args"].map(member) {
+            add_arguments(arguments.unwrap_or_default(), &mut quoted);
+        }
+    });
+    quoted
+}
+
+/// Adds each word that contains a digit or an `@`.
+pub fn add_words(text: &str, quoted: &mut Quoted) {
+    let is_separator = |it: char| it.is_whitespace() || ",;\"()[]{}<>|".contains(it);
+    for word in text.split(is_separator) {
+        if has_digit_or_at(word) && word.chars().count() <= LONGEST_VALUE {
+            let word = word.trim_matches(|it| ".:!?*_`'#$".contains(it));
+            quoted.entry(word.to_owned()).or_default();
+        }
+    }
+}
+
+pub fn has_digit_or_at(text: &str) -> bool {
+    text.bytes().any(|it| it.is_ascii_digit() || it == b'@')
+}
+
+/// OpenAI's APIs wrap the arguments in a string.
+fn add_arguments(json: &str, quoted: &mut Quoted) {
+    let wrapped = string(json).filter(|it| serde_json::from_str::<&RawValue>(it).is_ok());
+    let json = lenient::readable(wrapped.as_deref().map_or(json, str::trim));
+    walk_text(&json, 0, &mut |json| {
+        // A number keeps its digits: 150.10 is not found as 150.1.
+        let is_number = json.starts_with(|it: char| it.is_ascii_digit() || it == '-');
+        if let Some(value) = string(json).or_else(|| is_number.then(|| json.to_owned())) {
+            add_words(&value, quoted);
+            if value.chars().count() <= LONGEST_VALUE {
+                quoted.insert(value, true);
+            }
+        }
+    });
+}
+
+fn string(json: &str) -> Option<String> {
+    serde_json::from_str(json).ok()
+}
+
+/// Visits the text of a JSON value and of everything in it.
+fn walk_text(json: &str, depth: usize, visit: &mut dyn FnMut(&str)) {
+    visit(json);
+    let parts: Vec<&RawValue> = match json.trim_start().as_bytes().first() {
+        Some(b'{') if depth < DEEPEST => lenient::members(json).into_values().collect(),
+        Some(b'[') if depth < DEEPEST => serde_json::from_str(json).unwrap_or_default(),
+        _ => return,
+    };
+    for part in parts {
+        walk_text(part.get(), depth + 1, visit);
+    }
+}

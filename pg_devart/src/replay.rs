@@ -1,0 +1,113 @@
+//! The comparisons of `devart_core::replay`, for `sql/idempotent/replay/`.
+
+use devart_core::replay::contexts::{self, Context};
+use devart_core::replay::{arguments, calls, guard, messages, misses, requests};
+use pgrx::pg_sys::panic::ErrorReport;
+use pgrx::prelude::*;
+use serde_json::json;
+
+use crate::error::Error;
+use crate::json;
+use crate::pg::raw_json::RawJsonb;
+
+/// The limit of what SQL loads for one comparison.
+const MAX_RECORD_BYTES: usize = 64 << 20;
+
+/// Reads an argument as the type that a comparison takes.
+macro_rules! typed {
+    ($argument:ident) => {{
+        let name = stringify!($argument);
+        serde_json::from_value(json::read(name, &$argument, MAX_RECORD_BYTES)?)
+            .map_err(|problem| Error::invalid(name, problem.to_string()))?
+    }};
+}
+
+#[pg_schema]
+mod devart_private {
+    use super::*;
+
+    /// Returns a `requests::Difference`. An empty `turn_of_bare_call` means none.
+    #[pg_extern(immutable, parallel_safe)]
+    fn difference_of_requests(
+        recorded: &str,
+        response: &str,
+        turn_of_bare_call: &str,
+        request: &str,
+        periods: RawJsonb,
+    ) -> Result<RawJsonb, ErrorReport> {
+        let record = requests::Record {
+            request: recorded,
+            response,
+            turn_of_bare_call: Some(turn_of_bare_call).filter(|it| !it.is_empty()),
+        };
+        let difference = requests::compare(record, request, typed!(periods));
+        Ok(RawJsonb::of(&json!(difference)))
+    }
+
+    /// Returns a `misses::Cause`.
+    #[pg_extern(immutable, parallel_safe)]
+    fn cause_of_miss(recorded: &str, request: &str, list: &str) -> RawJsonb {
+        RawJsonb::of(&json!(misses::first_difference(recorded, request, list)))
+    }
+
+    /// The text of a request's last user message.
+    #[pg_extern(immutable, parallel_safe)]
+    fn user_message_in(request: &str) -> Option<String> {
+        messages::user_message(request)
+    }
+
+    /// The names of a request's tools.
+    #[pg_extern(immutable, parallel_safe)]
+    fn tools_offered_in(request: &str) -> Vec<String> {
+        requests::tool_names(request)
+    }
+
+    /// An excerpt of a text that begins shortly before it first differs from another.
+    #[pg_extern(immutable, parallel_safe)]
+    fn differing_excerpt(own: &str, other: &str) -> String {
+        messages::differing_part(own, Some(other))
+    }
+
+    /// The number of arguments that two tool calls have in common.
+    #[pg_extern(immutable, parallel_safe)]
+    fn shared_arguments(one: &str, other: &str) -> i32 {
+        i32::try_from(arguments::shared(one, other)).unwrap_or(i32::MAX)
+    }
+
+    /// Returns an array of `arguments::Changed`.
+    #[pg_extern(immutable, parallel_safe)]
+    fn differing_arguments(earlier: &str, later: &str) -> RawJsonb {
+        RawJsonb::of(&json!(arguments::differing(earlier, later)))
+    }
+
+    /// The fields that have different values in two contexts.
+    #[pg_extern(immutable, parallel_safe)]
+    fn difference_of_contexts(
+        recorded: RawJsonb,
+        context: RawJsonb,
+    ) -> Result<Vec<String>, ErrorReport> {
+        let recorded: Context = typed!(recorded);
+        let fields = contexts::differing_fields(&recorded, &typed!(context));
+        Ok(fields.into_iter().map(str::to_owned).collect())
+    }
+
+    /// Returns the `calls::Verdict` for a `calls::Record` and a `calls::Call`.
+    #[pg_extern(immutable, parallel_safe)]
+    fn compare_tool_calls(recorded: RawJsonb, call: RawJsonb) -> Result<RawJsonb, ErrorReport> {
+        let verdict = calls::compare(&typed!(recorded), &typed!(call));
+        Ok(RawJsonb::of(&json!(verdict)))
+    }
+
+    /// A call's number within its task, given its number within its attempt.
+    #[pg_extern(immutable, parallel_safe)]
+    fn number_after_skipped(number: i32, skipped: Vec<Option<i32>>) -> i32 {
+        calls::number_in_task(number, skipped.into_iter().flatten().collect())
+    }
+
+    /// Returns the `guard::Verdict` for an array of `guard::Run`.
+    #[pg_extern(immutable, parallel_safe)]
+    fn judge_runs(runs: RawJsonb) -> Result<RawJsonb, ErrorReport> {
+        let runs: Vec<guard::Run> = typed!(runs);
+        Ok(RawJsonb::of(&json!(guard::judge(&runs))))
+    }
+}
