@@ -114,6 +114,17 @@ async fn aliases_media_and_searches_cost_what_google_charges() -> Result<()> {
     let call = call_with(&world, "free", none.clone(), audio).await?;
     assert_eq!(call["cost_usd"].as_f64(), Some(0.0));
 
+    // So it stays when it was added before the catalog had surcharges.
+    let before = "delete from devart.service_prices p using devart.service_registry s
+        where s.id = p.service_id and s.name = 'free' and p.unit like 'audio%'";
+    world.sql(before).await?;
+    let updates = "select count(*) from devart_private.model_price_differences()
+        where model = 'free' and unit like 'audio%'";
+    let updates: i64 = sqlx::query_scalar(updates)
+        .fetch_one(&world.db.owner)
+        .await?;
+    assert_eq!(updates, 0);
+
     // A price from a similar name comes with a warning.
     let unlisted = "gemini-3.1-flash-lite-latest";
     let call = call_with(&world, unlisted, none, text).await?;
@@ -162,5 +173,30 @@ async fn gemini_4_holds_one_request_and_keeps_the_cap_of_a_long_reply() -> Resul
     let held = "select jsonb_agg(usage -> 'output_token') from devart.holds";
     let held: Value = sqlx::query_scalar(held).fetch_one(&world.db.owner).await?;
     assert_eq!(held, json!([65_536, 65_536]));
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_hold_of_an_image_model_covers_output_that_is_all_images() -> Result<()> {
+    let world = with_gemini().await?;
+    let add = "select devart.add_model('gemini-3-pro-image', 'gemini')";
+    world.sql(add).await?;
+    let request = json!({
+        "contents": [{"parts": [{"text": "Draw."}]}], "generationConfig": {"maxOutputTokens": 2000},
+    });
+    let images = json!([{"modality": "IMAGE", "tokenCount": 2000}]);
+    let usage = json!({
+        "promptTokenCount": 1, "candidatesTokenCount": 2000, "candidatesTokensDetails": images,
+    });
+    let response = json!({"candidates": [{"finishReason": "STOP"}], "usageMetadata": usage});
+    world.provider.respond_once(response.to_string());
+    let path = "/v1beta/models/gemini-3-pro-image:generateContent";
+    world.client.post(path, request).await?.expect(200);
+    let cost = world.last_call().await["cost_usd"].as_f64();
+    let held: f64 = sqlx::query_scalar("select amount_usd::float8 from devart.holds")
+        .fetch_one(&world.db.owner)
+        .await?;
+    assert!(cost.is_some_and(|it| (0.24..=held).contains(&it)), "{held}");
+    assert!(held < 0.25, "{held}");
     Ok(())
 }

@@ -163,6 +163,8 @@ begin
             continue when v_plan.verdict is not null;
         end if;
 
+        continue when v_call.route = 'generate_content'
+            and devart_private.output_surcharge(v_call.route, v_model) > 0;
         -- calls_left does not include the calls planned in this batch.
         continue when v_limits_calls and v_call.task_id is not null
             and devart_private.calls_left(v_call) <= cardinality(v_plans);

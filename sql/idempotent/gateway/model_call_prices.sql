@@ -91,9 +91,27 @@ set search_path = pg_catalog, pg_temp as $$
     from coalesce(p_prices -> p_unit, p_prices -> 'input_token') as p (price)
 $$;
 
+-- The highest surcharge that an output token of this call can have. Only Gemini's own API reports
+-- the media of a response.
+create or replace function devart_private.output_surcharge(p_route text, p_model devart.models)
+returns numeric language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_route <> 'generate_content' then
+        return 0;
+    end if;
+    return (
+        select coalesce(max(devart_private.token_price(p, u, 0)), 0)
+        from devart_private.model_call_prices(p_model.id, p_model.upstream) p,
+            unnest('{audio_output_token,image_output_token,video_output_token}'::text[]) u
+        where p ? u);
+end
+$$;
+
 -- Calls reserve_model_call at the call's own prices. That function knows only the service's prices,
 -- so the token counts are scaled to cost the same. The flex discount is ignored, since the provider
 -- may not grant it. p_call.cost_usd is held in addition, for other models that the request names.
+-- All output is held with its highest surcharge.
 create or replace function devart_private.hold_model_call(
     p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
     p_input_unit text, p_input_tokens bigint, p_least int, p_most int, p_choices int,
@@ -104,13 +122,14 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_input_factor numeric := 1;
     v_output_factor numeric := 1;
+    v_surcharge constant numeric := devart_private.output_surcharge(p_call.route, p_model);
     v_of_service jsonb;
     v_prices jsonb;
     v_in_tiers jsonb;
     v_answer jsonb;
     v_cap int;
 begin
-    if p_is_pattern or p_tiers <> '[]' or p_call.cost_usd > 0 then
+    if p_is_pattern or p_tiers <> '[]' or p_call.cost_usd > 0 or v_surcharge > 0 then
         v_of_service := devart_private.model_call_prices(p_model.id, null);
         v_prices := devart_private.model_call_prices(p_model.id, p_model.upstream);
         v_in_tiers := (devart_private.prices_in_tiers(p_model, p_tiers - 'flex', v_prices)).prices;
@@ -119,7 +138,7 @@ begin
                 + coalesce(p_call.cost_usd / greatest(p_input_tokens, 1), 0))
             / nullif(devart_private.token_price(v_of_service, p_input_unit, p_input_tokens), 0), 1);
         v_output_factor := greatest(1e-9, coalesce(
-            devart_private.token_price(v_in_tiers, 'output_token', p_input_tokens)
+            (devart_private.token_price(v_in_tiers, 'output_token', p_input_tokens) + v_surcharge)
             / nullif(devart_private.token_price(v_of_service, 'output_token', p_input_tokens), 0),
             1));
     end if;

@@ -21,6 +21,10 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
     left join devart_private.current_prices(m.id) p on p.unit = l.unit
     where l.usd is not null and (p.usd_per_unit, p.above_units, p.usd_per_unit_above)
         is distinct from (l.usd, l.above_units, l.usd_above)
+      -- A free model has no surcharges.
+      and not (l.place > 6 and 2 = (
+          select count(*) from devart_private.current_prices(m.id) f
+          where f.unit in ('input_token', 'output_token') and f.usd_per_unit = 0))
     order by m.id, l.place
 $$;
 
