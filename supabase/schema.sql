@@ -7617,6 +7617,27 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0851_catalog_aliases.sql', 'd6191da77fefc017a20d4b8b55c97593aebb3e010364e55f24a2865130e89240');
 commit;
 
+-- ---- sql/incremental/0880_named_answers.sql ----
+
+begin;
+-- Answers with names, for the questions of replay.
+
+set local role devart_owner;
+
+alter table devart.approval_votes
+    add column answer text constraint approval_votes_answer_check check (
+        answer in ('same_work', 'other_work', 'use_earlier', 'run_again', 'stop'));
+comment on column devart.approval_votes.answer is
+    'The name of the answer to a question of replay, if the vote was cast by that name.';
+
+alter table devart.approvals
+    drop constraint approvals_decision_check,
+    add constraint approvals_decision_check check (
+        decision in ('approve', 'substitute', 'reject', 'revise', 'expire', 'stop'));
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0880_named_answers.sql', 'a108f1031d8e49af9a03b4f54dc7816c324c2a4d19281583d7e78b511e80d9ff');
+commit;
+
 -- ---- sql/idempotent/projects/current_project.sql ----
 
 begin;
@@ -16819,7 +16840,7 @@ $$;
 
 -- Deletes a task's wait and expires the wait's pending approval. The history trigger
 -- (pg_devart/src/tasks/history.rs) calls this whenever a task leaves WAITING or AWAITING_APPROVAL.
--- An approval that is being decided concurrently is skipped.
+-- A locked approval is left to withdraw_ended_requests.
 create or replace function devart_private.end_agents_wait(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -17971,7 +17992,9 @@ begin
             'replay_misses', devart_private.replay_misses(v_task.id),
             'replay_changes', devart_private.replay_changes(v_task.id));
     end if;
-    v_why := v_why || jsonb_build_object('denials', devart_private.denials_of_task(v_task));
+    v_why := v_why || jsonb_build_object(
+        'denials', devart_private.denials_of_task(v_task),
+        'unrecorded_tools', devart_private.unrecorded_tools(v_task.id));
     return jsonb_build_object(
             'task_id', v_task.id, 'status', v_task.status, 'trust', v_task.trust, 'stops', v_stops)
         || jsonb_strip_nulls(v_why);
@@ -24198,6 +24221,10 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
     left join devart_private.current_prices(m.id) p on p.unit = l.unit
     where l.usd is not null and (p.usd_per_unit, p.above_units, p.usd_per_unit_above)
         is distinct from (l.usd, l.above_units, l.usd_above)
+      -- A free model has no surcharges.
+      and not (l.place > 6 and 2 = (
+          select count(*) from devart_private.current_prices(m.id) f
+          where f.unit in ('input_token', 'output_token') and f.usd_per_unit = 0))
     order by m.id, l.place
 $$;
 
@@ -28310,9 +28337,27 @@ set search_path = pg_catalog, pg_temp as $$
     from coalesce(p_prices -> p_unit, p_prices -> 'input_token') as p (price)
 $$;
 
+-- The highest surcharge that an output token of this call can have. Only Gemini's own API reports
+-- the media of a response.
+create or replace function devart_private.output_surcharge(p_route text, p_model devart.models)
+returns numeric language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_route <> 'generate_content' then
+        return 0;
+    end if;
+    return (
+        select coalesce(max(devart_private.token_price(p, u, 0)), 0)
+        from devart_private.model_call_prices(p_model.id, p_model.upstream) p,
+            unnest('{audio_output_token,image_output_token,video_output_token}'::text[]) u
+        where p ? u);
+end
+$$;
+
 -- Calls reserve_model_call at the call's own prices. That function knows only the service's prices,
 -- so the token counts are scaled to cost the same. The flex discount is ignored, since the provider
 -- may not grant it. p_call.cost_usd is held in addition, for other models that the request names.
+-- All output is held with its highest surcharge.
 create or replace function devart_private.hold_model_call(
     p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
     p_input_unit text, p_input_tokens bigint, p_least int, p_most int, p_choices int,
@@ -28323,13 +28368,14 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_input_factor numeric := 1;
     v_output_factor numeric := 1;
+    v_surcharge constant numeric := devart_private.output_surcharge(p_call.route, p_model);
     v_of_service jsonb;
     v_prices jsonb;
     v_in_tiers jsonb;
     v_answer jsonb;
     v_cap int;
 begin
-    if p_is_pattern or p_tiers <> '[]' or p_call.cost_usd > 0 then
+    if p_is_pattern or p_tiers <> '[]' or p_call.cost_usd > 0 or v_surcharge > 0 then
         v_of_service := devart_private.model_call_prices(p_model.id, null);
         v_prices := devart_private.model_call_prices(p_model.id, p_model.upstream);
         v_in_tiers := (devart_private.prices_in_tiers(p_model, p_tiers - 'flex', v_prices)).prices;
@@ -28338,7 +28384,7 @@ begin
                 + coalesce(p_call.cost_usd / greatest(p_input_tokens, 1), 0))
             / nullif(devart_private.token_price(v_of_service, p_input_unit, p_input_tokens), 0), 1);
         v_output_factor := greatest(1e-9, coalesce(
-            devart_private.token_price(v_in_tiers, 'output_token', p_input_tokens)
+            (devart_private.token_price(v_in_tiers, 'output_token', p_input_tokens) + v_surcharge)
             / nullif(devart_private.token_price(v_of_service, 'output_token', p_input_tokens), 0),
             1));
     end if;
@@ -29600,6 +29646,8 @@ begin
             continue when v_plan.verdict is not null;
         end if;
 
+        continue when v_call.route = 'generate_content'
+            and devart_private.output_surcharge(v_call.route, v_model) > 0;
         -- calls_left does not include the calls planned in this batch.
         continue when v_limits_calls and v_call.task_id is not null
             and devart_private.calls_left(v_call) <= cardinality(v_plans);
@@ -29672,8 +29720,8 @@ commit;
 -- ---- sql/idempotent/replay/committed_calls.sql ----
 
 begin;
--- Committed calls: the model calls that led to an effect or to an approval request. Later attempts
--- replay them instead of asking the model again (docs/design/replay.md).
+-- Committed calls: the model calls that led to an effect, an approval request or a saved step.
+-- Later attempts replay them instead of asking the model again (docs/design/replay.md).
 
 create or replace function devart_private.commit_calls(p_task_id uuid)
 returns void language plpgsql
@@ -29720,20 +29768,62 @@ set search_path = pg_catalog, pg_temp as $$
     where a.task_id = p_task_id and not a.is_exact;
 $$;
 
+-- For each attempt, the end of the last step that commits the model calls before it, since its
+-- saved result may answer them. After a failure that a response may have caused, a step counts only
+-- if a model call followed it, so that a retry gets past a bad last response.
+create or replace function devart_private.step_commits(p_task_id uuid)
+returns table (attempt int, committed_at timestamptz) language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_retry_count constant int := (select t.retry_count from devart.tasks t where t.id = p_task_id);
+begin
+    return query
+    with steps as materialized (
+        select s.attempt, s.finished_at from devart_private.plain_steps(p_task_id) s
+        where s.status = 'DONE' and s.effect <> 'wait' and s.attempt > 0
+    ), calls as materialized (
+        select coalesce(c.replay_of, c.id) as id, c.attempt, c.retry_count, c.created_at,
+            c.created_at = max(c.created_at) over (partition by c.attempt) as is_last
+        from devart.model_calls c
+        where c.task_id = p_task_id and c.outcome <> 'refused' and c.route <> 'embeddings'
+          and exists (select from steps)
+    ), last_calls as materialized (
+        select l.attempt, l.created_at,
+            l.attempt > (select devart_private.last_suspect_attempt(p_task_id, v_retry_count))
+                and l.retry_count <= v_retry_count
+                and devart_private.has_not_finished_since(p_task_id, l.created_at)
+            or l.id in (select c.id from calls c where not c.is_last) as is_trusted
+        from calls l where l.is_last
+    )
+    select s.attempt, max(s.finished_at) from steps s join last_calls l on l.attempt = s.attempt
+    where l.is_trusted or s.finished_at < l.created_at
+    group by s.attempt;
+end
+$$;
+
 -- Returns a task's committed model calls, including replays. response_id is the call that was paid
 -- for. A streamed call counts from its start, since clients run its tool calls before it ends.
 create or replace function devart_private.committed_calls(p_task_id uuid)
 returns table (id uuid, response_id uuid, attempt int, created_at timestamptz, is_exact boolean)
 language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_last_exact constant int := (
+        select coalesce(max(r.attempt), -1) from devart_private.replay_attempts r
+        where r.task_id = p_task_id and r.is_exact);
+    -- The latest time of each attempt: of equal keys, the last one stays.
+    v_commits constant jsonb := (
+        select jsonb_object_agg(a.attempt, a.committed_at order by a.committed_at) from (
+            select r.attempt, r.committed_at from devart_private.replay_attempts r
+            where r.task_id = p_task_id and r.committed_at is not null
+            union all
+            select s.attempt, s.committed_at from devart_private.step_commits(p_task_id) s) a);
 begin
     return query
-    select c.id, coalesce(c.replay_of, c.id), c.attempt, c.created_at, a.is_exact
-    from devart.model_calls c cross join lateral (
-        select r.committed_at, r.is_exact from devart_private.replay_attempts r
-        where r.task_id = c.task_id and r.attempt = c.attempt limit 1) a
+    select c.id, coalesce(c.replay_of, c.id), c.attempt, c.created_at, c.attempt <= v_last_exact
+    from devart.model_calls c
     where c.task_id = p_task_id and c.outcome in ('running', 'succeeded')
-      and a.committed_at >= c.created_at
+      and (v_commits ->> c.attempt::text)::timestamptz >= c.created_at
           + case when c.streamed then 0 else c.duration_ms end * interval '1 millisecond';
 end
 $$;
@@ -29925,14 +30015,24 @@ begin
     then
         return null;
     end if;
-    -- A text response matches only if the request asks for the same format.
+    -- A text response matches only if the request asks for the same format. If the user message
+    -- occurs several times, as "yes" does, a call after the same copies excludes the other calls of
+    -- its attempt.
     v_candidates := array(
-        select c from devart.model_calls c
-        where c.task_id = p_call.task_id and c.attempt < p_call.attempt and c.route = p_call.route
-          and c.turn -> 'position' = p_call.turn -> 'position'
-          and coalesce(p_call.turn -> 'after' @> (c.turn #> '{after,-1}'), true)
-          and (c.turn -> 'calls' <> '[]'
-               or c.turn -> 'format' is not distinct from p_call.turn -> 'format'));
+        with fitting as materialized (
+            select c as call, c.attempt, coalesce(c.replay_of, c.id) as response_id,
+                c.turn -> 'after' is not distinct from p_call.turn -> 'after' as is_in_place
+            from devart.model_calls c
+            where c.task_id = p_call.task_id and c.attempt < p_call.attempt
+              and c.route = p_call.route and c.turn -> 'position' = p_call.turn -> 'position'
+              and coalesce(p_call.turn -> 'after' @> (c.turn #> '{after,-1}'), true)
+              and (c.turn -> 'calls' <> '[]'
+                   or c.turn -> 'format' is not distinct from p_call.turn -> 'format'))
+        select f.call from fitting f
+        where f.is_in_place or f.response_id not in (
+            select o.response_id from fitting o
+            where not o.is_in_place
+              and o.attempt in (select e.attempt from fitting e where e.is_in_place)));
     if cardinality(v_candidates) = 0 or exists (
         select from unnest(v_candidates) c group by c.attempt
         having count(distinct c.request_digest) > 1 or count(distinct coalesce(c.replay_of, c.id))
@@ -30094,6 +30194,10 @@ begin
             v_original, v_response, p_call, p_options ->> 'request');
         v_changed := devart_private.lost_values(v_original, p_call, v_difference);
         if v_changed is not null then
+            -- Only readers of prompts may see this. It expires with the recorded request.
+            update devart_private.model_bodies b
+            set difference = v_difference || jsonb_build_object('task_id', p_call.task_id)
+            where b.call_id = v_id and not v_changed -> 0 ? 'removed';
             return devart_private.ask_about_model_call(p_call.task_id, v_changed);
         end if;
     end if;
@@ -30128,222 +30232,59 @@ commit;
 -- ---- sql/idempotent/replay/changed_requests.sql ----
 
 begin;
--- Compares a changed request with the recorded one: what differs, and whether the recorded response
--- depends on it.
+-- Loads a recorded request for its comparison with a changed one
+-- (pg_devart/core/src/replay/requests.rs).
 
--- Parses JSON, dropping the escapes that providers accept but jsonb refuses. Null if that fails
--- too.
-create or replace function devart_private.as_jsonb(p_json text)
-returns jsonb language plpgsql immutable
-set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+drop function if exists
+    devart_private.as_jsonb, devart_private.stored_request, devart_private.request_lines,
+    devart_private.texts_without, devart_private.as_words, devart_private.quoted_values,
+    devart_private.time_readings, devart_private.earliest_clock, devart_private.is_time_of_request,
+    devart_private.changed_passages;
+
+-- The JSON text of a call's request. Null if it is not stored.
+create or replace function devart_private.request_text(p_call devart.model_calls)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
 begin
-    return p_json::jsonb;
-exception when data_exception or program_limit_exceeded then
-    begin
-        return regexp_replace(
-            p_json, '(\\\\)|\\u(?:0000|[dD][89a-fA-F][[:xdigit:]]{2})', '\1', 'g')::jsonb;
-    exception when data_exception or program_limit_exceeded then
-        return null;
-    end;
+    return devart_private.read_request(
+        coalesce(p_call.replay_of, p_call.id), devart_private.conversation_member(p_call.route));
 end
 $$;
 
-create or replace function devart_private.stored_request(p_call devart.model_calls)
-returns jsonb language sql stable
+-- The period in which a call's prompt may have read the clock.
+create or replace function devart_private.period_of(p_call devart.model_calls, p_sent timestamptz)
+returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.as_jsonb(devart_private.read_request(
-        coalesce(p_call.replay_of, p_call.id),
-        devart_private.conversation_member(p_call.route)))
-$$;
-
--- The lines of text that a request shows the model. Files and signatures are left out.
-create or replace function devart_private.request_lines(p_request jsonb)
-returns text[] language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select array(
-        select l from unnest('{system,instructions,systemInstruction,system_instruction,prompt,'
-                'messages,input,contents,tools}'::text[]) m,
-            jsonb_path_query(p_request -> m, 'strict $.** ? (@.type() == "string")') s,
-            string_to_table(s #>> '{}', e'\n') l
-        where l <> '' and (octet_length(l) < 500 or l !~ '^(data:[^,]*,)?[A-Za-z0-9+/=_-]+$'))
-$$;
-
--- The elements of the first array that the second lacks, in order.
-create or replace function devart_private.texts_without(p_texts text[], p_others text[])
-returns text[] language sql immutable
-set search_path = pg_catalog, pg_temp set enable_nestloop = off set jit = off as $$
-    select array(
-        select t.text from unnest(p_texts) with ordinality t (text, n)
-        where not exists (select from unnest(p_others) o where o = t.text)
-        group by t.text order by min(t.n))
-$$;
-
--- A text in lowercase, with one space around each word, so that a value is found only as a whole.
--- A number, date or time is one word, and so is each character of a script without spaces.
-create or replace function devart_private.as_words(p_text text)
-returns text language sql immutable strict
-set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
-    select regexp_replace(
-        regexp_replace(
-            ' ' || regexp_replace(lower(p_text), '([\u3040-\uFEFF])', ' \1 ', 'g') || ' ',
-            '(?:[^0-9a-z@.:/\u00C0-\u1FFF\u3040-\uFEFF-]|(?<![0-9])[.:/-]|[.:/-](?![0-9]))+',
-            ' ', 'g'),
-        '( [0-9]+)[.]0+(?= )', '\1', 'g')
-$$;
-
--- Returns the values that a response may quote from its request: each argument value of its tool
--- calls, and each word that contains a digit or an @.
-create or replace function devart_private.quoted_values(p_response jsonb)
-returns table (value text, is_argument boolean) language sql immutable
-set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
-    with arguments as (
-        select v #>> '{}' as text
-        from jsonb_path_query(p_response, 'strict $.** ? (exists (@.name))') c,
-            jsonb_path_query(
-                coalesce(devart_private.as_jsonb(c ->> 'arguments'), c -> 'input', c -> 'args'),
-                'strict $.** ? (@.type() == "string" || @.type() == "number")') v
-        where c ?| '{arguments,input,args}'
-    ), texts as (
-        select a.text from arguments a
-        union all
-        select t #>> '{}'
-        from jsonb_path_query(p_response, 'strict $.** ? (@.type() == "object")') o,
-            unnest(array[o -> 'text', o -> 'content']) t
-        where jsonb_typeof(t) = 'string'
-    )
-    select a.text, true from arguments a where char_length(a.text) <= 200
-    union
-    select btrim(w, '.:!?*_`''#$'), false
-    from texts t, regexp_split_to_table(t.text, '[\s,;"()\[\]{}<>|]+') w
-    where w ~ '[0-9@]' and char_length(w) <= 200
-$$;
-
--- Returns the ways in which each word can denote a time within the period. A reading is a format
--- and a time zone.
-create or replace function devart_private.time_readings(
-    p_words text[], p_from timestamptz, p_to timestamptz
-)
-returns table (word text, reading text) language sql stable
-set search_path = pg_catalog, pg_temp set timezone = 'UTC' as $$
-    with zones (minutes) as (select generate_series(-720, 840, 15)),
-    days as (
-        select distinct lower(to_char(t + make_interval(mins => z.minutes), f)) as word,
-            f || z.minutes as reading
-        from zones z, unnest(array[p_from, p_to]) t, unnest(
-            '{YYYY-MM-DD,YYYY/MM/DD,YYYYMMDD,MM/DD/YYYY,FMMM/FMDD/YYYY,DD/MM/YYYY,DD.MM.YYYY,DD,'
-            'FMDD,FMDDth,YYYY,FMDay,Dy,FMMonth,Mon}'::text[]) f
-    )
-    select w, d.reading from unnest(p_words) w join days d on d.word = w
-    union all
-    select w, 'clock' || z.minutes
-    from unnest(p_words) w,
-        regexp_match(w, '^(?:([0-9]{4}-[0-9]{2}-[0-9]{2})t)?([0-9]{1,2}):([0-9]{2})') m, zones z
-    where (m[1] is null or m[1] in (select d.word from days d))
-      -- Compare in minutes, modulo twelve hours.
-      and ((m[2]::int * 60 + m[3]::int - z.minutes - floor(extract(epoch from p_from) / 60)) % 720
-           + 720) % 720 <= ceil(extract(epoch from p_to - p_from) / 60)
-    union all
-    select w, 'epoch'
-    from unnest(p_words) w, regexp_match(w, '^([0-9]{10})([0-9]{3}|[.][0-9]+)?$') m
-    where m[1]::bigint between extract(epoch from p_from) and extract(epoch from p_to)
-$$;
-
--- The earliest time at which the call's prompt may have read the clock.
-create or replace function devart_private.earliest_clock(p_call devart.model_calls)
-returns timestamptz language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select coalesce(min(c.created_at), now()) - interval '2 minutes' from devart.model_calls c
-    where c.task_id = p_call.task_id and c.attempt = p_call.attempt
-$$;
-
--- Whether these words of the old request denote its time, and the new request has its own time in
--- the same format. Both texts come from as_words.
-create or replace function devart_private.is_time_of_request(
-    p_words text, p_added text, p_old devart.model_calls, p_new devart.model_calls
-)
-returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_added constant text[] := string_to_array(btrim(p_added), ' ');
-    v_gone constant text[] :=
-        devart_private.texts_without(string_to_array(btrim(p_words), ' '), v_added);
 begin
-    return v_gone <> '{}' and v_gone <@ array(
-        select o.word
-        from devart_private.time_readings(
-            v_gone, devart_private.earliest_clock(p_old), p_old.created_at + interval '1 minute') o
-        where o.reading in (
-            select n.reading from devart_private.time_readings(
-                v_added[:5000], devart_private.earliest_clock(p_new), now() + interval '1 minute'
-            ) n));
+    return jsonb_build_object('sent', ceil(extract(epoch from p_sent)), 'began', (
+        select floor(extract(epoch from coalesce(min(c.created_at), now())))
+        from devart.model_calls c
+        where c.task_id = p_call.task_id and c.attempt = p_call.attempt));
 end
-$$;
-
--- Returns up to 10 sentences or clauses of p_lines that p_others lacks, for display.
-create or replace function devart_private.changed_passages(p_lines text[], p_others text[])
-returns text[] language sql immutable
-set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
-    with split (is_own, passages) as (
-        select s.is_own, array(
-            select string_to_table(regexp_replace(l, '([.!?;,]) +', e'\\1\n', 'g'), e'\n')
-            from unnest(s.lines[:200]) l)
-        from (values (true, p_lines), (false, p_others)) s (is_own, lines)
-    )
-    select array(
-        select left(p, 300) from unnest(devart_private.texts_without(
-            (select s.passages from split s where s.is_own),
-            (select s.passages from split s where not s.is_own))) p
-        limit 10)
 $$;
 
 -- An object with the passages that were removed and added, and the values that the recorded
--- response quotes although only the old request had them. A `once` call without arguments quotes
--- nothing, so there any removed word that looks like an id counts, unless the user message has one.
+-- response quotes although only the old request had them.
 create or replace function devart_private.compare_requests(
     p_old devart.model_calls, p_response text, p_new devart.model_calls, p_request text
 )
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_old constant text[] := devart_private.request_lines(devart_private.stored_request(p_old));
-    v_new constant text[] := devart_private.request_lines(devart_private.as_jsonb(p_request));
-    v_removed constant text[] := devart_private.texts_without(v_old, v_new);
-    v_added constant text[] := devart_private.texts_without(v_new, v_old);
-    v_removed_words constant text := devart_private.as_words(array_to_string(v_removed, ' '));
-    v_added_words constant text := devart_private.as_words(array_to_string(v_added, ' '));
-    v_quoted record;
-    v_lost text[] := '{}';
+    v_turn_of_bare_call text;
 begin
-    for v_quoted in
-        select q.value, w.words, bool_or(q.is_argument) as is_argument
-        from (
-            select r.* from devart_private.quoted_values(devart_private.as_jsonb(p_response)) r
-            union all
-            select r.* from devart_private.quoted_values(
-                jsonb_build_object('text', array_to_string(v_removed, ' '))) r
-            where r.value ~ '@|[0-9]{3}' and exists (
-                select from devart.tool_calls c
-                where c.task_id = p_new.task_id and c.asked_by = p_old.id and c.effect = 'once'
-                  and c.arguments = '{}' and devart_private.user_message_of(p_old.id) !~ '[0-9@]')
-        ) q, devart_private.as_words(q.value) w (words)
-        where btrim(w.words) <> '' and strpos(v_removed_words, w.words) > 0
-          and strpos(v_added_words, w.words) = 0
-        group by 1, 2 order by 3 desc, 1
-    loop
-        continue when devart_private.is_time_of_request(
-            v_quoted.words, v_added_words, p_old, p_new);
-        -- Most prompts have a 1 or a 2 somewhere, so that is no evidence for a short argument.
-        continue when not (v_quoted.is_argument and char_length(btrim(v_quoted.words)) <= 2)
-            and exists (
-                select from unnest(v_new) l
-                where strpos(lower(l), split_part(v_quoted.words, ' ', 2)) > 0
-                  and strpos(devart_private.as_words(l), v_quoted.words) > 0);
-        v_lost := v_lost || v_quoted.value;
-        exit when cardinality(v_lost) = 5;
-    end loop;
-    return jsonb_build_object(
-        'removed', devart_private.changed_passages(v_removed, v_added),
-        'added', devart_private.changed_passages(v_added, v_removed), 'values', v_lost);
+    if exists (
+        select from devart.tool_calls c
+        where c.task_id = p_new.task_id and c.asked_by = p_old.id and c.effect = 'once'
+          and c.arguments = '{}'
+    ) then
+        v_turn_of_bare_call := devart_private.request_text(devart_private.turn_start(p_old));
+    end if;
+    return devart_private.difference_of_requests(
+        coalesce(devart_private.request_text(p_old), ''), p_response,
+        coalesce(v_turn_of_bare_call, ''), p_request, jsonb_build_object(
+            'old', devart_private.period_of(p_old, p_old.created_at),
+            'new', devart_private.period_of(p_new, now())));
 end
 $$;
 reset role;
@@ -30413,46 +30354,24 @@ $$;
 create or replace function devart_private.user_message_of(p_response_id uuid)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select array_to_string(devart_private.request_lines(jsonb_build_object('input', coalesce(
-        jsonb_path_query_first(m.content, 'strict $ ? (@.type() == "string")'),
-        jsonb_path_query_array(m.content, '$[*].text')))), ' ')
-    from devart_private.stored_request(devart_private.turn_start_of(p_response_id)) r (request),
-        coalesce(r.request -> 'messages', r.request -> 'input', r.request -> 'contents') l (list),
-        coalesce(
-            jsonb_path_query_array(l.list, '$[*] ? (@.role == "user").content') -> -1,
-            jsonb_path_query_array(l.list, '$[*] ? (!exists (@.role ? (@ != "user"))).parts') -> -1,
-            l.list) m (content)
-    where r.request is not null
+    select devart_private.user_message_in(
+        devart_private.request_text(devart_private.turn_start_of(p_response_id)))
 $$;
 
--- Returns up to 200 characters of p_text, starting shortly before it first differs from p_other.
-create or replace function devart_private.differing_part(p_text text, p_other text)
-returns text language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select case when d.at > 1 then '... ' else '' end
-        || left(array_to_string(w.words[d.at:], ' '), 200)
-    from string_to_array(p_text, ' ') w (words), lateral (
-        select greatest(min(p.n)::int - 8, 1) as at
-        from rows from (
-            pg_catalog.unnest(w.words), pg_catalog.unnest(string_to_array(p_other, ' '))
-        ) with ordinality p (own, other, n)
-        where p.own is distinct from p.other and p_other is not null) d
-$$;
+drop function if exists
+    devart_private.differing_part, devart_private.differing_messages(uuid, uuid, uuid);
 
--- The user messages of two responses, as earlier_message and message, if they differ and an
--- approval may show them.
-create or replace function devart_private.differing_messages(
-    p_task_id uuid, p_earlier_id uuid, p_later_id uuid
-)
+-- Excerpts of the user messages of two responses, as earlier_message and message, if they differ.
+create or replace function devart_private.differing_messages(p_earlier_id uuid, p_later_id uuid)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce((
         select jsonb_strip_nulls(jsonb_build_object(
-            'earlier_message', devart_private.differing_part(e.text, l.text),
-            'message', devart_private.differing_part(l.text, e.text)))
+            'earlier_message', devart_private.differing_excerpt(e.text, coalesce(l.text, '')),
+            'message', devart_private.differing_excerpt(l.text, coalesce(e.text, ''))))
         from devart_private.user_message_of(p_earlier_id) e (text),
             devart_private.user_message_of(p_later_id) l (text)
-        where devart_private.shows_prompts(p_task_id) and e.text is distinct from l.text), '{}')
+        where e.text is distinct from l.text), '{}')
 $$;
 
 -- Whether the request of a response offered a tool. Null if the request is not stored.
@@ -30463,10 +30382,9 @@ returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     return (
-        select 0 < devart_private.times_called(jsonb_build_object('calls', jsonb_path_query_array(
-            devart_private.as_jsonb('{' || devart_private.read_parts(
-                r, devart_private.expand_parts(r, r.members)) || '}'),
-            'lax $.tools.**.name ? (@.type() == "string")')), p_server, p_tool)
+        select 0 < devart_private.times_called(jsonb_build_object('calls',
+            devart_private.tools_offered_in('{' || devart_private.read_parts(
+                r, devart_private.expand_parts(r, r.members)) || '}')), p_server, p_tool)
         from devart_private.stored_requests r where r.call_id = p_response_id);
 end
 $$;
@@ -34096,6 +34014,8 @@ begin;
 --   This handler is optional, and defaults to devart_private.involved_in_task.
 --
 -- A subject without handlers is an exact action that an agent requests (approval_action.sql).
+-- The questions of replay have the subject command, and a kind whose handlers take precedence
+-- (approval_answers.sql).
 --
 -- Handlers are looked up by a name built from the enum value. Only the owner can create functions
 -- in their schema, so a caller cannot substitute a function of their own.
@@ -34109,15 +34029,32 @@ set search_path = pg_catalog, pg_temp as $$
     select to_regproc(format('devart_private.approval_rejected_%s', p_subject)) is not null
 $$;
 
--- The function that handles an event of the subject's approvals; null when there is none.
-create or replace function devart_private.approval_handler(
-    p_event text, p_subject devart.approval_subject
-)
-returns regproc language sql stable
+-- The kind of a question of replay: change or repeat. Null for any other approval.
+create or replace function devart_private.kind_of_question(p_approval devart.approvals)
+returns text language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
-    select to_regproc(format('devart_private.approval_%s_%s', p_event,
-        case when devart_private.has_own_handlers(p_subject) then p_subject::text
-             else 'action' end))
+begin
+    return case when p_approval.subject <> 'command' then null
+        when p_approval.detail ? 'changed' then 'change'
+        when p_approval.detail ? 'repeats' then 'repeat' end;
+end
+$$;
+
+-- The function that handles an event of this approval; null when there is none.
+drop function if exists devart_private.approval_handler(text, devart.approval_subject);
+create or replace function devart_private.approval_handler(
+    p_event text, p_approval devart.approvals
+)
+returns regproc language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_prefix constant text := format('devart_private.approval_%s_', p_event);
+begin
+    return coalesce(
+        to_regproc(v_prefix || devart_private.kind_of_question(p_approval)),
+        to_regproc(v_prefix || case when devart_private.has_own_handlers(p_approval.subject)
+            then p_approval.subject::text else 'action' end));
+end
 $$;
 
 -- Rejects an approval without a handler, which could not be decided and would block the expiry of
@@ -34185,6 +34122,9 @@ drop function if exists
 --   and requests approval again when it is edited and retried. A grant can be requested again.
 -- - delegate: the user delegate_to votes in place of the caller.
 --
+-- A question of replay also takes its answers by name (the column replay_question of devart.inbox):
+-- same_work, other_work or stop, and use_earlier, run_again or stop.
+--
 -- comment is required for reject and revise.
 -- Errors: P0002 no such approval; 55000 already decided, the subject has changed, or the money
 -- cannot be reserved; 22023 unknown decision, or an argument that does not apply to it; 23503 no
@@ -34199,6 +34139,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_approval devart.approvals;
     v_voter uuid := coalesce(devart.my_user_id(), '00000000-0000-0000-0000-000000000000');
+    v_vote text;
     v_is_own boolean;
 begin
     perform devart_private.require_supervisor('people');
@@ -34209,9 +34150,12 @@ begin
         return devart_private.delegate_vote(
             v_approval, decide_approval.delegate_to, decide_approval.comment);
     end if;
-    perform devart_private.check_decision_of(
-        v_approval, decide_approval.decision, decide_approval.comment);
-    v_is_own := devart_private.check_voter(v_approval, decide_approval.decision);
+    v_vote := devart_private.vote_of_answer(v_approval, decide_approval.decision);
+    if v_vote is null then
+        perform devart_private.check_decision_of(
+            v_approval, decide_approval.decision, decide_approval.comment);
+    end if;
+    v_is_own := devart_private.check_voter(v_approval, coalesce(v_vote, decide_approval.decision));
     perform devart_private.refuse_second_vote(v_approval.id, v_voter);
     if decide_approval.service_id is not null
        and not devart_private.service_usable(decide_approval.service_id, v_approval.project_id) then
@@ -34219,11 +34163,13 @@ begin
             'service_id', format('No service has the id %s.', decide_approval.service_id), '23503');
     end if;
     insert into devart.approval_votes (
-        approval_id, voter, approve, comment, substitute_service_id, is_revision, is_own_request
+        approval_id, voter, approve, comment, substitute_service_id, is_revision, is_own_request,
+        answer
     ) values (
-        v_approval.id, v_voter, decide_approval.decision in ('approve', 'substitute'),
+        v_approval.id, v_voter,
+        coalesce(v_vote, decide_approval.decision) in ('approve', 'substitute'),
         decide_approval.comment, decide_approval.service_id, decide_approval.decision = 'revise',
-        v_is_own);
+        v_is_own, case when v_vote is not null then decide_approval.decision end);
     update devart.approvals a set last_vote_at = clock_timestamp() where a.id = v_approval.id;
     return devart_private.conclude_approval(v_approval, decide_approval.service_id);
 end
@@ -34236,10 +34182,11 @@ create or replace function devart_private.check_decision(
 returns void language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if p_decision is null
-       or p_decision not in ('approve', 'substitute', 'reject', 'revise', 'delegate') then
+    if coalesce(p_decision, '') not in ('approve', 'substitute', 'reject', 'revise', 'delegate',
+        'same_work', 'other_work', 'use_earlier', 'run_again', 'stop') then
         perform devart_private.refuse_argument(
-            'decision', 'must be approve, substitute, reject, revise or delegate');
+            'decision', 'must be approve, substitute, reject, revise or delegate, or the name of '
+            'an answer to a question of replay');
     end if;
     if (p_decision = 'substitute') <> (p_service_id is not null) then
         perform devart_private.refuse_argument(
@@ -34263,6 +34210,9 @@ declare
     v_decisions text[] := devart_private.decisions_of(p_approval);
 begin
     if p_decision <> all (v_decisions) then
+        v_decisions := array(
+            select a ->> 'name' from jsonb_array_elements(devart_private.answers_of(p_approval)) a
+        ) || v_decisions;
         perform devart_private.refuse_argument('decision', format(
             'must be %s for subject %s', array_to_string(v_decisions, ' or '), p_approval.subject));
     end if;
@@ -34280,10 +34230,9 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_decisions text[];
 begin
-    execute format('select %s()', devart_private.approval_handler('decisions', p_approval.subject))
+    execute format('select %s()', devart_private.approval_handler('decisions', p_approval))
         into v_decisions;
-    -- revise is not offered for a changed attempt, because no agent would read the comment.
-    return case when p_approval.detail ? 'changed' then '{approve,reject}' else v_decisions end;
+    return v_decisions;
 end
 $$;
 
@@ -34317,7 +34266,7 @@ begin
             'approval_id', 'This request is for the customer. Answer it as a question.', '55000');
     end if;
     execute format(
-            'select %s($1)', devart_private.approval_handler('is_current', v_approval.subject))
+            'select %s($1)', devart_private.approval_handler('is_current', v_approval))
         into v_is_current using v_approval;
     if not v_is_current then
         perform devart_private.refuse_argument(
@@ -34359,6 +34308,9 @@ begin
             when exists (
                 select from devart.approval_votes v
                 where v.approval_id = a.id and v.is_revision) then 'revise'
+            when exists (
+                select from devart.approval_votes v
+                where v.approval_id = a.id and v.answer = 'stop') then 'stop'
             else 'reject' end,
         note = (
             select v.comment from devart.approval_votes v
@@ -34375,7 +34327,7 @@ begin
         perform devart_private.reject_subject(p_approval, 'approval rejected');
     else
         execute format(
-                'select %s($1, $2)', devart_private.approval_handler('granted', p_approval.subject))
+                'select %s($1, $2)', devart_private.approval_handler('granted', p_approval))
             using p_approval, p_substitute;
     end if;
     return p_approval;
@@ -34387,7 +34339,7 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     execute format(
-            'select %s($1, $2)', devart_private.approval_handler('rejected', p_approval.subject))
+            'select %s($1, $2)', devart_private.approval_handler('rejected', p_approval))
         using p_approval, p_why;
 end
 $$;
@@ -34481,7 +34433,7 @@ returns uuid[] language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_handler regproc := coalesce(
-        devart_private.approval_handler('involved', p_approval.subject),
+        devart_private.approval_handler('involved', p_approval),
         'devart_private.involved_in_task');
     v_people uuid[] := array[p_approval.requested_by];
     v_acted_at timestamptz[] := array[p_approval.created_at];
@@ -35123,6 +35075,7 @@ drop function if exists devart.inbox(uuid, int, boolean, text);
 -- - cost_usd: the requested amount, or the cost of the task or run.
 -- - lacks_approvers: it is the caller's own request, and too few other users can approve it.
 -- - call: for an approval of a tool call, its tool, arguments and customer in one line.
+-- - replay_question: for a question of replay, its text, evidence, answers and advice.
 --
 -- Errors: 22023 max_rows out of range.
 create function devart.inbox(
@@ -35132,7 +35085,7 @@ create function devart.inbox(
 returns table (
     id uuid, kind text, title text, why text, since timestamptz, votes int, decisions text[],
     objection text, trust devart.task_trust, cost_usd numeric, snoozed_until timestamptz,
-    lacks_approvers boolean, question json, call text
+    lacks_approvers boolean, question json, call text, replay_question jsonb
 )
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -35161,7 +35114,10 @@ begin
          where s.user_id = v_person and s.item_id = w.id and s.until > now()),
         case when o.is_own then not devart_private.can_be_approved(a) else false end,
         case when w.kind = 'question' then devart_private.open_question(q.task_id) end,
-        devart_private.call_in_words(a)
+        devart_private.call_in_words(a),
+        devart_private.replay_question(
+            a, (select devart.reads_prompts()), o.objection,
+            case when not o.is_own then o.objection end)
     from (
         select l.* from devart_private.what_waits(
             v_after, inbox.max_rows, coalesce(inbox.snoozed, false)) l
@@ -35988,11 +35944,7 @@ create or replace function devart_private.approval_granted_action(
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if p_approval.detail ? 'changed' then
-        perform devart_private.conclude_change_request(p_approval);
-    else
-        perform devart_private.wake_with_decision(p_approval);
-    end if;
+    perform devart_private.wake_with_decision(p_approval);
 end
 $$;
 
@@ -36002,11 +35954,7 @@ create or replace function devart_private.approval_rejected_action(
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if p_approval.decision = 'expire' and p_approval.detail ?| '{changed,repeats}' then
-        perform devart_private.fail_undecided_task(p_approval);
-    elsif p_approval.detail ? 'changed' then
-        perform devart_private.conclude_change_request(p_approval);
-    elsif p_approval.decision = 'expire' and p_approval.on_expiry = 'cancel' then
+    if p_approval.decision = 'expire' and p_approval.on_expiry = 'cancel' then
         perform devart_private.end_refused_task(p_approval, p_why);
     else
         perform devart_private.wake_with_decision(p_approval);
@@ -36594,6 +36542,9 @@ begin
     set status = 'DONE', result = confirm_step.result, finished_at = clock_timestamp()
     where s.task_id = v_step.task_id and s.key = v_step.key
     returning s.* into v_step;
+    -- A bridge may be announcing the request, and wake_task would then leave it open.
+    perform from devart.approvals a
+    where a.subject_id = v_step.task_id and a.status = 'PENDING' for update;
     perform devart_private.audit_tool_decision(w.approval_id, 'confirm')
     from devart.task_waits w where w.task_id = v_step.task_id;
     perform devart_private.wake_task(v_step.task_id, jsonb_build_object(
@@ -36749,7 +36700,7 @@ begin
     select t.* into v_task from devart.tasks t where t.id = p_approval.subject_id;
     if v_status = 'PENDING' then
         execute format(
-                'select %s($1)', devart_private.approval_handler('is_current', p_approval.subject))
+                'select %s($1)', devart_private.approval_handler('is_current', p_approval))
             into v_is_current using p_approval;
         if not v_is_current or p_approval.expires_at <= now() then
             v_status := 'EXPIRED';
@@ -36771,6 +36722,11 @@ begin
         'is_from_outside', devart.approval_trust(p_approval) = 'external')
         || case
             when p_approval.action is not null then devart_private.action_in_words(p_approval)
+                || jsonb_build_object('replay_question', devart_private.replay_question(
+                    p_approval, devart_private.shows_prompts(v_task.id) is true))
+                -- Such a question has no action to approve.
+                || case when devart_private.kind_of_question(p_approval) = 'change'
+                    then '{"is_whole": true}' else '{}' end::jsonb
             when p_approval.subject = 'task' then devart_private.task_in_words(v_task)
                 || jsonb_strip_nulls(jsonb_build_object('summary', p_approval.summary))
             when p_approval.subject = 'step' then devart_private.task_in_words(v_task)
@@ -36795,6 +36751,43 @@ begin
                     'is_whole', devart_private.is_shown_as_it_is(d.text, 400))
                 from (select devart.readable_json(p_approval.detail)::text) d (text))
         end;
+end
+$$;
+
+-- The call that a request is about, such as "refund: 120, B-7001, for grace". Null for any other
+-- request. Every member may read the arguments of a call that waited.
+create or replace function devart_private.call_in_words(p_approval devart.approvals)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_call devart.tool_calls;
+    v_values text;
+begin
+    if p_approval.detail ->> 'tool_call_id' is null then
+        return null;
+    end if;
+    select c.* into v_call from devart.tool_calls c
+    where c.id = (p_approval.detail ->> 'tool_call_id')::uuid and c.outcome = 'waiting'
+      and c.task_id = p_approval.subject_id;
+    select string_agg(case
+            when jsonb_typeof(v.item) = 'boolean' then a.key || ' ' || v.item::text
+            when char_length(w.words) > 40 then left(w.words, 39) || '…' else w.words end,
+        ', ' order by a.key collate "C", v.place)
+    into v_values
+    from jsonb_path_query(devart.readable_json(case when octet_length(v_call.arguments) <= 65536
+            then devart_private.jsonb_or_null(v_call.arguments) end),
+            'strict $ ? (@.type() == "object")') o,
+        jsonb_each(o) a,
+        jsonb_path_query(a.value, 'strict $.** ? (@.type() != "object" && @.type() != "array")')
+            with ordinality v (item, place),
+        regexp_replace(v.item #>> '{}', '[[:space:][:cntrl:]]+', ' ', 'g') w (words)
+    where w.words <> '';
+    if char_length(v_values) > 120 then
+        v_values := left(v_values, 119) || '…';
+    end if;
+    return devart_private.tool_name(v_call) || coalesce(': ' || v_values, '') || coalesce((
+        select ', for ' || left(t.customer, 60) from devart.tasks t where t.id = v_call.task_id
+    ), '');
 end
 $$;
 reset role;
@@ -36920,7 +36913,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_decided jsonb;
 begin
-    if p_decision = 'approve'
+    if coalesce(devart_private.vote_of_answer(p_approval, p_decision), p_decision) = 'approve'
        and not (devart_private.approval_in_words(p_approval) ->> 'is_whole')::boolean then
         raise exception using errcode = '55000', message = format(
             'the request is not shown in full here: review it with devart inbox %s, and '
@@ -36941,6 +36934,180 @@ begin
     -- A separate statement, so that its snapshot includes the vote.
     return v_decided || jsonb_build_object('votes', (
         select count(*) from devart_private.votes_for(p_approval.id)));
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/approvals/approval_in_place.sql ----
+
+begin;
+-- Requests for which an agent waits in place, keeping its lease (detail.waits_until), and requests
+-- that their task has left behind.
+
+-- Withdraws the request for which an attempt of this task waited in place. With p_key, only if it
+-- is about that call.
+create or replace function devart_private.withdraw_tool_request(p_task_id uuid, p_key text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.approvals a set status = 'EXPIRED', decided_at = now()
+    where a.subject_id = p_task_id and a.status = 'PENDING' and a.detail ? 'waits_until'
+      and (p_key is null or a.key in (p_key, p_key || ':customer', p_key || ':policy'));
+end
+$$;
+
+-- Withdraws the requests that no task waits for: the task ended while it waited in place, or
+-- end_agents_wait found the request locked.
+create or replace function devart_private.withdraw_ended_requests()
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.approvals a set status = 'EXPIRED', decided_at = now()
+    where a.id = any (array(
+        select p.id from devart.approvals p
+        where p.status = 'PENDING' and p.subject in ('step', 'command', 'publish', 'sandbox')
+          and case when p.detail ? 'waits_until'
+              then not devart_private.approval_is_current_action(p)
+              else (
+                  select t.status <> 'AWAITING_APPROVAL' or (
+                      select w.approval_id <> p.id from devart.task_waits w where w.task_id = t.id)
+                  from devart.tasks t where t.id = p.subject_id) end
+        limit 1000 for update of p skip locked));
+end
+$$;
+
+-- Makes the caller wait for the task's pending request, if that has this key or belongs to a
+-- parallel call. A task has one pending request at a time. Returns a verdict like
+-- ask_about_tool_call, or null if there is no such request.
+create or replace function devart_private.join_pending_request(
+    p_task devart.tasks, p_key text, p_can_wait boolean
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_request devart.approvals;
+    v_is_busy boolean;
+begin
+    select a.* into v_request from devart.approvals a
+    where a.subject_id = p_task.id and a.status = 'PENDING' and a.detail ? 'waits_until'
+      and (a.key in (p_key, p_key || ':customer', p_key || ':policy')
+           or (a.detail -> 'attempt')::int = p_task.attempt)
+      and devart_private.has_not_finished_since(p_task.id, a.created_at);
+    if not found then
+        return null;
+    end if;
+    v_is_busy := devart_private.running_step(p_task.id) is not null;
+    if p_can_wait and (case when v_request.detail ? 'changed' then v_is_busy
+        else (v_request.detail ->> 'waits_until')::timestamptz > clock_timestamp() end) then
+        update devart.approvals a
+        set detail = a.detail || jsonb_build_object('attempt', p_task.attempt)
+        where a.id = v_request.id and (a.detail -> 'attempt')::int <> p_task.attempt;
+        return jsonb_build_object('verdict', 'pending', 'approval_id', v_request.id);
+    elsif v_is_busy then
+        return '{"verdict": "busy"}';
+    end if;
+    perform devart_private.await_approval(
+        v_request, devart_private.unseal_lease_token(p_task.lease_token));
+    return jsonb_build_object('verdict', 'waiting', 'approval_id', v_request.id);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/approvals/approval_answers.sql ----
+
+begin;
+-- Answers with names, for the questions of replay. Each kind (kind_of_question) can define the
+-- handlers of a subject (approvals.sql), and has these two:
+-- - approval_answers_<kind>(devart.approvals) returns jsonb
+--   An array of name, label, effect, and the decision (approve or reject) that the answer stands
+--   for. Every question also has the answer stop, which cancels the task.
+-- - approval_evidence_<kind>(devart.approvals, boolean) returns jsonb
+--   The question's text, and its evidence as an array of label and text. The boolean says whether
+--   the reader may see prompts.
+
+-- Null for an approval that has no named answers.
+create or replace function devart_private.answers_of(p_approval devart.approvals)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_answers jsonb;
+begin
+    if devart_private.kind_of_question(p_approval) is not null then
+        execute format('select %s($1)', devart_private.approval_handler('answers', p_approval))
+            into v_answers using p_approval;
+    end if;
+    return v_answers || jsonb_build_object('name', 'stop', 'label', 'Stop the task',
+        'effect', 'The task is cancelled and does nothing more. It can be retried.',
+        'decision', null);
+end
+$$;
+
+-- The vote, approve or reject, that an answer counts as. Null if the approval has no such answer.
+create or replace function devart_private.vote_of_answer(p_approval devart.approvals, p_name text)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(a ->> 'decision', 'reject')
+    from jsonb_array_elements(devart_private.answers_of(p_approval)) a where a ->> 'name' = p_name
+$$;
+
+-- A question of replay as every interface shows it. Null for any other approval. The two objections
+-- say why the reader cannot approve, and why they cannot decide at all.
+create or replace function devart_private.replay_question(
+    p_approval devart.approvals, p_shows_prompts boolean, p_to_approving text default null,
+    p_to_deciding text default null
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_question jsonb;
+begin
+    if devart_private.kind_of_question(p_approval) is null then
+        return null;
+    end if;
+    execute format('select %s($1, $2)', devart_private.approval_handler('evidence', p_approval))
+        into v_question using p_approval, p_shows_prompts;
+    return v_question || jsonb_build_object(
+        'advice', 'If you cannot tell, stop the task. That is always safe.',
+        'answers', (
+            select jsonb_agg(a || jsonb_build_object('objection',
+                case a ->> 'decision' when 'approve' then p_to_approving else p_to_deciding end))
+            from jsonb_array_elements(devart_private.answers_of(p_approval)) a));
+end
+$$;
+
+-- One line of evidence, as an array. Empty without a text.
+create or replace function devart_private.evidence_line(p_label text, p_text text)
+returns jsonb language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select case when p_text <> ''
+        then jsonb_build_array(jsonb_build_object('label', p_label, 'text', left(p_text, 1500)))
+        else '[]' end
+$$;
+
+-- Ends the task of a question that was answered with stop, or not in time, so that it never
+-- silently skips an effect. Returns whether that was the case.
+create or replace function devart_private.end_undecided_task(
+    p_approval devart.approvals, p_doubt text
+)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_is_stopped constant boolean := p_approval.decision = 'stop';
+begin
+    if p_approval.decision not in ('stop', 'expire') then
+        return false;
+    end if;
+    update devart.tasks t
+    set status = case when v_is_stopped then 'CANCELLED' else 'FAILED' end::devart.task_status,
+        finished_at = now(), lease_token = null, lease_expires_at = null,
+        last_error = concat_ws(' ', format('%s whether %s. Retry the task to ask again.', case
+            when v_is_stopped then 'A user stopped the task when asked'
+            else 'Nobody decided in time' end, p_doubt), p_approval.note)
+    where t.id = p_approval.subject_id
+      and devart_private.has_not_finished_since(t.id, p_approval.created_at);
+    return true;
 end
 $$;
 reset role;
@@ -37167,7 +37334,7 @@ $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/tools/tool_call_records.sql ----
+-- ---- sql/idempotent/replay/tool_call_records.sql ----
 
 begin;
 -- The record of tool calls. A task's call is also a step, named by the tool, a digest of its
@@ -37293,6 +37460,59 @@ begin
     get diagnostics v_count = row_count;
     return v_count;
 end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/replay/confirmed_calls.sql ----
+
+begin;
+-- The result of a tool call that a user has confirmed as succeeded.
+
+drop function if exists
+    devart_private.confirmed_result(text, jsonb), devart_private.confirm_tool_run(uuid, jsonb);
+
+-- Whether the result of a call goes to a model, whose response names the tool.
+create or replace function devart_private.is_named_by_response(p_call devart.tool_calls)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart.model_calls m
+        where m.id = p_call.asked_by
+          and devart_private.times_called(m.turn, p_call.server, p_call.tool) > 0);
+end
+$$;
+
+-- The result that the user gave, in MCP's format for a tool server. Without one, a model gets a
+-- sentence, since providers refuse an empty result, and code gets null.
+create or replace function devart_private.confirmed_result(p_call devart.tool_calls, p_result jsonb)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if coalesce(p_result, 'null') = 'null'
+       and (p_call.server is not null or devart_private.is_named_by_response(p_call)) then
+        p_result := '"A user confirmed that this call succeeded."';
+    end if;
+    return case when p_call.server is null then coalesce(p_result, 'null')
+        else jsonb_build_object('content', jsonb_build_array(
+                jsonb_build_object('type', 'text', 'text', p_result #>> '{}')))
+            || case when jsonb_typeof(p_result) = 'object'
+                then jsonb_build_object('structuredContent', p_result) else '{}' end
+        end::text;
+end
+$$;
+
+-- Records a user's confirmation that the run p_id succeeded. p_call receives its result.
+create or replace function devart_private.confirm_tool_run(
+    p_id uuid, p_call devart.tool_calls, p_result jsonb
+)
+returns devart.tool_calls language sql
+set search_path = pg_catalog, pg_temp as $$
+    update devart.tool_calls c
+    set outcome = 'succeeded', error = null, extra = null,
+        result = devart_private.confirmed_result(p_call, p_result)
+    where c.id = p_id returning c.*
 $$;
 reset role;
 commit;
@@ -37538,29 +37758,6 @@ begin
 end
 $$;
 
--- The result that a user gave to confirm_step, in MCP's format for a tool server.
-create or replace function devart_private.confirmed_result(p_server text, p_result jsonb)
-returns text language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select case when p_server is null then coalesce(p_result, 'null')
-        else jsonb_build_object('content', jsonb_build_array(jsonb_build_object(
-                'type', 'text',
-                'text', coalesce(p_result #>> '{}', 'A user confirmed that this call succeeded.'))))
-            || case when jsonb_typeof(p_result) = 'object'
-                then jsonb_build_object('structuredContent', p_result) else '{}' end
-        end::text
-$$;
-
--- Records a user's confirmation that a run succeeded.
-create or replace function devart_private.confirm_tool_run(p_id uuid, p_result jsonb)
-returns devart.tool_calls language sql
-set search_path = pg_catalog, pg_temp as $$
-    update devart.tool_calls c
-    set outcome = 'succeeded', error = null, extra = null,
-        result = devart_private.confirmed_result(c.server, p_result)
-    where c.id = p_id returning c.*
-$$;
-
 -- Returns an object whose verdict is one of:
 --   replay, rejected  final, and recorded
 --   run               pass it to start_tool_call
@@ -37588,7 +37785,7 @@ begin
     end if;
     if v_run.id is null and v_step.status = 'DONE' and v_step.tries = 0 then
         -- A user has confirmed a run that a restore lost.
-        p_call.result := devart_private.confirmed_result(p_call.server, v_step.result);
+        p_call.result := devart_private.confirmed_result(p_call, v_step.result);
         perform devart_private.write_tool_step(p_call, 'DONE');
         return devart_private.record_tool_call(p_call, 'replay', 'succeeded')
             || jsonb_build_object('result', p_call.result, 'is_lost_run', true);
@@ -37606,7 +37803,7 @@ begin
     end if;
 
     if v_step.status = 'DONE' and v_run.outcome <> 'succeeded' then
-        v_run := devart_private.confirm_tool_run(v_run.id, v_step.result);
+        v_run := devart_private.confirm_tool_run(v_run.id, p_call, v_step.result);
     end if;
     if v_run.outcome = 'succeeded' or devart_private.is_error_replayed(p_call, v_run) then
         if v_step.trust = 'external' and v_step.attempt <> p_call.attempt then
@@ -37673,7 +37870,8 @@ $$;
 -- wait: the seconds for which the caller waits in place for an approval; null if it cannot.
 -- nested_in: the keys of the enclosing steps, and the ids of the enclosing tool calls.
 -- replayed_steps: the keys of the steps that this attempt has replayed.
--- context: a digest of each field of the tool's context, by name (see digests_fit).
+-- context: a digest of each field of the tool's context, by name. A value can have a second
+--   digest, after a space, that ignores any current time in the field.
 -- untrusted: the tool's result is untrusted input.
 -- denied says that a policy has just denied the call. The verdict is one of:
 --   run       run it, then call finish_tool_call
@@ -38276,47 +38474,10 @@ $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/tools/tool_request_words.sql ----
+-- ---- sql/idempotent/tools/tool_audit.sql ----
 
 begin;
--- How requests about tool calls appear in the inbox and in the audit log.
-
--- The call that a request is about, such as "refund: 120, B-7001, for grace". Null for any other
--- request. Every member may read the arguments of a call that waited.
-create or replace function devart_private.call_in_words(p_approval devart.approvals)
-returns text language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_call devart.tool_calls;
-    v_values text;
-begin
-    if p_approval.detail ->> 'tool_call_id' is null then
-        return null;
-    end if;
-    select c.* into v_call from devart.tool_calls c
-    where c.id = (p_approval.detail ->> 'tool_call_id')::uuid and c.outcome = 'waiting'
-      and c.task_id = p_approval.subject_id;
-    select string_agg(case
-            when jsonb_typeof(v.item) = 'boolean' then a.key || ' ' || v.item::text
-            when char_length(w.words) > 40 then left(w.words, 39) || '…' else w.words end,
-        ', ' order by a.key collate "C", v.place)
-    into v_values
-    from jsonb_path_query(devart.readable_json(case when octet_length(v_call.arguments) <= 65536
-            then devart_private.jsonb_or_null(v_call.arguments) end),
-            'strict $ ? (@.type() == "object")') o,
-        jsonb_each(o) a,
-        jsonb_path_query(a.value, 'strict $.** ? (@.type() != "object" && @.type() != "array")')
-            with ordinality v (item, place),
-        regexp_replace(v.item #>> '{}', '[[:space:][:cntrl:]]+', ' ', 'g') w (words)
-    where w.words <> '';
-    if char_length(v_values) > 120 then
-        v_values := left(v_values, 119) || '…';
-    end if;
-    return devart_private.tool_name(v_call) || coalesce(': ' || v_values, '') || coalesce((
-        select ', for ' || left(t.customer, 60) from devart.tasks t where t.id = v_call.task_id
-    ), '');
-end
-$$;
+-- Users' decisions about tool calls in the audit log.
 
 -- Records a user's decision about a tool call. The log is permanent, so it gets neither the
 -- arguments nor the comment.
@@ -38339,7 +38500,8 @@ returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.audit_tool_decision(new.approval_id, case
-        when new.approve then 'approve' when new.is_revision then 'revise' else 'reject' end);
+        when new.approve then 'approve' when new.is_revision then 'revise'
+        when new.answer = 'stop' then 'stop' else 'reject' end);
     return null;
 end
 $$;
@@ -39835,17 +39997,10 @@ commit;
 -- ---- sql/idempotent/replay/call_numbers.sql ----
 
 begin;
--- Matches a tool call to one of the identical recorded calls. Order alone is unreliable, since a
--- list can shrink between attempts, so the response that requested each call and its context take
--- precedence.
+-- Matches a tool call to one of the identical recorded calls, which
+-- pg_devart/core/src/replay/calls.rs compares with it.
 
--- Whether two values of a context field share a digest. Each value has one or two digests, and the
--- second ignores any current time in the field.
-create or replace function devart_private.digests_fit(p_one text, p_other text)
-returns boolean language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select string_to_array(p_one, ' ') && string_to_array(p_other, ' ')
-$$;
+drop function if exists devart_private.digests_fit, devart_private.unexplained_fields;
 
 -- Errors: 22023.
 create or replace function devart_private.check_context(p_context jsonb)
@@ -39873,51 +40028,48 @@ returns text[] language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     return array(
-        select f.key from devart_private.tool_contexts r, jsonb_each_text(r.fields) f
-        where r.call_id = p_recorded.id and case
-            when devart_private.digests_fit(f.value, p_context ->> f.key) is not false then false
-            else not devart_private.is_same_work(p_task_id, 'field:' || f.key) end
-        order by f.key);
+        select f from devart_private.tool_contexts r,
+            unnest(devart_private.difference_of_contexts(r.fields, p_context)) f
+        where r.call_id = p_recorded.id
+          and not devart_private.is_same_work(p_task_id, 'field:' || f)
+        order by f);
 end
 $$;
 
--- Returns the differing fields that the record does not explain. A difference is explained if a
--- parallel call changed the field, or if a call that this attempt has not reached wrote either
--- value.
-create or replace function devart_private.unexplained_fields(
-    p_recorded devart.tool_calls, p_call devart.tool_calls, p_context jsonb
-)
-returns text[] language plpgsql stable
+-- A call as compare_tool_calls takes it.
+create or replace function devart_private.call_facts(p_call devart.tool_calls, p_context jsonb)
+returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-declare
-    v_before constant jsonb :=
-        (select x.fields from devart_private.tool_contexts x where x.call_id = p_recorded.id);
 begin
-    return array(
-        select f.name
-        from unnest(devart_private.differing_fields(p_recorded, p_call.task_id, p_context)) f (name)
-        where (
-            select bool_or(w.is_parallel or w.left_new and not w.is_reached)
-                or bool_or(w.left_old) and not bool_or(w.is_reached)
-            from (
-                select
-                    devart_private.digests_fit(x.changed_fields ->> f.name, p_context ->> f.name)
-                        as left_new,
-                    devart_private.digests_fit(x.changed_fields ->> f.name, v_before ->> f.name)
-                        as left_old,
-                    exists (
-                        select from devart.tool_calls r
-                        where r.task_id = c.task_id and r.digest = c.digest
-                          and r.occurrence = c.occurrence and r.attempt = p_call.attempt
-                    ) as is_reached,
-                    c.attempt = p_recorded.attempt and c.id <> p_recorded.id and (
-                        c.asked_by = p_recorded.asked_by
-                        or c.created_at < coalesce(p_recorded.finished_at, 'infinity')
-                           and c.finished_at > p_recorded.created_at) as is_parallel
-                from devart.tool_calls c join devart_private.tool_contexts x on x.call_id = c.id
-                where c.task_id = p_call.task_id and x.changed_fields ? f.name) w
-        ) is not true);
+    return jsonb_strip_nulls(jsonb_build_object(
+        'id', p_call.id, 'attempt', p_call.attempt, 'effect', p_call.effect,
+        'asked_by', p_call.asked_by, 'yielded', p_call.yielded, 'context', p_context,
+        'created_at', (extract(epoch from p_call.created_at) * 1e6)::bigint,
+        'finished_at', (extract(epoch from p_call.finished_at) * 1e6)::bigint));
 end
+$$;
+
+-- The members of a record that are needed only if these fields differ: the recorded call's context,
+-- and the calls that changed the fields.
+create or replace function devart_private.field_facts(
+    p_recorded devart.tool_calls, p_call devart.tool_calls, p_fields text[]
+)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'differing_fields', p_fields,
+        'call', devart_private.call_facts(p_recorded, (
+            select x.fields from devart_private.tool_contexts x where x.call_id = p_recorded.id)),
+        'writes', coalesce(jsonb_agg(jsonb_build_object(
+            'call', devart_private.call_facts(c, (
+                select jsonb_object_agg(f, w.changed_fields -> f) from unnest(p_fields) f
+                where w.changed_fields ? f)),
+            'is_reached', exists (
+                select from devart.tool_calls r
+                where r.task_id = c.task_id and r.digest = c.digest
+                  and r.occurrence = c.occurrence and r.attempt = p_call.attempt))), '[]'))
+    from devart.tool_calls c join devart_private.tool_contexts w on w.call_id = c.id
+    where c.task_id = p_call.task_id and w.changed_fields ?| p_fields
 $$;
 
 -- The calls of earlier attempts that this one may correspond to, the likeliest first. A denial
@@ -39950,31 +40102,41 @@ returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_fields constant text[] := case when p_context is null then '{}'
-        else devart_private.unexplained_fields(p_recorded, p_call, p_context) end;
-    v_is_once constant boolean := 'once' in (p_recorded.effect, p_call.effect);
+        else devart_private.differing_fields(p_recorded, p_call.task_id, p_context) end;
     v_key constant text := 'call:' || devart_private.tool_step_key(p_recorded);
     v_about constant jsonb :=
         jsonb_build_object('tool', devart_private.tool_name(p_call), 'call_id', p_recorded.id);
+    v_record jsonb := jsonb_build_object(
+        'call', devart_private.call_facts(p_recorded, null),
+        'is_other_work', p_recorded.created_at < p_since);
+    v_verdict jsonb;
 begin
-    if p_recorded.created_at < p_since then
-        return case when v_fields <> '{}'
-            or v_is_once and p_recorded.asked_by is distinct from p_call.asked_by
-            or devart_private.follow_other_messages(p_recorded.asked_by, p_call.asked_by)
-            then '[]' end;
-    elsif v_fields <> '{}' then
-        -- A tool that has waited would lose its wait by running as a new call.
-        return case when p_call.effect = 'pure' and not v_is_once and p_recorded.yielded is not true
-            then '[]' else (
-                select jsonb_agg(v_about || jsonb_build_object(
-                    'kind', 'field', 'key', 'field:' || f, 'field', f))
-                from unnest(v_fields[:50]) f) end;
-    elsif v_is_once and devart_private.follow_other_messages(p_recorded.asked_by, p_call.asked_by)
-        and not devart_private.is_same_work(p_call.task_id, v_key) then
-        return jsonb_build_array(v_about || jsonb_build_object('kind', 'message', 'key', v_key)
-            || devart_private.differing_messages(
-                p_call.task_id, p_recorded.asked_by, p_call.asked_by));
+    if v_fields <> '{}' then
+        v_record := v_record || devart_private.field_facts(p_recorded, p_call, v_fields);
     end if;
-    return null;
+    if devart_private.follow_other_messages(p_recorded.asked_by, p_call.asked_by) then
+        v_record := v_record || jsonb_build_object('has_other_message', true,
+            'is_same_work', devart_private.is_same_work(p_call.task_id, v_key));
+    end if;
+    v_verdict := devart_private.compare_tool_calls(
+        v_record, devart_private.call_facts(p_call, p_context));
+    case v_verdict ->> 'verdict'
+    when 'same' then
+        return null;
+    when 'other' then
+        return '[]';
+    when 'ask_about_fields' then
+        return (
+            select jsonb_agg(
+                v_about || jsonb_build_object('kind', 'field', 'key', 'field:' || f, 'field', f))
+            from jsonb_array_elements_text(v_verdict -> 'fields') f);
+    else
+        return jsonb_build_array(v_about
+            || jsonb_build_object('kind', 'message', 'key', v_key, 'asked_by', p_call.asked_by)
+            || case when devart_private.shows_prompts(p_call.task_id)
+                then devart_private.differing_messages(p_recorded.asked_by, p_call.asked_by)
+                else '{}' end);
+    end case;
 end
 $$;
 
@@ -40050,19 +40212,7 @@ begin
 end
 $$;
 
--- How many arguments two calls have in common.
-create or replace function devart_private.equal_arguments(p_one text, p_other text)
-returns int language plpgsql immutable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return (
-        select count(*) from jsonb_each(p_one::jsonb) a
-        join jsonb_each(p_other::jsonb) b on b.key = a.key and b.value = a.value);
-exception when data_exception or program_limit_exceeded then
-    -- jsonb refuses some valid JSON.
-    return 0;
-end
-$$;
+drop function if exists devart_private.equal_arguments;
 
 -- Chooses among the responses of parallel agents. Returns the response whose tool call has the most
 -- similar arguments, or else the first.
@@ -40076,8 +40226,8 @@ begin
         left join lateral jsonb_path_query(
             devart_private.read_response(b)::jsonb,
             'strict $.** ? (exists (@.name))') as c (call) on true
-        order by devart_private.equal_arguments(
-            coalesce(c.call ->> 'arguments', c.call ->> 'input'), p_arguments) desc, r.n
+        order by devart_private.shared_arguments(
+            coalesce(c.call ->> 'arguments', c.call ->> 'input', ''), p_arguments) desc, r.n
         limit 1);
 exception when data_exception or program_limit_exceeded then
     return p_ids[1];
@@ -40218,14 +40368,8 @@ begin
     if found then
         return v_occurrence;
     end if;
-    for v_occurrence in
-        select s from unnest(devart_private.skipped_occurrences(p_call, p_replayed_steps)) s
-        order by s
-    loop
-        exit when v_occurrence > p_number;
-        p_number := p_number + 1;
-    end loop;
-    return p_number;
+    return devart_private.number_after_skipped(
+        p_number, devart_private.skipped_occurrences(p_call, p_replayed_steps));
 end
 $$;
 reset role;
@@ -40356,52 +40500,37 @@ begin
 end
 $$;
 
--- Whether a call has another context or user message than a recorded one.
-create or replace function devart_private.is_about_other_item(
-    p_recorded devart.tool_calls, p_call devart.tool_calls, p_context jsonb
-)
-returns boolean language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select devart_private.differing_fields(p_recorded, p_call.task_id, p_context) <> '{}'
-        or devart_private.follow_other_messages(p_recorded.asked_by, p_call.asked_by)
-$$;
+drop function if exists devart_private.is_about_other_item,
+    devart_private.decision_about_run(uuid, uuid, int),
+    devart_private.decision_about_run(devart.tool_calls, jsonb, devart.tool_calls, text, int);
 
--- Returns the user's decision about a run that applies to this call, if any: approve (the call runs
--- too) or reject (it gets the run's result). p_similarity is the number of arguments that the call
--- shares with the run.
---
--- A decision about a call to Bob says nothing about a call to Ada, so it applies only if the case
--- that the user saw was no clearer. An approval ends when an unreplayed run is replayed, since it
--- is then part of the conversation again. A rejection covers the call shown and, for an unreplayed
--- run, a rewording of it. If the user message varies anyway, the rewording must share an argument
--- with the run.
-drop function if exists devart_private.decision_about_run(uuid, uuid, int);
-create or replace function devart_private.decision_about_run(
-    p_call devart.tool_calls, p_context jsonb, p_run devart.tool_calls, p_reason text,
-    p_similarity int
+-- The decisions that users have made about a run, as judge_runs takes them.
+create or replace function devart_private.decisions_about_run(
+    p_call devart.tool_calls, p_context jsonb, p_run devart.tool_calls
 )
-returns table (approval_id uuid, decision text) language sql stable
+returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select a.id, a.decision
-    from devart.approvals a join devart.tool_calls shown
-        on shown.id = (a.detail ->> 'tool_call_id')::uuid
+    select jsonb_agg(jsonb_build_object(
+        'approval_id', a.id, 'is_approved', a.decision = 'approve',
+        'is_consumed', a.consumed_at is not null,
+        'is_about_call', (shown.digest, shown.occurrence) = (p_call.digest, p_call.occurrence),
+        'shown', jsonb_build_object(
+            'similarity', a.detail -> 'similarity', 'has_reason', a.detail ? 'reason',
+            'has_other_context', a.detail ? 'fields',
+            'has_other_message', a.detail ? 'has_other_message'),
+        'has_other_context',
+            devart_private.differing_fields(o.call, p_call.task_id, p_context) <> '{}',
+        'has_other_message',
+            devart_private.follow_other_messages((o.call).asked_by, p_call.asked_by),
+        'was_replayed', exists (
+            select from devart.tool_calls c
+            where c.task_id = p_call.task_id and c.replay_of = p_run.id
+              and c.created_at > a.decided_at)) order by a.id desc)
+    from devart.approvals a
+    join devart.tool_calls shown on shown.id = (a.detail ->> 'tool_call_id')::uuid,
+        lateral (select case a.decision when 'approve' then p_run else shown end) o (call)
     where a.subject_id = p_call.task_id and a.detail -> 'repeats' ? p_run.id::text
-      and a.decision in ('approve', 'reject') and case
-        when (shown.digest, shown.occurrence) = (p_call.digest, p_call.occurrence)
-            and (a.decision = 'reject' or a.consumed_at is null) then true
-        when a.decision = 'approve' then p_similarity <= (a.detail -> 'similarity')::int
-            and (not a.detail ?| '{fields,has_other_message}'
-                 or devart_private.is_about_other_item(p_run, p_call, p_context))
-            and (p_reason is not null or not exists (
-                select from devart.tool_calls c
-                where c.task_id = p_call.task_id and c.replay_of = p_run.id
-                  and c.created_at > a.decided_at))
-        else p_reason is null and not a.detail ?| '{reason,fields}'
-            and p_similarity >= (a.detail -> 'similarity')::int
-            and devart_private.differing_fields(shown, p_call.task_id, p_context) = '{}'
-            and (a.detail ? 'has_other_message' and p_similarity > 0
-                 or not devart_private.follow_other_messages(shown.asked_by, p_call.asked_by)) end
-    order by a.id desc limit 1
+      and a.decision in ('approve', 'reject') and a.voided_at is null
 $$;
 
 -- Records the call as succeeded with its own copy of the result, so that a failed run stays failed
@@ -40420,7 +40549,7 @@ begin
         from devart.tasks t
         where t.id = p_run.task_id and t.id <> p_call.task_id and t.trust = 'external';
     else
-        p_call.result := devart_private.confirmed_result(p_call.server, case
+        p_call.result := devart_private.confirmed_result(p_call, case
             when p_call.asked_by is not null
             then '"A user confirmed that this call succeeded."'::jsonb end);
     end if;
@@ -40438,360 +40567,38 @@ returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_context constant jsonb := p_options -> 'context';
-    v_best record;
+    v_verdict constant jsonb := jsonb_strip_nulls(devart_private.judge_runs((
+        select jsonb_strip_nulls(jsonb_agg(jsonb_build_object(
+            'id', c.id, 'reason', u.reason,
+            'similarity', devart_private.shared_arguments(c.arguments, p_call.arguments),
+            'decisions', devart_private.decisions_about_run(p_call, v_context, c)
+        ) order by c.created_at))
+        from devart_private.suspect_runs(p_call, p_options) u
+        join devart.tool_calls c on c.id = u.id)));
     v_run devart.tool_calls;
 begin
-    select r.* into v_best from (
-        select c.id, c.created_at, u.reason, s.similarity, d.approval_id, d.decision,
-            array_agg(c.id) over (partition by u.reason order by c.created_at
-                rows between unbounded preceding and unbounded following) as ids
-        from devart_private.suspect_runs(p_call, p_options) u
-        join devart.tool_calls c on c.id = u.id
-        cross join devart_private.equal_arguments(c.arguments, p_call.arguments) s (similarity)
-        left join devart_private.decision_about_run(p_call, v_context, c, u.reason, s.similarity) d
-            on true) r
-    where r.decision is distinct from 'approve'
-    order by r.similarity desc, r.approval_id is null, r.created_at limit 1;
+    select c.* into v_run from devart.tool_calls c where c.id = (v_verdict ->> 'closest')::uuid;
     if not found then
         return null;
-    end if;
-    select c.* into v_run from devart.tool_calls c where c.id = v_best.id;
-    if v_best.approval_id is null then
-        return jsonb_strip_nulls(jsonb_build_object(
-            'verdict', 'ask', 'repeats', v_best.ids, 'similarity', v_best.similarity,
-            'reason', v_best.reason, 'closest', v_run.id,
+    elsif v_verdict ->> 'verdict' = 'ask' then
+        return v_verdict || jsonb_strip_nulls(jsonb_build_object(
             'fields', nullif(
                 (devart_private.differing_fields(v_run, p_call.task_id, v_context))[:50], '{}'),
             'has_other_message', nullif(
                 devart_private.follow_other_messages(v_run.asked_by, p_call.asked_by), false)))
-            || devart_private.differing_messages(p_call.task_id, v_run.asked_by, p_call.asked_by);
+            || case when devart_private.shows_prompts(p_call.task_id)
+                then devart_private.differing_messages(v_run.asked_by, p_call.asked_by)
+                else '{}' end;
     elsif v_run.outcome = 'running' and v_run.server is not null then
         return jsonb_build_object('verdict', 'running', 'call_id', v_run.id);
     end if;
-    p_call.approval_id := v_best.approval_id;
-    if v_best.reason is not null then
+    p_call.approval_id := v_verdict ->> 'approval_id';
+    if v_verdict ? 'reason' then
         return devart_private.succeed_in_place_of(p_call, v_run);
     elsif v_run.outcome in ('running', 'unknown') then
-        v_run := devart_private.confirm_tool_run(v_run.id, null);
+        v_run := devart_private.confirm_tool_run(v_run.id, p_call, null);
     end if;
     return devart_private.reuse_tool_run(p_call, v_run);
-end
-$$;
-reset role;
-commit;
-
--- ---- sql/idempotent/replay/tool_requests.sql ----
-
-begin;
--- Asking a user about a tool call: waiting in place, suspending the task, or failing a task whose
--- approvals make no progress.
-
--- Counts the consecutive decisions about calls that the next attempt did not make again. A call of
--- the same response that has not arrived yet does not count. Without model calls that cannot be
--- determined, so such calls count only if the client can wait in place, which lets them arrive.
-create or replace function devart_private.unused_approvals(
-    p_call devart.tool_calls, p_can_wait boolean
-)
-returns int language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return (
-        with decided as (
-            select w.created_at, w.asked_by, w.tool, w.attempt,
-                a.consumed_at is not null or exists (
-                    select from devart.tool_calls c
-                    where c.task_id = w.task_id and c.digest = w.digest
-                      and c.occurrence = w.occurrence and c.created_at > w.created_at
-                ) or (w.digest, w.occurrence) = (p_call.digest, p_call.occurrence) as is_used
-            from devart.tool_calls w join devart.approvals a on a.id = w.approval_id
-            where w.task_id = p_call.task_id and w.outcome = 'waiting' and a.subject = 'command'
-              and a.decision is not null
-              and a.created_at > (select devart_private.other_work_since(p_call.task_id))
-              and case when a.detail ? 'repeats' and a.decision in ('approve', 'reject')
-                  -- Such a decision can also apply to another call, or follow a transient failure.
-                  then a.decision = 'reject'
-                      and coalesce(a.detail ->> 'reason', '') not in ('failed', 'restarted')
-                      and not exists (
-                          select from devart.tool_calls c
-                          where c.task_id = w.task_id and c.approval_id = a.id and c.id <> w.id)
-                  else true end
-              and devart_private.has_not_finished_since(w.task_id, a.created_at)
-        ), unused as (
-            select d.* from decided d
-            where d.attempt < p_call.attempt
-              and d.created_at > all (select u.created_at from decided u where u.is_used)
-        ), calls as (
-            select coalesce(c.replay_of, c.id) as id, c.replayed, c.turn, c.created_at
-            from devart.model_calls c
-            where c.task_id = p_call.task_id and c.attempt = p_call.attempt
-              and c.outcome in ('running', 'succeeded') and c.route <> 'embeddings'
-        )
-        select count(*) from unused u
-        where case when exists (select from calls c where c.id = u.asked_by)
-            then u.tool = p_call.tool and (select devart_private.calls_to_come(p_call)) < (
-                select count(*) from unused o
-                where o.tool = u.tool and o.asked_by in (select c.id from calls c))
-            else exists (select from calls c where not c.replayed)
-                or p_can_wait and u.asked_by is null and u.tool = p_call.tool end);
-end
-$$;
-
--- Whether this call has new arguments, and at least two earlier attempts were suspended inside
--- calls of the same tool that were never resumed.
-create or replace function devart_private.has_unused_waits(p_call devart.tool_calls)
-returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return p_call.attempt > 2 and not exists (
-        select from devart.tool_calls c
-        where c.task_id = p_call.task_id and c.digest = p_call.digest
-    ) and 1 < (
-        select count(distinct w.attempt) from devart.tool_calls w
-        where w.task_id = p_call.task_id and w.tool = p_call.tool and w.yielded
-          and w.outcome = 'running' and w.attempt < p_call.attempt
-          and devart_private.has_not_finished_since(w.task_id, w.created_at)
-          and not exists (
-              select from devart.tool_calls c
-              where c.task_id = w.task_id and c.digest = w.digest and c.attempt > w.attempt));
-end
-$$;
-
-create or replace function devart_private.fail_without_progress(
-    p_call devart.tool_calls, p_lease_token uuid, p_unused text
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_error text := format(
-        'Two %s went unused, because each attempt calls %s with other arguments. %s', p_unused,
-        devart_private.tool_name(p_call),
-        coalesce(devart_private.replay_misses(p_call.task_id) #>> '{-1,explanation}',
-            'Generate values that vary inside the tool, and start every attempt with the same '
-            'conversation.'));
-begin
-    perform devart.report_task_failure(p_call.task_id, p_lease_token, v_error, false);
-    -- Every SDK ends its attempt at the verdict waiting.
-    return devart_private.record_tool_call(
-        p_call, case when p_call.server is null then 'waiting' else 'refused' end, 'refused',
-        v_error);
-end
-$$;
-
--- Describes why a call may be a repetition, and how it differs from the run p_run.
-create or replace function devart_private.repetition_in_words(
-    p_detail jsonb, p_run devart.tool_calls
-)
-returns text language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select left(concat_ws(' ',
-        format(case p_detail ->> 'reason'
-            when 'failed' then 'An earlier call of %s failed, but may have taken effect.'
-            when 'restarted' then 'The conversation started over after a call of %s.'
-            when 'renamed' then 'This may repeat a call of %s under a new name.'
-            when 'earlier_turn' then 'Another turn of the conversation called %s.'
-            else 'This may repeat an earlier call of %s.' end, devart_private.tool_name(p_run)),
-        'Approve to run this one too, or reject',
-        case when p_detail ? 'reason' and p_run.outcome <> 'succeeded'
-            then 'if the earlier one took effect.' else 'to use the earlier result.' end,
-        case when devart_private.shows_prompts(p_run.task_id)
-            then 'Earlier arguments: ' || left(nullif(p_run.arguments, '{}'), 100) || '.' end,
-        'The context differs in ' || left((
-            select string_agg(f, ', ') from jsonb_array_elements_text(p_detail -> 'fields') f
-        ), 80) || '.',
-        case when p_detail ? 'message' then format('Earlier message: "%s". Now: "%s".',
-                left(p_detail ->> 'earlier_message', 80), left(p_detail ->> 'message', 80))
-            when p_detail ? 'has_other_message' then 'The user message differs.' end), 500)
-$$;
-
--- Builds the approval request for a call. It lists the earlier calls of the same tool in this task,
--- and in turns of its conversation that did not finish or were replaced.
-create or replace function devart_private.described_tool_request(
-    p_call devart.tool_calls, p_decision jsonb
-)
-returns devart.approvals language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_request devart.approvals := devart_private.tool_approval_request(p_call);
-    v_runs uuid[] := array(
-        select devart_private.runs_of_earlier_turns(p_call) where p_decision ? 'approver' order by 1
-    ) || array(
-        select c.id from devart.tool_calls c
-        where c.task_id = p_call.task_id and c.tool = p_call.tool and c.replay_of is null
-          and c.server is not distinct from p_call.server
-          and c.outcome in ('running', 'succeeded', 'failed', 'unknown')
-        order by c.created_at);
-    v_run devart.tool_calls := (
-        select c from devart.tool_calls c
-        where c.id = coalesce((p_decision ->> 'closest')::uuid, v_runs[cardinality(v_runs)]));
-    v_times text := case cardinality(v_runs)
-        when 1 then 'once' else cardinality(v_runs) || ' times' end;
-begin
-    if p_decision ? 'approver' then
-        v_request := devart_private.for_customer(v_request);
-    elsif p_call.policies is not null then
-        v_request := devart_private.for_policies(v_request, p_call.policies);
-    end if;
-    if v_run.id is null then
-        return v_request;
-    end if;
-    v_request.detail := v_request.detail || (p_decision - 'verdict')
-        || jsonb_build_object('earlier_calls', v_runs[cardinality(v_runs) - 19:]);
-    v_request.summary := case
-        when p_decision ? 'repeats' then devart_private.repetition_in_words(p_decision, v_run)
-        when p_call.policies is not null then left(format(
-            '%s The tool was already called %s in this task.', v_request.summary, v_times), 500)
-        when not p_decision ? 'approver'
-        then format('%s, which was already called %s in this task', v_request.summary, v_times)
-        when v_run.task_id = p_call.task_id then v_request.summary || ' again'
-        else format('%s again. An earlier message already led to a call with %s',
-            v_request.summary, left(v_run.arguments, 250)) end;
-    return v_request;
-end
-$$;
-
--- Withdraws the request for which an attempt of this task waited in place. With p_key, only if it
--- is about that call.
-create or replace function devart_private.withdraw_tool_request(p_task_id uuid, p_key text)
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    update devart.approvals a set status = 'EXPIRED', decided_at = now()
-    where a.subject_id = p_task_id and a.status = 'PENDING' and a.detail ? 'waits_until'
-      and (p_key is null or a.key in (p_key, p_key || ':customer', p_key || ':policy'));
-end
-$$;
-
--- Withdraws the requests of tasks that ended while they waited in place.
-create or replace function devart_private.withdraw_ended_requests()
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    update devart.approvals a set status = 'EXPIRED', decided_at = now()
-    where a.id = any (array(
-        select p.id from devart.approvals p
-        where p.status = 'PENDING' and p.detail ? 'waits_until'
-          and not devart_private.approval_is_current_action(p)
-        limit 1000 for update skip locked));
-end
-$$;
-
--- Returns the deadline for waiting in place, or null. A fifth of the attempt's timeout is left for
--- its work.
-create or replace function devart_private.in_place_until(p_task devart.tasks, p_seconds int)
-returns timestamptz language sql
-set search_path = pg_catalog, pg_temp as $$
-    select w.until from least(
-        clock_timestamp() + make_interval(secs => p_seconds),
-        p_task.claimed_at + make_interval(secs => p_task.timeout_seconds * 0.8)) as w (until)
-    where p_seconds > 0 and w.until > clock_timestamp()
-$$;
-
--- Makes the caller wait for the task's pending request, if that has this key or belongs to a
--- parallel call. A task has one pending request at a time. Returns a verdict like
--- ask_about_tool_call, or null if there is no such request.
-create or replace function devart_private.join_pending_request(
-    p_task devart.tasks, p_key text, p_can_wait boolean
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_request devart.approvals;
-    v_is_busy boolean;
-begin
-    select a.* into v_request from devart.approvals a
-    where a.subject_id = p_task.id and a.status = 'PENDING' and a.detail ? 'waits_until'
-      and (a.key in (p_key, p_key || ':customer', p_key || ':policy')
-           or (a.detail -> 'attempt')::int = p_task.attempt)
-      and devart_private.has_not_finished_since(p_task.id, a.created_at);
-    if not found then
-        return null;
-    end if;
-    v_is_busy := devart_private.running_step(p_task.id) is not null;
-    if p_can_wait and (case when v_request.detail ? 'changed' then v_is_busy
-        else (v_request.detail ->> 'waits_until')::timestamptz > clock_timestamp() end) then
-        update devart.approvals a
-        set detail = a.detail || jsonb_build_object('attempt', p_task.attempt)
-        where a.id = v_request.id and (a.detail -> 'attempt')::int <> p_task.attempt;
-        return jsonb_build_object('verdict', 'pending', 'approval_id', v_request.id);
-    elsif v_is_busy then
-        return '{"verdict": "busy"}';
-    end if;
-    perform devart_private.await_approval(
-        v_request, devart_private.unseal_lease_token(p_task.lease_token));
-    return jsonb_build_object('verdict', 'waiting', 'approval_id', v_request.id);
-end
-$$;
-
--- Acts on the verdict ask or ask_again. p_wait: the seconds for which the client waits in place, or
--- null if it cannot. The verdict is pending (the lease continues), waiting (the task is suspended),
--- or busy while other steps of the attempt run, whose results would be lost.
-drop function if exists devart_private.ask_about_tool_call(devart.tool_calls, text);
-create or replace function devart_private.ask_about_tool_call(
-    p_call devart.tool_calls, p_decision jsonb, p_wait int
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_task devart.tasks := (select t from devart.tasks t where t.id = p_call.task_id);
-    v_lease_token uuid := devart_private.unseal_lease_token(v_task.lease_token);
-    v_key text := devart_private.tool_step_key(p_call);
-    v_is_busy boolean := devart_private.running_step(p_call.task_id) is not null;
-    v_request devart.approvals;
-    v_joined jsonb := devart_private.join_pending_request(v_task, v_key, p_wait is not null);
-    v_unused int := 0;
-    v_is_inside_step boolean := false;
-    v_until timestamptz;
-    v_expires_in interval :=
-        make_interval(secs => devart_private.setting_number('approval_expiry_seconds')::float8);
-begin
-    if v_joined is not null then
-        return v_joined;
-    end if;
-    p_call.policies := p_decision #> '{policy,objections}';
-    p_call.had_untrusted_input := p_decision #>> '{policy,untrusted}';
-    if p_decision ->> 'verdict' = 'ask' then
-        v_unused := devart_private.unused_approvals(p_call, p_wait is not null);
-        v_is_inside_step := p_wait is not null
-            and (p_decision ? 'repeats' or p_call.policies is not null)
-            and devart_private.is_inside_step(p_call);
-        v_until := devart_private.in_place_until(v_task, case
-            -- A task cannot be suspended inside a step, and its program cannot foresee the guard
-            -- or a policy.
-            when v_unused < 2 and v_is_inside_step then greatest(p_wait, 3600)
-            when v_unused = 0 then p_wait
-            when v_unused = 1 and p_wait is not null then greatest(p_wait, 3600) end);
-    end if;
-    if v_until is null and v_is_busy then
-        return '{"verdict": "busy"}';
-    elsif v_unused > 1 then
-        return devart_private.fail_without_progress(p_call, v_lease_token, 'approvals');
-    end if;
-    p_call.id := devart.uuid_v7();
-    p_call.effect := 'once';
-    v_request := devart_private.described_tool_request(
-        p_call, p_decision - '{policy,effect}'::text[]);
-    if p_call.policies is not null and v_is_inside_step then
-        v_expires_in := least(v_expires_in, v_until - now());
-    end if;
-    if p_decision ->> 'verdict' = 'ask_again' then
-        p_call.approval_id := devart_private.ask_about_step(p_call.task_id, v_lease_token, v_key);
-        update devart.approvals a
-        set detail = a.detail || v_request.detail, summary = format(
-            case when a.detail ? 'restored' then devart_private.with_restore_warning('Call %s?')
-                else 'The outcome of a call of %s is unknown. Run it again?' end,
-            v_request.detail ->> 'tool')
-        where a.id = p_call.approval_id;
-    else
-        if v_until is not null then
-            v_request.detail := v_request.detail
-                || jsonb_build_object('waits_until', v_until, 'attempt', p_call.attempt);
-        end if;
-        p_call.approval_id :=
-            (devart_private.ask_for_action(v_request, v_lease_token, v_expires_in)).id;
-    end if;
-    perform devart_private.name_account(p_call.approval_id, p_call.connection_id);
-    return devart_private.record_tool_call(
-        p_call, case when v_until is null then 'waiting' else 'pending' end, 'waiting');
 end
 $$;
 reset role;
@@ -41202,6 +41009,235 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/tools/tool_requests.sql ----
+
+begin;
+-- Asking a user about a tool call: waiting in place, suspending the task, or failing a task whose
+-- approvals make no progress.
+
+-- Counts the consecutive decisions about calls that the next attempt did not make again. A call of
+-- the same response that has not arrived yet does not count. Without model calls that cannot be
+-- determined, so such calls count only if the client can wait in place, which lets them arrive.
+create or replace function devart_private.unused_approvals(
+    p_call devart.tool_calls, p_can_wait boolean
+)
+returns int language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        with decided as (
+            select w.created_at, w.asked_by, w.tool, w.attempt,
+                a.consumed_at is not null or exists (
+                    select from devart.tool_calls c
+                    where c.task_id = w.task_id and c.digest = w.digest
+                      and c.occurrence = w.occurrence and c.created_at > w.created_at
+                ) or (w.digest, w.occurrence) = (p_call.digest, p_call.occurrence) as is_used
+            from devart.tool_calls w join devart.approvals a on a.id = w.approval_id
+            where w.task_id = p_call.task_id and w.outcome = 'waiting' and a.subject = 'command'
+              and a.decision is not null
+              and a.created_at > (select devart_private.other_work_since(p_call.task_id))
+              and case when a.detail ? 'repeats' and a.decision in ('approve', 'reject')
+                  -- Such a decision can also apply to another call, or follow a transient failure.
+                  then a.decision = 'reject'
+                      and coalesce(a.detail ->> 'reason', '') not in ('failed', 'restarted')
+                      and not exists (
+                          select from devart.tool_calls c
+                          where c.task_id = w.task_id and c.approval_id = a.id and c.id <> w.id)
+                  else true end
+              and devart_private.has_not_finished_since(w.task_id, a.created_at)
+        ), unused as (
+            select d.* from decided d
+            where d.attempt < p_call.attempt
+              and d.created_at > all (select u.created_at from decided u where u.is_used)
+        ), calls as (
+            select coalesce(c.replay_of, c.id) as id, c.replayed, c.turn, c.created_at
+            from devart.model_calls c
+            where c.task_id = p_call.task_id and c.attempt = p_call.attempt
+              and c.outcome in ('running', 'succeeded') and c.route <> 'embeddings'
+        )
+        select count(*) from unused u
+        where case when exists (select from calls c where c.id = u.asked_by)
+            then u.tool = p_call.tool and (select devart_private.calls_to_come(p_call)) < (
+                select count(*) from unused o
+                where o.tool = u.tool and o.asked_by in (select c.id from calls c))
+            else exists (select from calls c where not c.replayed)
+                or p_can_wait and u.asked_by is null and u.tool = p_call.tool end);
+end
+$$;
+
+-- Whether this call has new arguments, and at least two earlier attempts were suspended inside
+-- calls of the same tool that were never resumed.
+create or replace function devart_private.has_unused_waits(p_call devart.tool_calls)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_call.attempt > 2 and not exists (
+        select from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.digest = p_call.digest
+    ) and 1 < (
+        select count(distinct w.attempt) from devart.tool_calls w
+        where w.task_id = p_call.task_id and w.tool = p_call.tool and w.yielded
+          and w.outcome = 'running' and w.attempt < p_call.attempt
+          and devart_private.has_not_finished_since(w.task_id, w.created_at)
+          and not exists (
+              select from devart.tool_calls c
+              where c.task_id = w.task_id and c.digest = w.digest and c.attempt > w.attempt));
+end
+$$;
+
+create or replace function devart_private.fail_without_progress(
+    p_call devart.tool_calls, p_lease_token uuid, p_unused text
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_error text := format(
+        'Two %s went unused, because each attempt calls %s with other arguments. %s', p_unused,
+        devart_private.tool_name(p_call),
+        coalesce(devart_private.replay_misses(p_call.task_id) #>> '{-1,explanation}',
+            'Generate values that vary inside the tool, and start every attempt with the same '
+            'conversation.'));
+begin
+    perform devart.report_task_failure(p_call.task_id, p_lease_token, v_error, false);
+    -- Every SDK ends its attempt at the verdict waiting.
+    return devart_private.record_tool_call(
+        p_call, case when p_call.server is null then 'waiting' else 'refused' end, 'refused',
+        v_error);
+end
+$$;
+
+-- Builds the approval request for a call. It lists the earlier calls of the same tool in this task,
+-- and in turns of its conversation that did not finish or were replaced.
+create or replace function devart_private.described_tool_request(
+    p_call devart.tool_calls, p_decision jsonb
+)
+returns devart.approvals language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_request devart.approvals := devart_private.tool_approval_request(p_call);
+    v_runs uuid[] := array(
+        select devart_private.runs_of_earlier_turns(p_call) where p_decision ? 'approver' order by 1
+    ) || array(
+        select c.id from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.tool = p_call.tool and c.replay_of is null
+          and c.server is not distinct from p_call.server
+          and c.outcome in ('running', 'succeeded', 'failed', 'unknown')
+        order by c.created_at);
+    v_run devart.tool_calls := (
+        select c from devart.tool_calls c
+        where c.id = coalesce((p_decision ->> 'closest')::uuid, v_runs[cardinality(v_runs)]));
+    v_times text := case cardinality(v_runs)
+        when 1 then 'once' else cardinality(v_runs) || ' times' end;
+begin
+    if p_decision ? 'approver' then
+        v_request := devart_private.for_customer(v_request);
+    elsif p_call.policies is not null then
+        v_request := devart_private.for_policies(v_request, p_call.policies);
+    end if;
+    if v_run.id is null then
+        return v_request;
+    end if;
+    v_request.detail := v_request.detail || (p_decision - 'verdict')
+        || jsonb_build_object('earlier_calls', v_runs[cardinality(v_runs) - 19:]);
+    v_request.summary := case
+        when p_decision ? 'repeats' then devart_private.repetition_in_words(p_decision, v_run)
+        when p_call.policies is not null then left(format(
+            '%s The tool was already called %s in this task.', v_request.summary, v_times), 500)
+        when not p_decision ? 'approver'
+        then format('%s, which was already called %s in this task', v_request.summary, v_times)
+        when v_run.task_id = p_call.task_id then v_request.summary || ' again'
+        else format('%s again. An earlier message already led to a call with %s',
+            v_request.summary, left(v_run.arguments, 250)) end;
+    return v_request;
+end
+$$;
+
+-- Returns the deadline for waiting in place, or null. A fifth of the attempt's timeout is left for
+-- its work.
+create or replace function devart_private.in_place_until(p_task devart.tasks, p_seconds int)
+returns timestamptz language sql
+set search_path = pg_catalog, pg_temp as $$
+    select w.until from least(
+        clock_timestamp() + make_interval(secs => p_seconds),
+        p_task.claimed_at + make_interval(secs => p_task.timeout_seconds * 0.8)) as w (until)
+    where p_seconds > 0 and w.until > clock_timestamp()
+$$;
+
+-- Acts on the verdict ask or ask_again. p_wait: the seconds for which the client waits in place, or
+-- null if it cannot. The verdict is pending (the lease continues), waiting (the task is suspended),
+-- or busy while other steps of the attempt run, whose results would be lost.
+drop function if exists devart_private.ask_about_tool_call(devart.tool_calls, text);
+create or replace function devart_private.ask_about_tool_call(
+    p_call devart.tool_calls, p_decision jsonb, p_wait int
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task devart.tasks := (select t from devart.tasks t where t.id = p_call.task_id);
+    v_lease_token uuid := devart_private.unseal_lease_token(v_task.lease_token);
+    v_key text := devart_private.tool_step_key(p_call);
+    v_is_busy boolean := devart_private.running_step(p_call.task_id) is not null;
+    v_request devart.approvals;
+    v_joined jsonb := devart_private.join_pending_request(v_task, v_key, p_wait is not null);
+    v_unused int := 0;
+    v_is_inside_step boolean := false;
+    v_until timestamptz;
+    v_expires_in interval :=
+        make_interval(secs => devart_private.setting_number('approval_expiry_seconds')::float8);
+begin
+    if v_joined is not null then
+        return v_joined;
+    end if;
+    p_call.policies := p_decision #> '{policy,objections}';
+    p_call.had_untrusted_input := p_decision #>> '{policy,untrusted}';
+    if p_decision ->> 'verdict' = 'ask' then
+        v_unused := devart_private.unused_approvals(p_call, p_wait is not null);
+        v_is_inside_step := p_wait is not null
+            and (p_decision ? 'repeats' or p_call.policies is not null)
+            and devart_private.is_inside_step(p_call);
+        v_until := devart_private.in_place_until(v_task, case
+            -- A task cannot be suspended inside a step, and its program cannot foresee the guard
+            -- or a policy.
+            when v_unused < 2 and v_is_inside_step then greatest(p_wait, 3600)
+            when v_unused = 0 then p_wait
+            when v_unused = 1 and p_wait is not null then greatest(p_wait, 3600) end);
+    end if;
+    if v_until is null and v_is_busy then
+        return '{"verdict": "busy"}';
+    elsif v_unused > 1 then
+        return devart_private.fail_without_progress(p_call, v_lease_token, 'approvals');
+    end if;
+    p_call.id := devart.uuid_v7();
+    p_call.effect := 'once';
+    v_request := devart_private.described_tool_request(
+        p_call, p_decision - '{policy,effect}'::text[]);
+    if p_call.policies is not null and v_is_inside_step then
+        v_expires_in := least(v_expires_in, v_until - now());
+    end if;
+    if p_decision ->> 'verdict' = 'ask_again' then
+        p_call.approval_id := devart_private.ask_about_step(p_call.task_id, v_lease_token, v_key);
+        update devart.approvals a
+        set detail = a.detail || v_request.detail, summary = format(
+            case when a.detail ? 'restored' then devart_private.with_restore_warning('Call %s?')
+                else 'The outcome of a call of %s is unknown. Run it again?' end,
+            v_request.detail ->> 'tool')
+        where a.id = p_call.approval_id;
+    else
+        if v_until is not null then
+            v_request.detail := v_request.detail
+                || jsonb_build_object('waits_until', v_until, 'attempt', p_call.attempt);
+        end if;
+        p_call.approval_id :=
+            (devart_private.ask_for_action(v_request, v_lease_token, v_expires_in)).id;
+    end if;
+    perform devart_private.name_account(p_call.approval_id, p_call.connection_id);
+    return devart_private.record_tool_call(
+        p_call, case when v_until is null then 'waiting' else 'pending' end, 'waiting');
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/applications/answer_schemas.sql ----
 
 begin;
@@ -41354,12 +41390,12 @@ $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/replay/replay_questions.sql ----
+-- ---- sql/idempotent/replay/change_questions.sql ----
 
 begin;
 -- Asks a user whether an attempt does the same work as the task's record, or other work. The
--- question is an approval whose detail.changed lists the differences. Approve means other work, and
--- reject means the same work. Each difference has a key, which a rejection covers, and a kind:
+-- question is an approval whose detail.changed lists the differences. Its answers are in
+-- change_answers.sql. Each difference has a key, which "the same work" covers, and a kind:
 -- - request: the response of the recorded call call_id quotes values that the new request lacks
 -- - claimed: call_id was replayed for a changed request, and then its own request arrived
 -- - field: a field of a tool's context differs from that of call_id
@@ -41390,57 +41426,6 @@ begin
 end
 $$;
 
-create or replace function devart_private.change_in_words(p_change jsonb)
-returns text language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select case p_change ->> 'kind'
-        when 'request' then format(
-            'A request changed (%s), and its recorded response may depend on %s.',
-            p_change ->> 'changes', coalesce((
-                select string_agg(left(v, 60), ', ') || ', which the new request lacks'
-                from jsonb_array_elements_text(p_change -> 'values') v
-            ), 'a value that the new request lacks'))
-        when 'claimed' then
-            'A recorded response went to a changed request, and now the request that it was '
-            'recorded for has come too.'
-        when 'field' then format(
-            'The field %s of the context differs from that of the recorded call of %s.',
-            p_change ->> 'field', p_change ->> 'tool')
-        when 'message' then format(
-            'The recorded call of %s followed another user message.', p_change ->> 'tool')
-        when 'unmade' then format(
-            'After a changed request, the handler returned without the approved call of %s.',
-            p_change ->> 'tool') end
-$$;
-
--- The text of the request, for chats and the command line.
-create or replace function devart_private.changes_in_words(p_task_id uuid, p_changed jsonb)
-returns text language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select concat_ws(e'\n', (
-        select string_agg(concat_ws(e'\n', devart_private.change_in_words(c),
-            'Before: ' || left(coalesce(c ->> 'earlier_message', c #>> '{removed,0}'), 150),
-            'Now: ' || left(coalesce(c ->> 'message', c #>> '{added,0}'), 150)), e'\n')
-        from jsonb_path_query(p_changed, '$[0 to 2]') c
-    ), 'Done so far: ' || coalesce((
-        select string_agg(d.text, '; ' order by d.at) filter (where d.place <= 3)
-            || case when count(*) > 3 then format('; and %s earlier', count(*) - 3) else '' end
-        from (
-            select e.*, row_number() over (order by e.at desc) as place from (
-                select left(concat_ws(' ', devart_private.tool_name(c), case
-                        when devart_private.shows_prompts(p_task_id) then c.arguments end
-                    ), 110) as text,
-                    c.created_at as at
-                from devart.tool_calls c
-                where c.task_id = p_task_id and c.effect = 'once' and c.replay_of is null
-                  and c.outcome in ('running', 'succeeded', 'failed', 'unknown')
-                union all
-                select 'the step ' || left(s.key, 100), s.started_at
-                from devart_private.plain_steps(p_task_id) s
-                where s.effect = 'once' and s.tries > 0) e) d
-    ), 'nothing irreversible') || '.')
-$$;
-
 create or replace function devart_private.change_request(p_task devart.tasks, p_changed jsonb)
 returns devart.approvals language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -41450,15 +41435,19 @@ begin
     v_request.subject := 'command';
     v_request.subject_id := p_task.id;
     v_request.key := 'changed:' || md5(jsonb_path_query_array(p_changed, '$[*].key')::text);
-    v_request.action := convert_to(devart_private.changes_in_words(p_task.id, p_changed), 'UTF8');
+    v_request.detail := jsonb_build_object('changed', p_changed, 'attempt', p_task.attempt);
+    v_request.action := convert_to((
+        select string_agg(concat(l ->> 'label', ': ', l ->> 'text'), e'\n')
+        from jsonb_array_elements(devart_private.approval_evidence_change(
+            v_request, devart_private.shows_prompts(p_task.id)) -> 'evidence') l), 'UTF8');
     v_request.digest := sha256(v_request.action);
-    v_request.summary := 'This attempt differs from the task''s record. Approve if it is other '
-        'work, or reject if it is the same work.';
+    v_request.summary := 'Something has changed since the agent last worked on this task. Approve '
+        'if it is other work, or reject if it is the same work.';
     v_request.preconditions := '{}';
-    v_request.quorum := devart_private.setting_number('approval_quorum');
+    -- No answer approves anything.
+    v_request.quorum := 1;
     v_request.on_expiry := 'reject';
     v_request.requested_by := p_task.agent_id;
-    v_request.detail := jsonb_build_object('changed', p_changed, 'attempt', p_task.attempt);
     return v_request;
 end
 $$;
@@ -41600,20 +41589,111 @@ begin
     return true;
 end
 $$;
+reset role;
+commit;
 
--- Acts on a decision. The caller has locked the task.
-create or replace function devart_private.conclude_change_request(p_approval devart.approvals)
+-- ---- sql/idempotent/replay/change_answers.sql ----
+
+begin;
+-- The answers to the question whether an attempt does the same work (change_questions.sql): the
+-- handlers of the kind change, and the standing grants for a field. The same work is stored as the
+-- decision reject, and other work as approve.
+
+drop function if exists devart_private.conclude_change_request, devart_private.fail_undecided_task;
+
+-- revise is not offered, because no agent would read the comment.
+create or replace function devart_private.approval_decisions_change()
+returns text[] language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select '{approve,reject}'::text[]
+$$;
+
+-- No answer approves anything, so the task's creator can give each of them.
+create or replace function devart_private.approval_involved_change(p_approval devart.approvals)
+returns table (id uuid, acted_at timestamptz) language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select null::uuid, null::timestamptz where false
+$$;
+
+create or replace function devart_private.approval_answers_change(p_approval devart.approvals)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_array(
+        jsonb_build_object('name', 'same_work', 'decision', 'reject',
+            'label', 'It is the same work',
+            'effect', case when p_approval.detail -> 'changed' @> '[{"kind": "unmade"}]'
+                then 'The task ends as done, without the approved call.'
+                else 'The task continues with its earlier decisions, and repeats nothing. An '
+                    'approval that you could not have given is requested again.' end),
+        jsonb_build_object('name', 'other_work', 'decision', 'approve',
+            'label', 'It is other work',
+            'effect', 'The agent decides again, and unused approvals no longer count. A user is '
+                'asked before an action may be repeated.'))
+$$;
+
+-- The approvals and confirmations that the task has received and not used yet.
+create or replace function devart_private.open_approvals(p_task_id uuid)
+returns setof devart.approvals language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select a.* from devart.approvals a
+    where a.subject_id = p_task_id and a.status = 'APPROVED' and a.consumed_at is null
+      and a.voided_at is null and a.detail -> 'changed' is null
+      and (a.action is not null or exists (
+          select from devart.task_steps s
+          where s.task_id = p_task_id and s.key = a.detail ->> 'step' and s.status = 'ALLOWED'
+            and a.digest = devart_private.step_digest(s)))
+      and devart_private.has_not_finished_since(p_task_id, a.created_at)
+$$;
+
+-- Other work. The caller has locked the task.
+create or replace function devart_private.approval_granted_change(
+    p_approval devart.approvals, p_substitute uuid
+)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if p_approval.decision = 'approve' then
-        perform devart_private.match_exactly(t.id, t.attempt)
-        from devart.tasks t where t.id = p_approval.subject_id;
-        -- An attempt that waits in place has built on responses that belong to other work.
-        update devart.tasks t
-        set status = 'TODO', agent_id = null, lease_token = null, lease_expires_at = null
-        where t.id = p_approval.subject_id and t.status = 'IN_PROGRESS';
-    elsif p_approval.detail -> 'changed' @> '[{"kind": "unmade"}]' then
+    update devart.approvals a set voided_at = now()
+    where a.id in (select o.id from devart_private.open_approvals(p_approval.subject_id) o);
+    perform devart_private.match_exactly(t.id, t.attempt)
+    from devart.tasks t where t.id = p_approval.subject_id;
+    -- An attempt that waits in place has built on responses that belong to other work.
+    update devart.tasks t
+    set status = 'TODO', agent_id = null, lease_token = null, lease_expires_at = null
+    where t.id = p_approval.subject_id and t.status = 'IN_PROGRESS';
+    perform devart_private.wake_with_decision(p_approval);
+end
+$$;
+
+-- Whether the caller could have given an approval alone. A confirmation is the customer's, unless
+-- the caller gave it in their place.
+create or replace function devart_private.could_have_approved(p_approval devart.approvals)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case when p_approval.detail ? 'approver'
+        then p_approval.detail ->> 'decided_by' is not distinct from devart_private.actor()
+        else p_approval.quorum = 1 and (devart.my_user_id() is null
+            or devart_private.objection_to_vote(p_approval, devart.my_user_id(), 'approve') is null)
+        end
+$$;
+
+-- The same work, stop, or the expiry. The same work extends unused approvals to the changed
+-- attempt, so it keeps only those that the user could have given. The caller has locked the task.
+create or replace function devart_private.approval_rejected_change(
+    p_approval devart.approvals, p_why text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if devart_private.end_undecided_task(
+        p_approval, 'this attempt does the same work as the earlier ones'
+    ) then
+        return;
+    end if;
+    update devart.approvals a set voided_at = now()
+    where a.id in (
+        select o.id from devart_private.open_approvals(p_approval.subject_id) o
+        where not devart_private.could_have_approved(o));
+    if p_approval.detail -> 'changed' @> '[{"kind": "unmade"}]' then
         update devart.tasks t
         set status = 'DONE', finished_at = now(), agent_id = p_approval.requested_by, result = (
             select a.result from devart_private.replay_attempts a
@@ -41622,19 +41702,6 @@ begin
     end if;
     perform devart_private.wake_with_decision(p_approval);
 end
-$$;
-
--- Fails the task when no decision arrives in time, so that it never silently skips an effect.
-create or replace function devart_private.fail_undecided_task(p_approval devart.approvals)
-returns void language sql
-set search_path = pg_catalog, pg_temp as $$
-    update devart.tasks t
-    set status = 'FAILED', finished_at = now(), lease_token = null, lease_expires_at = null,
-        last_error = format('Nobody decided in time whether %s. Retry the task to ask again.',
-            coalesce('the call of ' || (p_approval.detail ->> 'tool') || ' repeats an earlier one',
-                'this attempt does the same work as the earlier ones'))
-    where t.id = p_approval.subject_id
-      and devart_private.has_not_finished_since(t.id, p_approval.created_at)
 $$;
 
 -- Counts a use of the standing grant "context field NAME" for each difference, if all have one.
@@ -41707,6 +41774,270 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/replay/change_evidence.sql ----
+
+begin;
+-- What a user is shown with the question whether an attempt does the same work.
+
+drop function if exists devart_private.changes_in_words;
+
+create or replace function devart_private.change_in_words(p_change jsonb)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select case p_change ->> 'kind'
+        when 'request' then format(
+            'There is a change in %s, and an earlier decision of the agent mentions something that '
+            'is no longer there.', p_change ->> 'changes')
+        when 'claimed' then
+            'Two different requests to the model fit the same earlier response, and the first has '
+            'received it.'
+        when 'field' then format(
+            'The field %s, which the tool %s works with, has another value than before.',
+            p_change ->> 'field', p_change ->> 'tool')
+        when 'message' then format(
+            'The call of %s now follows another message.', p_change ->> 'tool')
+        when 'unmade' then format(
+            'The agent finished without making the approved call of %s.', p_change ->> 'tool') end
+$$;
+
+-- The passages that were removed and added in the request that raised the question, or else in the
+-- attempt's changed request that led to it.
+create or replace function devart_private.passages_of_change(p_approval devart.approvals)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case when c ? 'removed' then c
+        when c ->> 'kind' = 'request' then (
+            select b.difference from devart_private.model_bodies b
+            where b.call_id = (c ->> 'call_id')::uuid
+              and b.difference ->> 'task_id' = p_approval.subject_id::text)
+        else (
+            select b.difference
+            from devart.model_calls m join devart_private.model_bodies b on b.call_id = m.id
+            where m.task_id = p_approval.subject_id and m.request_changes is not null
+              and m.attempt = (p_approval.detail -> 'attempt')::int
+            order by m.replay_of = (
+                select r.asked_by from devart.tool_calls r where r.id = (c ->> 'call_id')::uuid
+            ) is true desc, m.created_at desc limit 1) end
+    from jsonb_path_query(p_approval.detail, '$.changed[0]') c
+$$;
+
+-- Two user messages as evidence. p_stored has them only if every member may read prompts.
+create or replace function devart_private.messages_as_evidence(
+    p_task_id uuid, p_stored jsonb, p_earlier_id uuid, p_later_id uuid
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not devart_private.shows_prompts(p_task_id) then
+        p_stored := devart_private.differing_messages(p_earlier_id, p_later_id);
+    end if;
+    return devart_private.evidence_line('Earlier message', p_stored ->> 'earlier_message')
+        || devart_private.evidence_line('New message', p_stored ->> 'message');
+end
+$$;
+
+-- The task's last three irreversible actions.
+create or replace function devart_private.effects_in_words(p_task_id uuid, p_shows_prompts boolean)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(
+        string_agg(d.text, e'\n' order by d.at) filter (where d.place <= 3)
+            || case when count(*) > 3 then format(e'\nand %s earlier', count(*) - 3) else '' end,
+        'Nothing irreversible.')
+    from (
+        select e.*, row_number() over (order by e.at desc) as place from (
+            select concat_ws(' ', devart_private.tool_name(c),
+                    case when p_shows_prompts then left(nullif(c.arguments, '{}'), 110) end,
+                    case when c.outcome <> 'succeeded' then '(may have taken effect)'
+                        when p_shows_prompts then '→ ' || left(nullif(c.result, 'null'), 110) end
+                ) as text, c.created_at as at
+            from devart.tool_calls c
+            where c.task_id = p_task_id and c.effect = 'once' and c.replay_of is null
+              and c.outcome in ('running', 'succeeded', 'failed', 'unknown')
+              and c.had_no_effect is not true
+            union all
+            select 'the step ' || left(s.key, 100), s.started_at
+            from devart_private.plain_steps(p_task_id) s
+            where s.effect = 'once' and s.tries > 0) e) d
+$$;
+
+create or replace function devart_private.approval_evidence_change(
+    p_approval devart.approvals, p_shows_prompts boolean
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_first constant jsonb := p_approval.detail #> '{changed,0}';
+    v_passages jsonb;
+    v_lines jsonb := devart_private.evidence_line('What changed', (
+        select string_agg(devart_private.change_in_words(c), e'\n')
+        from jsonb_path_query(p_approval.detail, '$.changed[0 to 2]') c));
+begin
+    if not p_shows_prompts then
+        v_lines := v_lines || devart_private.evidence_line(
+            'Not shown', 'Only users who may read this project''s prompts see the changed text.');
+    elsif v_first ->> 'kind' = 'message' then
+        v_lines := v_lines || devart_private.messages_as_evidence(p_approval.subject_id, v_first,
+            (select c.asked_by from devart.tool_calls c where c.id = (v_first ->> 'call_id')::uuid),
+            (v_first ->> 'asked_by')::uuid);
+    else
+        v_passages := devart_private.passages_of_change(p_approval);
+        v_lines := v_lines || devart_private.evidence_line('Before', (
+            select string_agg(p, e'\n') from jsonb_array_elements_text(v_passages -> 'removed') p
+        )) || devart_private.evidence_line('Now', (
+            select string_agg(p, e'\n') from jsonb_array_elements_text(v_passages -> 'added') p));
+    end if;
+    return jsonb_build_object(
+        'kind', 'changed', 'text', 'Is this the same work as before?',
+        'evidence', v_lines || devart_private.evidence_line('Approval that would be used', (
+            select string_agg(concat(
+                coalesce(devart_private.call_in_words(o), o.summary, o.key, o.detail ->> 'step'),
+                case when o.detail ? 'approver' then ' (confirmed by the customer)'
+                    else ' (approved before this change)' end), e'\n' order by o.id)
+            from devart_private.open_approvals(p_approval.subject_id) o
+        )) || devart_private.evidence_line('Done so far',
+            devart_private.effects_in_words(p_approval.subject_id, p_shows_prompts)));
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/replay/repeat_questions.sql ----
+
+begin;
+-- The question whether a `once` call repeats an earlier one (repeated_effects.sql): its words, and
+-- the handlers of the kind repeat. Running the call too is stored as the decision approve, which
+-- also approves its arguments. Using the earlier result is stored as reject.
+
+-- The most similar of the runs that a request is about.
+create or replace function devart_private.closest_run(p_detail jsonb)
+returns devart.tool_calls language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select c from devart.tool_calls c
+    where c.id = coalesce(p_detail ->> 'closest', p_detail #>> '{repeats,-1}')::uuid
+$$;
+
+create or replace function devart_private.repetition_reason(
+    p_detail jsonb, p_run devart.tool_calls
+)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select format(case p_detail ->> 'reason'
+        when 'failed' then 'An earlier call of %s failed, but may have taken effect.'
+        when 'restarted' then 'The conversation started over after a call of %s.'
+        when 'renamed' then 'This may repeat a call of %s under a new name.'
+        when 'earlier_turn' then 'Another turn of the conversation called %s.'
+        else 'This may repeat an earlier call of %s.' end,
+        coalesce(devart_private.tool_name(p_run), p_detail ->> 'tool'))
+$$;
+
+-- Whether skipping the call asserts that the run took effect, since it has no result to use.
+create or replace function devart_private.is_effect_in_doubt(
+    p_detail jsonb, p_run devart.tool_calls
+)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select p_run.outcome in ('running', 'unknown')
+        or p_detail ? 'reason' and p_run.outcome <> 'succeeded'
+$$;
+
+-- The request's summary, for programs that know only approve and reject.
+create or replace function devart_private.repetition_in_words(
+    p_detail jsonb, p_run devart.tool_calls
+)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select concat_ws(' ', devart_private.repetition_reason(p_detail, p_run),
+        'Approve to run this one too, or reject',
+        case when devart_private.is_effect_in_doubt(p_detail, p_run)
+            then 'if the earlier one took effect.' else 'to use the earlier result.' end)
+$$;
+
+create or replace function devart_private.approval_answers_repeat(p_approval devart.approvals)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_array(
+        jsonb_build_object('name', 'use_earlier', 'decision', 'reject') || case
+            when devart_private.is_effect_in_doubt(
+                p_approval.detail, devart_private.closest_run(p_approval.detail))
+            then jsonb_build_object('label', 'The earlier call took effect',
+                'effect', 'The new call does not run. The agent is told that it succeeded.')
+            else jsonb_build_object('label', 'Use the earlier result',
+                'effect', 'The new call does not run. The agent gets the earlier result.') end,
+        jsonb_build_object('name', 'run_again', 'decision', 'approve', 'label', 'Run this one too',
+            'effect', 'The new call runs. If the earlier one did the same, it happens twice.'))
+$$;
+
+create or replace function devart_private.approval_evidence_repeat(
+    p_approval devart.approvals, p_shows_prompts boolean
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_detail constant jsonb := p_approval.detail;
+    v_run constant devart.tool_calls := devart_private.closest_run(v_detail);
+    v_call constant devart.tool_calls :=
+        (select c from devart.tool_calls c where c.id = (v_detail ->> 'tool_call_id')::uuid);
+    v_arguments jsonb;
+    v_lines jsonb := '[]';
+begin
+    if p_shows_prompts then
+        v_arguments := devart_private.differing_arguments(v_run.arguments, v_call.arguments);
+        v_lines := devart_private.evidence_line('The earlier call''s error', v_run.error)
+            || devart_private.evidence_line(
+                'The earlier call''s result', left(nullif(v_run.result, 'null'), 300))
+            || devart_private.evidence_line('Arguments', case when v_arguments = '[]'
+                then 'Both calls have the same arguments.' end)
+            || coalesce((
+                select jsonb_agg(jsonb_build_object(
+                    'label', 'Argument ' || left(a ->> 'name', 60),
+                    'text', format(e'Earlier: %s\nNow: %s', coalesce(a ->> 'before', '(none)'),
+                        coalesce(a ->> 'now', '(none)'))))
+                from jsonb_path_query(v_arguments, '$[0 to 4]') a), '[]')
+            || devart_private.evidence_line('Other arguments that differ', (
+                select string_agg(a ->> 'name', ', ')
+                from jsonb_path_query(v_arguments, '$[5 to last]') a))
+            || devart_private.messages_as_evidence(
+                p_approval.subject_id, v_detail, v_run.asked_by, v_call.asked_by);
+    else
+        v_lines := devart_private.evidence_line(
+            'Not shown', 'Only users who may read this project''s prompts see the earlier call.');
+    end if;
+    return jsonb_build_object(
+        'kind', 'repeats',
+        'text', devart_private.repetition_reason(v_detail, v_run) || ' Should the new call run?',
+        'evidence', v_lines
+            || devart_private.evidence_line('Also different', concat_ws(e'\n', (
+                select string_agg(format('The field %s, which the tool works with.', f), e'\n')
+                from jsonb_array_elements_text(v_detail -> 'fields') f
+            ), case when v_detail ? 'has_other_message' and not v_detail ? 'message'
+                then 'The message that led to the call.' end))
+            || devart_private.evidence_line('Restored from a backup', case
+                when devart_private.restored_at(p_approval.subject_id) is not null
+                then 'The new call may also have run after the backup was taken.' end)
+            || devart_private.evidence_line('For the agent''s developer', case
+                when v_run.outcome = 'failed' and v_run.server is null
+                then 'If this kind of error means that the tool did nothing, list its class in '
+                    'no_effect_errors (TypeScript: noEffectErrors). Nobody is asked then.' end));
+end
+$$;
+
+create or replace function devart_private.approval_rejected_repeat(
+    p_approval devart.approvals, p_why text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not devart_private.end_undecided_task(p_approval, format(
+        'the call of %s repeats an earlier one', p_approval.detail ->> 'tool'
+    )) then
+        perform devart_private.wake_with_decision(p_approval);
+    end if;
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/replay/suspect_runs.sql ----
 
 begin;
@@ -41766,7 +42097,7 @@ begin
                 devart_private.times_called(v_turn, p_call.server, p_call.tool))
             else devart_private.offered_tool(p_call.asked_by, c.server, c.tool) is not true and (
                 not devart_private.follow_other_messages(c.asked_by, p_call.asked_by)
-                or devart_private.equal_arguments(c.arguments, p_call.arguments) > 0) end;
+                or devart_private.shared_arguments(c.arguments, p_call.arguments) > 0) end;
     end loop;
 end
 $$;
@@ -41900,72 +42231,30 @@ begin;
 -- Explains the changes between attempts, and why an attempt paid again for model calls that an
 -- earlier one had made. Computed when devart.why is called, so it adds no cost to a call.
 
--- The tool whose result differs between two versions of a message, in the format of any route. Null
--- if the message has no tool result.
-create or replace function devart_private.changed_tool(p_old jsonb, p_new jsonb, p_messages jsonb)
-returns text language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select coalesce(c ->> 'name', c #>> '{function,name}')
-    from jsonb_path_query(p_messages, 'strict $.** ? (@.id == $id || @.call_id == $id)',
-        jsonb_build_object('id', coalesce(p_new ->> 'tool_call_id', p_new ->> 'call_id', (
-            select b ->> 'tool_use_id' from jsonb_path_query(p_new, '$.content[*]') b
-            where not p_old -> 'content' @> jsonb_build_array(b) limit 1), ''))) c
-    where coalesce(c ->> 'name', c #>> '{function,name}') is not null
-    union all
-    select p #>> '{functionResponse,name}' from jsonb_path_query(p_new, '$.parts[*]') p
-    where p ? 'functionResponse' and not p_old -> 'parts' @> jsonb_build_array(p)
-    limit 1
-$$;
+drop function if exists devart_private.changed_tool;
 
 -- Where the requests of two calls first differ. Null if the new one continues the conversation.
 create or replace function devart_private.first_difference(p_old_id uuid, p_new_id uuid)
 returns text language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_old jsonb;
-    v_new jsonb;
-    v_list text;
-    v_index int;
-    v_name text;
+    v_new constant devart.model_calls := (select c from devart.model_calls c where c.id = p_new_id);
+    v_cause constant jsonb := devart_private.cause_of_miss(
+        (select b.request::text from devart.model_call_bodies(p_old_id) b),
+        (select b.request::text from devart.model_call_bodies(p_new_id) b),
+        devart_private.conversation_member(v_new.route));
+    v_name constant text := v_cause ->> 'name';
 begin
-    v_old := (select b.request::jsonb from devart.model_call_bodies(p_old_id) b);
-    v_new := (select b.request::jsonb from devart.model_call_bodies(p_new_id) b);
-    v_list := devart_private.conversation_member(
-        (select c.route from devart.model_calls c where c.id = p_new_id));
-    if v_old is null or v_new is null then
-        return 'the request changed.';
-    elsif jsonb_typeof(v_old -> v_list) = 'array' and jsonb_typeof(v_new -> v_list) = 'array' then
-        select m.n - 1 into v_index
-        from rows from (
-            pg_catalog.jsonb_array_elements(v_old -> v_list),
-            pg_catalog.jsonb_array_elements(v_new -> v_list)
-        ) with ordinality as m (earlier, later, n)
-        where m.earlier is distinct from m.later
-        -- The system prompt is the cause only if nothing else has changed.
-        order by m.later ->> 'role' in ('system', 'developer') is true, m.n limit 1;
-    end if;
-    if v_index is null then
-        select left(k, 100) into v_name from jsonb_object_keys(v_old || v_new) k
-        where v_old -> k is distinct from v_new -> k
-          and k not in ('stream', 'stream_options', 'metadata', 'user', 'prompt_cache_key')
-        order by k in ('system', 'instructions', 'systemInstruction'), k limit 1;
-        return coalesce('"' || v_name || '" in the request changed.', 'the request changed.');
-    elsif v_old -> v_list -> v_index is null then
-        return null;
-    end if;
-    v_name := devart_private.changed_tool(
-        v_old -> v_list -> v_index, v_new -> v_list -> v_index, v_new -> v_list);
-    if v_name is null then
-        return format(
-            'message %s changed. Compute values that vary, such as the time, in a step.',
-            v_index + 1);
-    end if;
-    return format('the result of %s changed.', left(v_name, 128)) || case when exists (
-        select from devart.model_calls m join devart.tool_calls c on c.task_id = m.task_id
-        where m.id = p_new_id and c.tool = v_name) then '' else ' Wrap it with sdk.tool.' end;
-exception when data_exception or program_limit_exceeded then
-    -- jsonb refuses some JSON that providers accept.
-    return 'the request changed.';
+    return case v_cause ->> 'kind'
+        when 'continues' then null
+        when 'member' then format('"%s" in the request changed.', left(v_name, 100))
+        when 'message' then format(
+            'message %s changed. Compute values that vary, such as the time, in a step.', v_name)
+        when 'result' then format('the result of %s changed.', left(v_name, 128)) || case
+            when exists (
+                select from devart.tool_calls c where c.task_id = v_new.task_id and c.tool = v_name)
+            then '' else ' Wrap it with sdk.tool.' end
+        else 'the request changed.' end;
 end
 $$;
 
@@ -42023,12 +42312,46 @@ set search_path = pg_catalog, pg_temp as $$
         select a.created_at, jsonb_build_object(
             'attempt', a.detail -> 'attempt', 'approval_id', a.id, 'explanation', concat_ws(' ',
                 format('Attempt %s differed from the record.', a.detail -> 'attempt'), (
-                    select string_agg(devart_private.change_in_words(
-                        case when devart.reads_prompts() then c else c - 'values' end), ' ')
+                    select string_agg(devart_private.change_in_words(c), ' ')
                     from jsonb_path_query(a.detail, '$.changed[0 to 2]') c
                 ), case a.decision when 'approve' then 'The answer: it is other work.'
-                    when 'reject' then 'The answer: it is the same work.' end))
+                    when 'reject' then 'The answer: it is the same work.'
+                    when 'stop' then 'The answer: stop the task.' end))
         from devart.approvals a where a.subject_id = p_task_id and a.detail ? 'changed') x
+$$;
+
+-- An array of tool and explanation, for up to 20 tools whose results the model received although
+-- the task has no call of them. Null if there are none.
+create or replace function devart_private.unrecorded_tools(p_task_id uuid)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+    with calls as materialized (
+        select coalesce(m.replay_of, m.id) as id, m.turn from devart.model_calls m
+        where m.task_id = p_task_id
+    ), recorded as materialized (
+        select distinct c.server, c.tool from devart.tool_calls c where c.task_id = p_task_id
+    ), names as (
+        select n #>> '{}' as name
+        from calls m, jsonb_path_query(m.turn, '$.calls[*]') n,
+            jsonb_path_query(m.turn, '$.ids[*]') i
+        where i #>> '{}' in (select a.turn ->> 'answers' from calls a)
+        group by 1
+        -- The model may know a tool by another name.
+        having not bool_or(m.id in (
+            select r.id from devart.tool_calls c join calls r on r.id = c.asked_by
+            where c.task_id = p_task_id and c.nested_in is null
+              and devart_private.times_called(r.turn, c.server, c.tool) = 0))
+    )
+    select jsonb_agg(jsonb_build_object('tool', u.name, 'explanation', format(
+        'The model called the tool %s, which devart does not record. It runs again in every '
+        'attempt, and can then return something else. Wrap it with sdk.tool.', u.name)))
+    from (
+        select n.name from names n
+        where not exists (
+            select from recorded r
+            where 0 < devart_private.times_called(
+                jsonb_build_object('calls', array[n.name]), r.server, r.tool))
+        order by n.name limit 20) u
 $$;
 reset role;
 commit;
@@ -63337,7 +63660,7 @@ comment on column devart.agents.item_id is
 comment on column devart.approval_votes.is_revision is
     'Whether this vote sends the request back for changes.';
 comment on column devart.approvals.decision is
-    'approve, substitute, reject, revise or expire. Null while pending or if withdrawn.';
+    'approve, substitute, reject, revise, stop or expire. Null while pending or if withdrawn.';
 comment on column devart.approvals.detail is
     'Details for the approver. For a budget: the service, the amount and the reason.';
 comment on column devart.approvals.is_own_request is

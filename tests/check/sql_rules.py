@@ -14,6 +14,7 @@
   cannot be told without a database; the pinned path bounds what else they could be.)
 - Each `update` and `delete` has a `where`: Supabase refuses others in the sessions of
   `authenticator`, within functions too. (Released files run in no such session.)
+- `replay/` uses no function of `tools/`.
 """
 
 from __future__ import annotations
@@ -226,6 +227,19 @@ def in_rust(path: str, text: str) -> Iterator[Finding]:
             )
 
 
+def in_layers(lower: str, upper: str) -> Iterator[Finding]:
+    """Find where the files of one folder use a function of the folder that depends on it."""
+    defined = {
+        name
+        for path in files(f"{upper}*.sql")
+        for name in _CREATE_FUNCTION.findall(read(path) or "")
+    }
+    for path in files(f"{lower}*.sql"):
+        for number, line in enumerate((read(path) or "").splitlines(), 1):
+            for name in defined.intersection(re.findall(r"[\w.]+", line)):
+                yield Finding(path, number, f"{name} is in {upper}, which depends on this folder")
+
+
 def findings() -> Iterator[Finding]:
     """Find what breaks a rule in the SQL of the product and in its native functions."""
     # Statements of benchmarks are measured bare, and a program of theirs reads them.
@@ -233,6 +247,7 @@ def findings() -> Iterator[Finding]:
         yield from in_file(path, read(path) or "")
     for path in files("pg_devart/src/*.rs"):
         yield from in_rust(path, read(path) or "")
+    yield from in_layers("sql/idempotent/replay/", "sql/idempotent/tools/")
 
 
 if __name__ == "__main__":

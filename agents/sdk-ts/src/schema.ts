@@ -49,8 +49,8 @@ export interface components {
             created_at: components["schemas"]["Timestamp"];
             decided_at?: components["schemas"]["Timestamp"] | null;
             /**
-             * @description How it was decided: `approve`, `substitute`, `reject`, `revise` or `expire`. Null while
-             *     pending or once withdrawn.
+             * @description How it was decided: `approve`, `substitute`, `reject`, `revise`, `stop` or `expire`. Null
+             *     while pending or once withdrawn.
              */
             decision?: string | null;
             /** @description Details of the request: for a budget, the service, the amount needed and the reason. */

@@ -61,6 +61,7 @@ const JOBS: &[(&str, &[&str])] = &[
             "approve 7b2d40aa --comment 'Looks good'",
             "reject 7b2d40aa 'Too expensive'",
             "revise 7b2d40aa 'Shorten the summary'",
+            "decide 7b2d40aa other_work",
             "delegate 7b2d40aa grace@example.org --as ada@example.org",
         ],
     ),

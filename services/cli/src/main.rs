@@ -169,6 +169,8 @@ enum Command {
     /// Send a request back for changes
     #[command(override_usage = approval::usage("revise", " <WHY>"))]
     Revise(approval::Refuse),
+    /// Answer whether a task does the same work, or repeats a call
+    Decide(approval::answers::Decide),
     /// Delegate a vote to another approver
     Delegate(approval::Delegate),
     /// Stop all claims and spending until `resume`
@@ -270,6 +272,7 @@ async fn run(command: Command) -> Result<()> {
         Command::Approve(it) => approval::approve(&it).await,
         Command::Reject(it) => approval::reject(&it).await,
         Command::Revise(it) => approval::revise(&it).await,
+        Command::Decide(it) => approval::answers::decide(&it).await,
         Command::Delegate(it) => approval::delegate(&it).await,
         Command::Stop(it) => stop::stop(&it).await,
         Command::Pause(it) => stop::pause(&it).await,

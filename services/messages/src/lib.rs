@@ -2,6 +2,7 @@
 
 pub mod alert;
 pub mod question;
+pub mod replay_question;
 mod slack;
 pub mod text;
 pub mod wording;

@@ -6,6 +6,7 @@ use serde::Deserialize;
 use time::OffsetDateTime;
 use uuid::Uuid;
 
+use crate::replay_question::{Answer, ReplayQuestion};
 use crate::text::Text;
 use crate::wording::{minute, usd};
 
@@ -18,6 +19,9 @@ const LONGEST_ACTION: usize = 1000;
 
 /// The limit for notes, summaries and capabilities, and for all fields of a decided approval.
 const SHORT_EXCERPT: usize = 200;
+
+/// A message drops evidence until it is this short, in UTF-16 units. Telegram allows 4,096.
+const LONGEST_WITH_EVIDENCE: usize = 3800;
 
 /// The database's summary of an approval (sql/idempotent/approvals/approval_summaries.sql).
 #[derive(Debug, Clone, Deserialize)]
@@ -58,6 +62,8 @@ pub struct Question {
     pub summary: Option<String>,
     /// The exact action that the agent wants to perform.
     pub action: Option<String>,
+    /// Present if it is decided by an answer with a name.
+    pub replay_question: Option<ReplayQuestion>,
     /// Whether a message can show the whole request exactly.
     #[serde(default)]
     pub is_whole: bool,
@@ -76,7 +82,10 @@ pub struct Question {
 impl Question {
     /// Describes the request and its current status.
     pub fn describe(&self) -> Text {
-        let text = self.what(self.headline());
+        let text = match &self.replay_question {
+            Some(question) => self.with_evidence(question),
+            None => self.what(self.headline()),
+        };
         let text = match (&self.usd, &self.service) {
             (Some(amount), Some(service)) => text
                 .plain("\n")
@@ -93,6 +102,32 @@ impl Question {
         }
     }
 
+    /// The named answers that a button may give. Approving needs the whole request to be shown.
+    pub fn answers(&self) -> impl Iterator<Item = &Answer> {
+        let all = self.replay_question.iter().flat_map(|it| &it.answers);
+        let approves = |it: &Answer| it.decision.as_deref() == Some("approve");
+        all.filter(move |it| self.is_open && (self.is_whole || !approves(it)))
+    }
+
+    fn with_evidence(&self, question: &ReplayQuestion) -> Text {
+        let start = self.about(self.headline());
+        if !self.is_open {
+            return start;
+        }
+        let with = |count: usize| {
+            let text = question.add_evidence(start.clone(), count);
+            // The action of the other kind only repeats the evidence.
+            let call = self.action.as_ref().filter(|_| question.kind == "repeats");
+            question.add_answers(call.into_iter().fold(text, |text, call| {
+                let label = text.plain("\n").bold("The new call").plain("\n");
+                label.quote(call, LONGEST_ACTION)
+            }))
+        };
+        let fits = |it: &Text| it.markdown().encode_utf16().count() <= LONGEST_WITH_EVIDENCE;
+        let mut longest_first = (1..=question.evidence.len()).rev().map(with);
+        longest_first.find(fits).unwrap_or_else(|| with(0))
+    }
+
     fn headline(&self) -> Text {
         let (sign, words) = match self.subject.as_str() {
             "task" => ("❓ ", "May this task run?"),
@@ -104,11 +139,14 @@ impl Question {
         };
         let sign = match self.status {
             Status::Pending => sign,
+            Status::Approved | Status::Rejected if self.replay_question.is_some() => "☑️ ",
             Status::Approved => "✅ ",
             Status::Rejected => "❌ ",
             Status::Expired => "⌛ ",
         };
-        let text = Text::default().plain(sign).plain(words).plain("\n");
+        let words = self.replay_question.as_ref().map_or(words, |it| &it.text);
+        let text = Text::default().plain(sign).excerpt(words, LONGEST_EXCERPT);
+        let text = text.plain("\n");
         let text = match &self.project {
             Some(project) => text.plain("project ").bold(project).plain("\n"),
             None => text,
@@ -119,12 +157,16 @@ impl Question {
         }
     }
 
-    fn what(&self, text: Text) -> Text {
+    fn about(&self, text: Text) -> Text {
         let text = match &self.title {
             Some(title) => text.bold(title).plain("\ntask "),
             None => text.plain(format!("{} ", self.subject)),
         };
-        let text = text.code(&self.subject_id.to_string());
+        text.code(&self.subject_id.to_string())
+    }
+
+    fn what(&self, text: Text) -> Text {
+        let text = self.about(text);
         let (most, of_action) = match self.is_open {
             true => (LONGEST_EXCERPT, LONGEST_ACTION),
             false => (SHORT_EXCERPT, SHORT_EXCERPT),
@@ -151,6 +193,10 @@ impl Question {
     }
 
     fn standing(&self, text: Text) -> Text {
+        let decided = self.replay_question.as_ref().zip(self.decision.as_ref());
+        if let Some(answer) = decided.and_then(|(question, it)| question.answer_for(it)) {
+            return self.by_whom(text.bold(&answer.label).plain(", answered by"));
+        }
         match self.status {
             Status::Pending => {
                 let until = self.expires_at.map(minute);

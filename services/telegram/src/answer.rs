@@ -261,6 +261,8 @@ impl Vote {
         match (self.decision.as_str(), self.status.as_str()) {
             ("delegate", _) => "your vote is delegated; the new approver is notified".to_owned(),
             ("revise", _) => "✏️ sent back".to_owned(),
+            ("stop", _) => "the task is stopped".to_owned(),
+            ("same_work" | "other_work" | "use_earlier", _) => "☑️ answered".to_owned(),
             (_, "APPROVED") => "✅ approved".to_owned(),
             (_, "REJECTED") => "❌ rejected".to_owned(),
             _ => format!("your vote counts: {} of {}", self.votes, self.quorum),

@@ -1,5 +1,6 @@
 //! Parses users' messages and button presses into commands for the database.
 
+use devart_messages::replay_question::ANSWERS;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -74,6 +75,7 @@ pub fn pressed(data: &str) -> Option<Command> {
         // Older messages have a reject button without a reason. The user is told that one is
         // required.
         "approve" | "reject" => Some(("decide", json!({"question": id, "decision": name}))),
+        _ if ANSWERS.contains(&name) => Some(("decide", json!({"question": id, "decision": name}))),
         "inbox" => Some(("inbox", json!({"before": id}))),
         _ => {
             let (_, why) = REASONS.into_iter().find(|(reason, _)| *reason == name)?;

@@ -32,6 +32,12 @@ impl InTelegram for Question {
         let button = |text: &str, name: &str| {
             Button::new(text, format!("{name}:{}", self.question_id.simple()))
         };
+        if self.replay_question.is_some() {
+            let answers = self.answers();
+            return answers
+                .map(|it| vec![button(&it.label, &it.name)])
+                .collect();
+        }
         let yes = (self.is_open && self.is_whole).then(|| vec![button("✅ Approve", "approve")]);
         let no = (self.is_open && self.action.is_none()).then(|| {
             let reasons = REASONS.into_iter();
@@ -43,19 +49,21 @@ impl InTelegram for Question {
 
     /// Whether the request is decided by replying to its message.
     fn takes_answers(&self) -> bool {
-        self.is_open && self.action.is_some()
+        self.is_open && self.action.is_some() && self.replay_question.is_none()
     }
 }
 
 /// Instructions for the decisions that have no button.
 fn how_to_decide(question: &Question) -> &'static str {
-    match (question.is_open, question.is_whole, &question.action) {
-        (false, _, _) | (true, true, None) => "",
-        (true, true, Some(_)) => "\nto decline, reply with /reject WHY or /revise WHAT",
-        (true, false, None) => {
+    // Each named answer has a button.
+    let needs_reply = question.action.is_some() && question.replay_question.is_none();
+    match (question.is_open, question.is_whole, needs_reply) {
+        (false, _, _) | (true, true, false) => "",
+        (true, true, true) => "\nto decline, reply with /reject WHY or /revise WHAT",
+        (true, false, false) => {
             "\nthe request is not shown in full: review and approve it with devart inbox"
         }
-        (true, false, Some(_)) => {
+        (true, false, true) => {
             "\nthe request is not shown in full: review and approve it with devart inbox; or \
                  reply with /reject WHY or /revise WHAT"
         }
@@ -182,6 +190,39 @@ mod tests {
         assert!(text.ends_with("self-approved by"), "{text}");
     }
 
+    fn replay_question(kind: &str, evidence: &str) -> serde_json::Value {
+        let answer = |name: &str, decision: Option<&str>| json!({"name": name, "label": name, "effect": "It follows.", "decision": decision});
+        json!({
+            "kind": kind, "text": "Should it run?", "advice": "Stop in doubt.",
+            "evidence": vec![json!({"label": "Before", "text": evidence}); 9],
+            "answers": [
+                answer("use_earlier", Some("reject")), answer("run_again", Some("approve")),
+                answer("stop", None),
+            ],
+        })
+    }
+
+    #[test]
+    fn a_question_of_replay_has_its_evidence_first_and_a_button_for_each_answer() {
+        let mut asked = question(json!({
+            "action": "pay {}", "summary": "Approve or reject", "usd": null,
+            "replay_question": replay_question("repeats", "INV-1"),
+        }));
+        let text = asked.text().to_string();
+        assert!(text.starts_with("❓ Should it run?"), "{text}");
+        assert!(text.contains("INV-1\nThe new call\npay {}\n"), "{text}");
+        assert!(!text.contains("reject"), "{text}");
+        let buttons = asked.buttons().concat();
+        for (button, name) in buttons.iter().zip(["use_earlier", "run_again", "stop"]) {
+            let (_, arguments) = crate::command::pressed(&button.data).expect("a command");
+            assert_eq!(arguments["decision"], name);
+        }
+        asked.is_whole = false;
+        assert_eq!((buttons.len(), asked.buttons().len()), (3, 2));
+        asked.decision = Some("stop".into());
+        assert!(asked.text().to_string().contains("stop, answered by"));
+    }
+
     #[test]
     fn a_question_fits_into_a_message_whatever_people_wrote() {
         for letter in ["🙂", ".", "\\"] {
@@ -202,7 +243,9 @@ mod tests {
                 "title": long, "description": null, "service": null, "summary": long,
                 "action": long, "has_more": true, "is_from_outside": true,
             });
-            for changes in [decided, step, asked] {
+            let mut repeats = asked.clone();
+            repeats["replay_question"] = replay_question("repeats", &long);
+            for changes in [decided, step, asked, repeats] {
                 let length = question(changes).text().markdown().encode_utf16().count();
                 assert!(length < LONGEST_MESSAGE, "{length}");
             }

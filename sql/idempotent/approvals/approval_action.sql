@@ -256,11 +256,7 @@ create or replace function devart_private.approval_granted_action(
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if p_approval.detail ? 'changed' then
-        perform devart_private.conclude_change_request(p_approval);
-    else
-        perform devart_private.wake_with_decision(p_approval);
-    end if;
+    perform devart_private.wake_with_decision(p_approval);
 end
 $$;
 
@@ -270,11 +266,7 @@ create or replace function devart_private.approval_rejected_action(
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if p_approval.decision = 'expire' and p_approval.detail ?| '{changed,repeats}' then
-        perform devart_private.fail_undecided_task(p_approval);
-    elsif p_approval.detail ? 'changed' then
-        perform devart_private.conclude_change_request(p_approval);
-    elsif p_approval.decision = 'expire' and p_approval.on_expiry = 'cancel' then
+    if p_approval.decision = 'expire' and p_approval.on_expiry = 'cancel' then
         perform devart_private.end_refused_task(p_approval, p_why);
     else
         perform devart_private.wake_with_decision(p_approval);

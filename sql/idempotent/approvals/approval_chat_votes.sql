@@ -11,7 +11,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_decided jsonb;
 begin
-    if p_decision = 'approve'
+    if coalesce(devart_private.vote_of_answer(p_approval, p_decision), p_decision) = 'approve'
        and not (devart_private.approval_in_words(p_approval) ->> 'is_whole')::boolean then
         raise exception using errcode = '55000', message = format(
             'the request is not shown in full here: review it with devart inbox %s, and '

@@ -9,7 +9,7 @@ returns uuid[] language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_handler regproc := coalesce(
-        devart_private.approval_handler('involved', p_approval.subject),
+        devart_private.approval_handler('involved', p_approval),
         'devart_private.involved_in_task');
     v_people uuid[] := array[p_approval.requested_by];
     v_acted_at timestamptz[] := array[p_approval.created_at];

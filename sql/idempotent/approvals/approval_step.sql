@@ -211,6 +211,9 @@ begin
     set status = 'DONE', result = confirm_step.result, finished_at = clock_timestamp()
     where s.task_id = v_step.task_id and s.key = v_step.key
     returning s.* into v_step;
+    -- A bridge may be announcing the request, and wake_task would then leave it open.
+    perform from devart.approvals a
+    where a.subject_id = v_step.task_id and a.status = 'PENDING' for update;
     perform devart_private.audit_tool_decision(w.approval_id, 'confirm')
     from devart.task_waits w where w.task_id = v_step.task_id;
     perform devart_private.wake_task(v_step.task_id, jsonb_build_object(

@@ -80,7 +80,7 @@ begin
     select t.* into v_task from devart.tasks t where t.id = p_approval.subject_id;
     if v_status = 'PENDING' then
         execute format(
-                'select %s($1)', devart_private.approval_handler('is_current', p_approval.subject))
+                'select %s($1)', devart_private.approval_handler('is_current', p_approval))
             into v_is_current using p_approval;
         if not v_is_current or p_approval.expires_at <= now() then
             v_status := 'EXPIRED';
@@ -102,6 +102,11 @@ begin
         'is_from_outside', devart.approval_trust(p_approval) = 'external')
         || case
             when p_approval.action is not null then devart_private.action_in_words(p_approval)
+                || jsonb_build_object('replay_question', devart_private.replay_question(
+                    p_approval, devart_private.shows_prompts(v_task.id) is true))
+                -- Such a question has no action to approve.
+                || case when devart_private.kind_of_question(p_approval) = 'change'
+                    then '{"is_whole": true}' else '{}' end::jsonb
             when p_approval.subject = 'task' then devart_private.task_in_words(v_task)
                 || jsonb_strip_nulls(jsonb_build_object('summary', p_approval.summary))
             when p_approval.subject = 'step' then devart_private.task_in_words(v_task)
@@ -126,5 +131,42 @@ begin
                     'is_whole', devart_private.is_shown_as_it_is(d.text, 400))
                 from (select devart.readable_json(p_approval.detail)::text) d (text))
         end;
+end
+$$;
+
+-- The call that a request is about, such as "refund: 120, B-7001, for grace". Null for any other
+-- request. Every member may read the arguments of a call that waited.
+create or replace function devart_private.call_in_words(p_approval devart.approvals)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_call devart.tool_calls;
+    v_values text;
+begin
+    if p_approval.detail ->> 'tool_call_id' is null then
+        return null;
+    end if;
+    select c.* into v_call from devart.tool_calls c
+    where c.id = (p_approval.detail ->> 'tool_call_id')::uuid and c.outcome = 'waiting'
+      and c.task_id = p_approval.subject_id;
+    select string_agg(case
+            when jsonb_typeof(v.item) = 'boolean' then a.key || ' ' || v.item::text
+            when char_length(w.words) > 40 then left(w.words, 39) || '…' else w.words end,
+        ', ' order by a.key collate "C", v.place)
+    into v_values
+    from jsonb_path_query(devart.readable_json(case when octet_length(v_call.arguments) <= 65536
+            then devart_private.jsonb_or_null(v_call.arguments) end),
+            'strict $ ? (@.type() == "object")') o,
+        jsonb_each(o) a,
+        jsonb_path_query(a.value, 'strict $.** ? (@.type() != "object" && @.type() != "array")')
+            with ordinality v (item, place),
+        regexp_replace(v.item #>> '{}', '[[:space:][:cntrl:]]+', ' ', 'g') w (words)
+    where w.words <> '';
+    if char_length(v_values) > 120 then
+        v_values := left(v_values, 119) || '…';
+    end if;
+    return devart_private.tool_name(v_call) || coalesce(': ' || v_values, '') || coalesce((
+        select ', for ' || left(t.customer, 60) from devart.tasks t where t.id = v_call.task_id
+    ), '');
 end
 $$;

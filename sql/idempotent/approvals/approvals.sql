@@ -17,6 +17,8 @@
 --   This handler is optional, and defaults to devart_private.involved_in_task.
 --
 -- A subject without handlers is an exact action that an agent requests (approval_action.sql).
+-- The questions of replay have the subject command, and a kind whose handlers take precedence
+-- (approval_answers.sql).
 --
 -- Handlers are looked up by a name built from the enum value. Only the owner can create functions
 -- in their schema, so a caller cannot substitute a function of their own.
@@ -30,15 +32,32 @@ set search_path = pg_catalog, pg_temp as $$
     select to_regproc(format('devart_private.approval_rejected_%s', p_subject)) is not null
 $$;
 
--- The function that handles an event of the subject's approvals; null when there is none.
-create or replace function devart_private.approval_handler(
-    p_event text, p_subject devart.approval_subject
-)
-returns regproc language sql stable
+-- The kind of a question of replay: change or repeat. Null for any other approval.
+create or replace function devart_private.kind_of_question(p_approval devart.approvals)
+returns text language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
-    select to_regproc(format('devart_private.approval_%s_%s', p_event,
-        case when devart_private.has_own_handlers(p_subject) then p_subject::text
-             else 'action' end))
+begin
+    return case when p_approval.subject <> 'command' then null
+        when p_approval.detail ? 'changed' then 'change'
+        when p_approval.detail ? 'repeats' then 'repeat' end;
+end
+$$;
+
+-- The function that handles an event of this approval; null when there is none.
+drop function if exists devart_private.approval_handler(text, devart.approval_subject);
+create or replace function devart_private.approval_handler(
+    p_event text, p_approval devart.approvals
+)
+returns regproc language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_prefix constant text := format('devart_private.approval_%s_', p_event);
+begin
+    return coalesce(
+        to_regproc(v_prefix || devart_private.kind_of_question(p_approval)),
+        to_regproc(v_prefix || case when devart_private.has_own_handlers(p_approval.subject)
+            then p_approval.subject::text else 'action' end));
+end
 $$;
 
 -- Rejects an approval without a handler, which could not be decided and would block the expiry of
@@ -106,6 +125,9 @@ drop function if exists
 --   and requests approval again when it is edited and retried. A grant can be requested again.
 -- - delegate: the user delegate_to votes in place of the caller.
 --
+-- A question of replay also takes its answers by name (the column replay_question of devart.inbox):
+-- same_work, other_work or stop, and use_earlier, run_again or stop.
+--
 -- comment is required for reject and revise.
 -- Errors: P0002 no such approval; 55000 already decided, the subject has changed, or the money
 -- cannot be reserved; 22023 unknown decision, or an argument that does not apply to it; 23503 no
@@ -120,6 +142,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_approval devart.approvals;
     v_voter uuid := coalesce(devart.my_user_id(), '00000000-0000-0000-0000-000000000000');
+    v_vote text;
     v_is_own boolean;
 begin
     perform devart_private.require_supervisor('people');
@@ -130,9 +153,12 @@ begin
         return devart_private.delegate_vote(
             v_approval, decide_approval.delegate_to, decide_approval.comment);
     end if;
-    perform devart_private.check_decision_of(
-        v_approval, decide_approval.decision, decide_approval.comment);
-    v_is_own := devart_private.check_voter(v_approval, decide_approval.decision);
+    v_vote := devart_private.vote_of_answer(v_approval, decide_approval.decision);
+    if v_vote is null then
+        perform devart_private.check_decision_of(
+            v_approval, decide_approval.decision, decide_approval.comment);
+    end if;
+    v_is_own := devart_private.check_voter(v_approval, coalesce(v_vote, decide_approval.decision));
     perform devart_private.refuse_second_vote(v_approval.id, v_voter);
     if decide_approval.service_id is not null
        and not devart_private.service_usable(decide_approval.service_id, v_approval.project_id) then
@@ -140,11 +166,13 @@ begin
             'service_id', format('No service has the id %s.', decide_approval.service_id), '23503');
     end if;
     insert into devart.approval_votes (
-        approval_id, voter, approve, comment, substitute_service_id, is_revision, is_own_request
+        approval_id, voter, approve, comment, substitute_service_id, is_revision, is_own_request,
+        answer
     ) values (
-        v_approval.id, v_voter, decide_approval.decision in ('approve', 'substitute'),
+        v_approval.id, v_voter,
+        coalesce(v_vote, decide_approval.decision) in ('approve', 'substitute'),
         decide_approval.comment, decide_approval.service_id, decide_approval.decision = 'revise',
-        v_is_own);
+        v_is_own, case when v_vote is not null then decide_approval.decision end);
     update devart.approvals a set last_vote_at = clock_timestamp() where a.id = v_approval.id;
     return devart_private.conclude_approval(v_approval, decide_approval.service_id);
 end
@@ -157,10 +185,11 @@ create or replace function devart_private.check_decision(
 returns void language plpgsql immutable
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if p_decision is null
-       or p_decision not in ('approve', 'substitute', 'reject', 'revise', 'delegate') then
+    if coalesce(p_decision, '') not in ('approve', 'substitute', 'reject', 'revise', 'delegate',
+        'same_work', 'other_work', 'use_earlier', 'run_again', 'stop') then
         perform devart_private.refuse_argument(
-            'decision', 'must be approve, substitute, reject, revise or delegate');
+            'decision', 'must be approve, substitute, reject, revise or delegate, or the name of '
+            'an answer to a question of replay');
     end if;
     if (p_decision = 'substitute') <> (p_service_id is not null) then
         perform devart_private.refuse_argument(
@@ -184,6 +213,9 @@ declare
     v_decisions text[] := devart_private.decisions_of(p_approval);
 begin
     if p_decision <> all (v_decisions) then
+        v_decisions := array(
+            select a ->> 'name' from jsonb_array_elements(devart_private.answers_of(p_approval)) a
+        ) || v_decisions;
         perform devart_private.refuse_argument('decision', format(
             'must be %s for subject %s', array_to_string(v_decisions, ' or '), p_approval.subject));
     end if;
@@ -201,10 +233,9 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_decisions text[];
 begin
-    execute format('select %s()', devart_private.approval_handler('decisions', p_approval.subject))
+    execute format('select %s()', devart_private.approval_handler('decisions', p_approval))
         into v_decisions;
-    -- revise is not offered for a changed attempt, because no agent would read the comment.
-    return case when p_approval.detail ? 'changed' then '{approve,reject}' else v_decisions end;
+    return v_decisions;
 end
 $$;
 
@@ -238,7 +269,7 @@ begin
             'approval_id', 'This request is for the customer. Answer it as a question.', '55000');
     end if;
     execute format(
-            'select %s($1)', devart_private.approval_handler('is_current', v_approval.subject))
+            'select %s($1)', devart_private.approval_handler('is_current', v_approval))
         into v_is_current using v_approval;
     if not v_is_current then
         perform devart_private.refuse_argument(
@@ -280,6 +311,9 @@ begin
             when exists (
                 select from devart.approval_votes v
                 where v.approval_id = a.id and v.is_revision) then 'revise'
+            when exists (
+                select from devart.approval_votes v
+                where v.approval_id = a.id and v.answer = 'stop') then 'stop'
             else 'reject' end,
         note = (
             select v.comment from devart.approval_votes v
@@ -296,7 +330,7 @@ begin
         perform devart_private.reject_subject(p_approval, 'approval rejected');
     else
         execute format(
-                'select %s($1, $2)', devart_private.approval_handler('granted', p_approval.subject))
+                'select %s($1, $2)', devart_private.approval_handler('granted', p_approval))
             using p_approval, p_substitute;
     end if;
     return p_approval;
@@ -308,7 +342,7 @@ returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     execute format(
-            'select %s($1, $2)', devart_private.approval_handler('rejected', p_approval.subject))
+            'select %s($1, $2)', devart_private.approval_handler('rejected', p_approval))
         using p_approval, p_why;
 end
 $$;

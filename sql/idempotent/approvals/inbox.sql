@@ -140,6 +140,7 @@ drop function if exists devart.inbox(uuid, int, boolean, text);
 -- - cost_usd: the requested amount, or the cost of the task or run.
 -- - lacks_approvers: it is the caller's own request, and too few other users can approve it.
 -- - call: for an approval of a tool call, its tool, arguments and customer in one line.
+-- - replay_question: for a question of replay, its text, evidence, answers and advice.
 --
 -- Errors: 22023 max_rows out of range.
 create function devart.inbox(
@@ -149,7 +150,7 @@ create function devart.inbox(
 returns table (
     id uuid, kind text, title text, why text, since timestamptz, votes int, decisions text[],
     objection text, trust devart.task_trust, cost_usd numeric, snoozed_until timestamptz,
-    lacks_approvers boolean, question json, call text
+    lacks_approvers boolean, question json, call text, replay_question jsonb
 )
 language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -178,7 +179,10 @@ begin
          where s.user_id = v_person and s.item_id = w.id and s.until > now()),
         case when o.is_own then not devart_private.can_be_approved(a) else false end,
         case when w.kind = 'question' then devart_private.open_question(q.task_id) end,
-        devart_private.call_in_words(a)
+        devart_private.call_in_words(a),
+        devart_private.replay_question(
+            a, (select devart.reads_prompts()), o.objection,
+            case when not o.is_own then o.objection end)
     from (
         select l.* from devart_private.what_waits(
             v_after, inbox.max_rows, coalesce(inbox.snoozed, false)) l

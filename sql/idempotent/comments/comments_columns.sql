@@ -37,7 +37,7 @@ comment on column devart.agents.item_id is
 comment on column devart.approval_votes.is_revision is
     'Whether this vote sends the request back for changes.';
 comment on column devart.approvals.decision is
-    'approve, substitute, reject, revise or expire. Null while pending or if withdrawn.';
+    'approve, substitute, reject, revise, stop or expire. Null while pending or if withdrawn.';
 comment on column devart.approvals.detail is
     'Details for the approver. For a budget: the service, the amount and the reason.';
 comment on column devart.approvals.is_own_request is

@@ -1,14 +1,7 @@
--- Matches a tool call to one of the identical recorded calls. Order alone is unreliable, since a
--- list can shrink between attempts, so the response that requested each call and its context take
--- precedence.
+-- Matches a tool call to one of the identical recorded calls, which
+-- pg_devart/core/src/replay/calls.rs compares with it.
 
--- Whether two values of a context field share a digest. Each value has one or two digests, and the
--- second ignores any current time in the field.
-create or replace function devart_private.digests_fit(p_one text, p_other text)
-returns boolean language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select string_to_array(p_one, ' ') && string_to_array(p_other, ' ')
-$$;
+drop function if exists devart_private.digests_fit, devart_private.unexplained_fields;
 
 -- Errors: 22023.
 create or replace function devart_private.check_context(p_context jsonb)
@@ -36,51 +29,48 @@ returns text[] language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     return array(
-        select f.key from devart_private.tool_contexts r, jsonb_each_text(r.fields) f
-        where r.call_id = p_recorded.id and case
-            when devart_private.digests_fit(f.value, p_context ->> f.key) is not false then false
-            else not devart_private.is_same_work(p_task_id, 'field:' || f.key) end
-        order by f.key);
+        select f from devart_private.tool_contexts r,
+            unnest(devart_private.difference_of_contexts(r.fields, p_context)) f
+        where r.call_id = p_recorded.id
+          and not devart_private.is_same_work(p_task_id, 'field:' || f)
+        order by f);
 end
 $$;
 
--- Returns the differing fields that the record does not explain. A difference is explained if a
--- parallel call changed the field, or if a call that this attempt has not reached wrote either
--- value.
-create or replace function devart_private.unexplained_fields(
-    p_recorded devart.tool_calls, p_call devart.tool_calls, p_context jsonb
-)
-returns text[] language plpgsql stable
+-- A call as compare_tool_calls takes it.
+create or replace function devart_private.call_facts(p_call devart.tool_calls, p_context jsonb)
+returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-declare
-    v_before constant jsonb :=
-        (select x.fields from devart_private.tool_contexts x where x.call_id = p_recorded.id);
 begin
-    return array(
-        select f.name
-        from unnest(devart_private.differing_fields(p_recorded, p_call.task_id, p_context)) f (name)
-        where (
-            select bool_or(w.is_parallel or w.left_new and not w.is_reached)
-                or bool_or(w.left_old) and not bool_or(w.is_reached)
-            from (
-                select
-                    devart_private.digests_fit(x.changed_fields ->> f.name, p_context ->> f.name)
-                        as left_new,
-                    devart_private.digests_fit(x.changed_fields ->> f.name, v_before ->> f.name)
-                        as left_old,
-                    exists (
-                        select from devart.tool_calls r
-                        where r.task_id = c.task_id and r.digest = c.digest
-                          and r.occurrence = c.occurrence and r.attempt = p_call.attempt
-                    ) as is_reached,
-                    c.attempt = p_recorded.attempt and c.id <> p_recorded.id and (
-                        c.asked_by = p_recorded.asked_by
-                        or c.created_at < coalesce(p_recorded.finished_at, 'infinity')
-                           and c.finished_at > p_recorded.created_at) as is_parallel
-                from devart.tool_calls c join devart_private.tool_contexts x on x.call_id = c.id
-                where c.task_id = p_call.task_id and x.changed_fields ? f.name) w
-        ) is not true);
+    return jsonb_strip_nulls(jsonb_build_object(
+        'id', p_call.id, 'attempt', p_call.attempt, 'effect', p_call.effect,
+        'asked_by', p_call.asked_by, 'yielded', p_call.yielded, 'context', p_context,
+        'created_at', (extract(epoch from p_call.created_at) * 1e6)::bigint,
+        'finished_at', (extract(epoch from p_call.finished_at) * 1e6)::bigint));
 end
+$$;
+
+-- The members of a record that are needed only if these fields differ: the recorded call's context,
+-- and the calls that changed the fields.
+create or replace function devart_private.field_facts(
+    p_recorded devart.tool_calls, p_call devart.tool_calls, p_fields text[]
+)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'differing_fields', p_fields,
+        'call', devart_private.call_facts(p_recorded, (
+            select x.fields from devart_private.tool_contexts x where x.call_id = p_recorded.id)),
+        'writes', coalesce(jsonb_agg(jsonb_build_object(
+            'call', devart_private.call_facts(c, (
+                select jsonb_object_agg(f, w.changed_fields -> f) from unnest(p_fields) f
+                where w.changed_fields ? f)),
+            'is_reached', exists (
+                select from devart.tool_calls r
+                where r.task_id = c.task_id and r.digest = c.digest
+                  and r.occurrence = c.occurrence and r.attempt = p_call.attempt))), '[]'))
+    from devart.tool_calls c join devart_private.tool_contexts w on w.call_id = c.id
+    where c.task_id = p_call.task_id and w.changed_fields ?| p_fields
 $$;
 
 -- The calls of earlier attempts that this one may correspond to, the likeliest first. A denial
@@ -113,31 +103,41 @@ returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_fields constant text[] := case when p_context is null then '{}'
-        else devart_private.unexplained_fields(p_recorded, p_call, p_context) end;
-    v_is_once constant boolean := 'once' in (p_recorded.effect, p_call.effect);
+        else devart_private.differing_fields(p_recorded, p_call.task_id, p_context) end;
     v_key constant text := 'call:' || devart_private.tool_step_key(p_recorded);
     v_about constant jsonb :=
         jsonb_build_object('tool', devart_private.tool_name(p_call), 'call_id', p_recorded.id);
+    v_record jsonb := jsonb_build_object(
+        'call', devart_private.call_facts(p_recorded, null),
+        'is_other_work', p_recorded.created_at < p_since);
+    v_verdict jsonb;
 begin
-    if p_recorded.created_at < p_since then
-        return case when v_fields <> '{}'
-            or v_is_once and p_recorded.asked_by is distinct from p_call.asked_by
-            or devart_private.follow_other_messages(p_recorded.asked_by, p_call.asked_by)
-            then '[]' end;
-    elsif v_fields <> '{}' then
-        -- A tool that has waited would lose its wait by running as a new call.
-        return case when p_call.effect = 'pure' and not v_is_once and p_recorded.yielded is not true
-            then '[]' else (
-                select jsonb_agg(v_about || jsonb_build_object(
-                    'kind', 'field', 'key', 'field:' || f, 'field', f))
-                from unnest(v_fields[:50]) f) end;
-    elsif v_is_once and devart_private.follow_other_messages(p_recorded.asked_by, p_call.asked_by)
-        and not devart_private.is_same_work(p_call.task_id, v_key) then
-        return jsonb_build_array(v_about || jsonb_build_object('kind', 'message', 'key', v_key)
-            || devart_private.differing_messages(
-                p_call.task_id, p_recorded.asked_by, p_call.asked_by));
+    if v_fields <> '{}' then
+        v_record := v_record || devart_private.field_facts(p_recorded, p_call, v_fields);
     end if;
-    return null;
+    if devart_private.follow_other_messages(p_recorded.asked_by, p_call.asked_by) then
+        v_record := v_record || jsonb_build_object('has_other_message', true,
+            'is_same_work', devart_private.is_same_work(p_call.task_id, v_key));
+    end if;
+    v_verdict := devart_private.compare_tool_calls(
+        v_record, devart_private.call_facts(p_call, p_context));
+    case v_verdict ->> 'verdict'
+    when 'same' then
+        return null;
+    when 'other' then
+        return '[]';
+    when 'ask_about_fields' then
+        return (
+            select jsonb_agg(
+                v_about || jsonb_build_object('kind', 'field', 'key', 'field:' || f, 'field', f))
+            from jsonb_array_elements_text(v_verdict -> 'fields') f);
+    else
+        return jsonb_build_array(v_about
+            || jsonb_build_object('kind', 'message', 'key', v_key, 'asked_by', p_call.asked_by)
+            || case when devart_private.shows_prompts(p_call.task_id)
+                then devart_private.differing_messages(p_recorded.asked_by, p_call.asked_by)
+                else '{}' end);
+    end case;
 end
 $$;
 

@@ -59,46 +59,24 @@ $$;
 create or replace function devart_private.user_message_of(p_response_id uuid)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select array_to_string(devart_private.request_lines(jsonb_build_object('input', coalesce(
-        jsonb_path_query_first(m.content, 'strict $ ? (@.type() == "string")'),
-        jsonb_path_query_array(m.content, '$[*].text')))), ' ')
-    from devart_private.stored_request(devart_private.turn_start_of(p_response_id)) r (request),
-        coalesce(r.request -> 'messages', r.request -> 'input', r.request -> 'contents') l (list),
-        coalesce(
-            jsonb_path_query_array(l.list, '$[*] ? (@.role == "user").content') -> -1,
-            jsonb_path_query_array(l.list, '$[*] ? (!exists (@.role ? (@ != "user"))).parts') -> -1,
-            l.list) m (content)
-    where r.request is not null
+    select devart_private.user_message_in(
+        devart_private.request_text(devart_private.turn_start_of(p_response_id)))
 $$;
 
--- Returns up to 200 characters of p_text, starting shortly before it first differs from p_other.
-create or replace function devart_private.differing_part(p_text text, p_other text)
-returns text language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select case when d.at > 1 then '... ' else '' end
-        || left(array_to_string(w.words[d.at:], ' '), 200)
-    from string_to_array(p_text, ' ') w (words), lateral (
-        select greatest(min(p.n)::int - 8, 1) as at
-        from rows from (
-            pg_catalog.unnest(w.words), pg_catalog.unnest(string_to_array(p_other, ' '))
-        ) with ordinality p (own, other, n)
-        where p.own is distinct from p.other and p_other is not null) d
-$$;
+drop function if exists
+    devart_private.differing_part, devart_private.differing_messages(uuid, uuid, uuid);
 
--- The user messages of two responses, as earlier_message and message, if they differ and an
--- approval may show them.
-create or replace function devart_private.differing_messages(
-    p_task_id uuid, p_earlier_id uuid, p_later_id uuid
-)
+-- Excerpts of the user messages of two responses, as earlier_message and message, if they differ.
+create or replace function devart_private.differing_messages(p_earlier_id uuid, p_later_id uuid)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce((
         select jsonb_strip_nulls(jsonb_build_object(
-            'earlier_message', devart_private.differing_part(e.text, l.text),
-            'message', devart_private.differing_part(l.text, e.text)))
+            'earlier_message', devart_private.differing_excerpt(e.text, coalesce(l.text, '')),
+            'message', devart_private.differing_excerpt(l.text, coalesce(e.text, ''))))
         from devart_private.user_message_of(p_earlier_id) e (text),
             devart_private.user_message_of(p_later_id) l (text)
-        where devart_private.shows_prompts(p_task_id) and e.text is distinct from l.text), '{}')
+        where e.text is distinct from l.text), '{}')
 $$;
 
 -- Whether the request of a response offered a tool. Null if the request is not stored.
@@ -109,10 +87,9 @@ returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     return (
-        select 0 < devart_private.times_called(jsonb_build_object('calls', jsonb_path_query_array(
-            devart_private.as_jsonb('{' || devart_private.read_parts(
-                r, devart_private.expand_parts(r, r.members)) || '}'),
-            'lax $.tools.**.name ? (@.type() == "string")')), p_server, p_tool)
+        select 0 < devart_private.times_called(jsonb_build_object('calls',
+            devart_private.tools_offered_in('{' || devart_private.read_parts(
+                r, devart_private.expand_parts(r, r.members)) || '}')), p_server, p_tool)
         from devart_private.stored_requests r where r.call_id = p_response_id);
 end
 $$;

@@ -165,14 +165,24 @@ begin
     then
         return null;
     end if;
-    -- A text response matches only if the request asks for the same format.
+    -- A text response matches only if the request asks for the same format. If the user message
+    -- occurs several times, as "yes" does, a call after the same copies excludes the other calls of
+    -- its attempt.
     v_candidates := array(
-        select c from devart.model_calls c
-        where c.task_id = p_call.task_id and c.attempt < p_call.attempt and c.route = p_call.route
-          and c.turn -> 'position' = p_call.turn -> 'position'
-          and coalesce(p_call.turn -> 'after' @> (c.turn #> '{after,-1}'), true)
-          and (c.turn -> 'calls' <> '[]'
-               or c.turn -> 'format' is not distinct from p_call.turn -> 'format'));
+        with fitting as materialized (
+            select c as call, c.attempt, coalesce(c.replay_of, c.id) as response_id,
+                c.turn -> 'after' is not distinct from p_call.turn -> 'after' as is_in_place
+            from devart.model_calls c
+            where c.task_id = p_call.task_id and c.attempt < p_call.attempt
+              and c.route = p_call.route and c.turn -> 'position' = p_call.turn -> 'position'
+              and coalesce(p_call.turn -> 'after' @> (c.turn #> '{after,-1}'), true)
+              and (c.turn -> 'calls' <> '[]'
+                   or c.turn -> 'format' is not distinct from p_call.turn -> 'format'))
+        select f.call from fitting f
+        where f.is_in_place or f.response_id not in (
+            select o.response_id from fitting o
+            where not o.is_in_place
+              and o.attempt in (select e.attempt from fitting e where e.is_in_place)));
     if cardinality(v_candidates) = 0 or exists (
         select from unnest(v_candidates) c group by c.attempt
         having count(distinct c.request_digest) > 1 or count(distinct coalesce(c.replay_of, c.id))
@@ -334,6 +344,10 @@ begin
             v_original, v_response, p_call, p_options ->> 'request');
         v_changed := devart_private.lost_values(v_original, p_call, v_difference);
         if v_changed is not null then
+            -- Only readers of prompts may see this. It expires with the recorded request.
+            update devart_private.model_bodies b
+            set difference = v_difference || jsonb_build_object('task_id', p_call.task_id)
+            where b.call_id = v_id and not v_changed -> 0 ? 'removed';
             return devart_private.ask_about_model_call(p_call.task_id, v_changed);
         end if;
     end if;

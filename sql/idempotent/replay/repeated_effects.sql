@@ -120,52 +120,37 @@ begin
 end
 $$;
 
--- Whether a call has another context or user message than a recorded one.
-create or replace function devart_private.is_about_other_item(
-    p_recorded devart.tool_calls, p_call devart.tool_calls, p_context jsonb
-)
-returns boolean language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select devart_private.differing_fields(p_recorded, p_call.task_id, p_context) <> '{}'
-        or devart_private.follow_other_messages(p_recorded.asked_by, p_call.asked_by)
-$$;
+drop function if exists devart_private.is_about_other_item,
+    devart_private.decision_about_run(uuid, uuid, int),
+    devart_private.decision_about_run(devart.tool_calls, jsonb, devart.tool_calls, text, int);
 
--- Returns the user's decision about a run that applies to this call, if any: approve (the call runs
--- too) or reject (it gets the run's result). p_similarity is the number of arguments that the call
--- shares with the run.
---
--- A decision about a call to Bob says nothing about a call to Ada, so it applies only if the case
--- that the user saw was no clearer. An approval ends when an unreplayed run is replayed, since it
--- is then part of the conversation again. A rejection covers the call shown and, for an unreplayed
--- run, a rewording of it. If the user message varies anyway, the rewording must share an argument
--- with the run.
-drop function if exists devart_private.decision_about_run(uuid, uuid, int);
-create or replace function devart_private.decision_about_run(
-    p_call devart.tool_calls, p_context jsonb, p_run devart.tool_calls, p_reason text,
-    p_similarity int
+-- The decisions that users have made about a run, as judge_runs takes them.
+create or replace function devart_private.decisions_about_run(
+    p_call devart.tool_calls, p_context jsonb, p_run devart.tool_calls
 )
-returns table (approval_id uuid, decision text) language sql stable
+returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select a.id, a.decision
-    from devart.approvals a join devart.tool_calls shown
-        on shown.id = (a.detail ->> 'tool_call_id')::uuid
+    select jsonb_agg(jsonb_build_object(
+        'approval_id', a.id, 'is_approved', a.decision = 'approve',
+        'is_consumed', a.consumed_at is not null,
+        'is_about_call', (shown.digest, shown.occurrence) = (p_call.digest, p_call.occurrence),
+        'shown', jsonb_build_object(
+            'similarity', a.detail -> 'similarity', 'has_reason', a.detail ? 'reason',
+            'has_other_context', a.detail ? 'fields',
+            'has_other_message', a.detail ? 'has_other_message'),
+        'has_other_context',
+            devart_private.differing_fields(o.call, p_call.task_id, p_context) <> '{}',
+        'has_other_message',
+            devart_private.follow_other_messages((o.call).asked_by, p_call.asked_by),
+        'was_replayed', exists (
+            select from devart.tool_calls c
+            where c.task_id = p_call.task_id and c.replay_of = p_run.id
+              and c.created_at > a.decided_at)) order by a.id desc)
+    from devart.approvals a
+    join devart.tool_calls shown on shown.id = (a.detail ->> 'tool_call_id')::uuid,
+        lateral (select case a.decision when 'approve' then p_run else shown end) o (call)
     where a.subject_id = p_call.task_id and a.detail -> 'repeats' ? p_run.id::text
-      and a.decision in ('approve', 'reject') and case
-        when (shown.digest, shown.occurrence) = (p_call.digest, p_call.occurrence)
-            and (a.decision = 'reject' or a.consumed_at is null) then true
-        when a.decision = 'approve' then p_similarity <= (a.detail -> 'similarity')::int
-            and (not a.detail ?| '{fields,has_other_message}'
-                 or devart_private.is_about_other_item(p_run, p_call, p_context))
-            and (p_reason is not null or not exists (
-                select from devart.tool_calls c
-                where c.task_id = p_call.task_id and c.replay_of = p_run.id
-                  and c.created_at > a.decided_at))
-        else p_reason is null and not a.detail ?| '{reason,fields}'
-            and p_similarity >= (a.detail -> 'similarity')::int
-            and devart_private.differing_fields(shown, p_call.task_id, p_context) = '{}'
-            and (a.detail ? 'has_other_message' and p_similarity > 0
-                 or not devart_private.follow_other_messages(shown.asked_by, p_call.asked_by)) end
-    order by a.id desc limit 1
+      and a.decision in ('approve', 'reject') and a.voided_at is null
 $$;
 
 -- Records the call as succeeded with its own copy of the result, so that a failed run stays failed
@@ -184,7 +169,7 @@ begin
         from devart.tasks t
         where t.id = p_run.task_id and t.id <> p_call.task_id and t.trust = 'external';
     else
-        p_call.result := devart_private.confirmed_result(p_call.server, case
+        p_call.result := devart_private.confirmed_result(p_call, case
             when p_call.asked_by is not null
             then '"A user confirmed that this call succeeded."'::jsonb end);
     end if;
@@ -202,41 +187,36 @@ returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_context constant jsonb := p_options -> 'context';
-    v_best record;
+    v_verdict constant jsonb := jsonb_strip_nulls(devart_private.judge_runs((
+        select jsonb_strip_nulls(jsonb_agg(jsonb_build_object(
+            'id', c.id, 'reason', u.reason,
+            'similarity', devart_private.shared_arguments(c.arguments, p_call.arguments),
+            'decisions', devart_private.decisions_about_run(p_call, v_context, c)
+        ) order by c.created_at))
+        from devart_private.suspect_runs(p_call, p_options) u
+        join devart.tool_calls c on c.id = u.id)));
     v_run devart.tool_calls;
 begin
-    select r.* into v_best from (
-        select c.id, c.created_at, u.reason, s.similarity, d.approval_id, d.decision,
-            array_agg(c.id) over (partition by u.reason order by c.created_at
-                rows between unbounded preceding and unbounded following) as ids
-        from devart_private.suspect_runs(p_call, p_options) u
-        join devart.tool_calls c on c.id = u.id
-        cross join devart_private.equal_arguments(c.arguments, p_call.arguments) s (similarity)
-        left join devart_private.decision_about_run(p_call, v_context, c, u.reason, s.similarity) d
-            on true) r
-    where r.decision is distinct from 'approve'
-    order by r.similarity desc, r.approval_id is null, r.created_at limit 1;
+    select c.* into v_run from devart.tool_calls c where c.id = (v_verdict ->> 'closest')::uuid;
     if not found then
         return null;
-    end if;
-    select c.* into v_run from devart.tool_calls c where c.id = v_best.id;
-    if v_best.approval_id is null then
-        return jsonb_strip_nulls(jsonb_build_object(
-            'verdict', 'ask', 'repeats', v_best.ids, 'similarity', v_best.similarity,
-            'reason', v_best.reason, 'closest', v_run.id,
+    elsif v_verdict ->> 'verdict' = 'ask' then
+        return v_verdict || jsonb_strip_nulls(jsonb_build_object(
             'fields', nullif(
                 (devart_private.differing_fields(v_run, p_call.task_id, v_context))[:50], '{}'),
             'has_other_message', nullif(
                 devart_private.follow_other_messages(v_run.asked_by, p_call.asked_by), false)))
-            || devart_private.differing_messages(p_call.task_id, v_run.asked_by, p_call.asked_by);
+            || case when devart_private.shows_prompts(p_call.task_id)
+                then devart_private.differing_messages(v_run.asked_by, p_call.asked_by)
+                else '{}' end;
     elsif v_run.outcome = 'running' and v_run.server is not null then
         return jsonb_build_object('verdict', 'running', 'call_id', v_run.id);
     end if;
-    p_call.approval_id := v_best.approval_id;
-    if v_best.reason is not null then
+    p_call.approval_id := v_verdict ->> 'approval_id';
+    if v_verdict ? 'reason' then
         return devart_private.succeed_in_place_of(p_call, v_run);
     elsif v_run.outcome in ('running', 'unknown') then
-        v_run := devart_private.confirm_tool_run(v_run.id, null);
+        v_run := devart_private.confirm_tool_run(v_run.id, p_call, null);
     end if;
     return devart_private.reuse_tool_run(p_call, v_run);
 end

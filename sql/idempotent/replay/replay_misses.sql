@@ -1,72 +1,30 @@
 -- Explains the changes between attempts, and why an attempt paid again for model calls that an
 -- earlier one had made. Computed when devart.why is called, so it adds no cost to a call.
 
--- The tool whose result differs between two versions of a message, in the format of any route. Null
--- if the message has no tool result.
-create or replace function devart_private.changed_tool(p_old jsonb, p_new jsonb, p_messages jsonb)
-returns text language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select coalesce(c ->> 'name', c #>> '{function,name}')
-    from jsonb_path_query(p_messages, 'strict $.** ? (@.id == $id || @.call_id == $id)',
-        jsonb_build_object('id', coalesce(p_new ->> 'tool_call_id', p_new ->> 'call_id', (
-            select b ->> 'tool_use_id' from jsonb_path_query(p_new, '$.content[*]') b
-            where not p_old -> 'content' @> jsonb_build_array(b) limit 1), ''))) c
-    where coalesce(c ->> 'name', c #>> '{function,name}') is not null
-    union all
-    select p #>> '{functionResponse,name}' from jsonb_path_query(p_new, '$.parts[*]') p
-    where p ? 'functionResponse' and not p_old -> 'parts' @> jsonb_build_array(p)
-    limit 1
-$$;
+drop function if exists devart_private.changed_tool;
 
 -- Where the requests of two calls first differ. Null if the new one continues the conversation.
 create or replace function devart_private.first_difference(p_old_id uuid, p_new_id uuid)
 returns text language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_old jsonb;
-    v_new jsonb;
-    v_list text;
-    v_index int;
-    v_name text;
+    v_new constant devart.model_calls := (select c from devart.model_calls c where c.id = p_new_id);
+    v_cause constant jsonb := devart_private.cause_of_miss(
+        (select b.request::text from devart.model_call_bodies(p_old_id) b),
+        (select b.request::text from devart.model_call_bodies(p_new_id) b),
+        devart_private.conversation_member(v_new.route));
+    v_name constant text := v_cause ->> 'name';
 begin
-    v_old := (select b.request::jsonb from devart.model_call_bodies(p_old_id) b);
-    v_new := (select b.request::jsonb from devart.model_call_bodies(p_new_id) b);
-    v_list := devart_private.conversation_member(
-        (select c.route from devart.model_calls c where c.id = p_new_id));
-    if v_old is null or v_new is null then
-        return 'the request changed.';
-    elsif jsonb_typeof(v_old -> v_list) = 'array' and jsonb_typeof(v_new -> v_list) = 'array' then
-        select m.n - 1 into v_index
-        from rows from (
-            pg_catalog.jsonb_array_elements(v_old -> v_list),
-            pg_catalog.jsonb_array_elements(v_new -> v_list)
-        ) with ordinality as m (earlier, later, n)
-        where m.earlier is distinct from m.later
-        -- The system prompt is the cause only if nothing else has changed.
-        order by m.later ->> 'role' in ('system', 'developer') is true, m.n limit 1;
-    end if;
-    if v_index is null then
-        select left(k, 100) into v_name from jsonb_object_keys(v_old || v_new) k
-        where v_old -> k is distinct from v_new -> k
-          and k not in ('stream', 'stream_options', 'metadata', 'user', 'prompt_cache_key')
-        order by k in ('system', 'instructions', 'systemInstruction'), k limit 1;
-        return coalesce('"' || v_name || '" in the request changed.', 'the request changed.');
-    elsif v_old -> v_list -> v_index is null then
-        return null;
-    end if;
-    v_name := devart_private.changed_tool(
-        v_old -> v_list -> v_index, v_new -> v_list -> v_index, v_new -> v_list);
-    if v_name is null then
-        return format(
-            'message %s changed. Compute values that vary, such as the time, in a step.',
-            v_index + 1);
-    end if;
-    return format('the result of %s changed.', left(v_name, 128)) || case when exists (
-        select from devart.model_calls m join devart.tool_calls c on c.task_id = m.task_id
-        where m.id = p_new_id and c.tool = v_name) then '' else ' Wrap it with sdk.tool.' end;
-exception when data_exception or program_limit_exceeded then
-    -- jsonb refuses some JSON that providers accept.
-    return 'the request changed.';
+    return case v_cause ->> 'kind'
+        when 'continues' then null
+        when 'member' then format('"%s" in the request changed.', left(v_name, 100))
+        when 'message' then format(
+            'message %s changed. Compute values that vary, such as the time, in a step.', v_name)
+        when 'result' then format('the result of %s changed.', left(v_name, 128)) || case
+            when exists (
+                select from devart.tool_calls c where c.task_id = v_new.task_id and c.tool = v_name)
+            then '' else ' Wrap it with sdk.tool.' end
+        else 'the request changed.' end;
 end
 $$;
 
@@ -124,10 +82,44 @@ set search_path = pg_catalog, pg_temp as $$
         select a.created_at, jsonb_build_object(
             'attempt', a.detail -> 'attempt', 'approval_id', a.id, 'explanation', concat_ws(' ',
                 format('Attempt %s differed from the record.', a.detail -> 'attempt'), (
-                    select string_agg(devart_private.change_in_words(
-                        case when devart.reads_prompts() then c else c - 'values' end), ' ')
+                    select string_agg(devart_private.change_in_words(c), ' ')
                     from jsonb_path_query(a.detail, '$.changed[0 to 2]') c
                 ), case a.decision when 'approve' then 'The answer: it is other work.'
-                    when 'reject' then 'The answer: it is the same work.' end))
+                    when 'reject' then 'The answer: it is the same work.'
+                    when 'stop' then 'The answer: stop the task.' end))
         from devart.approvals a where a.subject_id = p_task_id and a.detail ? 'changed') x
+$$;
+
+-- An array of tool and explanation, for up to 20 tools whose results the model received although
+-- the task has no call of them. Null if there are none.
+create or replace function devart_private.unrecorded_tools(p_task_id uuid)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+    with calls as materialized (
+        select coalesce(m.replay_of, m.id) as id, m.turn from devart.model_calls m
+        where m.task_id = p_task_id
+    ), recorded as materialized (
+        select distinct c.server, c.tool from devart.tool_calls c where c.task_id = p_task_id
+    ), names as (
+        select n #>> '{}' as name
+        from calls m, jsonb_path_query(m.turn, '$.calls[*]') n,
+            jsonb_path_query(m.turn, '$.ids[*]') i
+        where i #>> '{}' in (select a.turn ->> 'answers' from calls a)
+        group by 1
+        -- The model may know a tool by another name.
+        having not bool_or(m.id in (
+            select r.id from devart.tool_calls c join calls r on r.id = c.asked_by
+            where c.task_id = p_task_id and c.nested_in is null
+              and devart_private.times_called(r.turn, c.server, c.tool) = 0))
+    )
+    select jsonb_agg(jsonb_build_object('tool', u.name, 'explanation', format(
+        'The model called the tool %s, which devart does not record. It runs again in every '
+        'attempt, and can then return something else. Wrap it with sdk.tool.', u.name)))
+    from (
+        select n.name from names n
+        where not exists (
+            select from recorded r
+            where 0 < devart_private.times_called(
+                jsonb_build_object('calls', array[n.name]), r.server, r.tool))
+        order by n.name limit 20) u
 $$;

@@ -13,19 +13,7 @@ begin
 end
 $$;
 
--- How many arguments two calls have in common.
-create or replace function devart_private.equal_arguments(p_one text, p_other text)
-returns int language plpgsql immutable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return (
-        select count(*) from jsonb_each(p_one::jsonb) a
-        join jsonb_each(p_other::jsonb) b on b.key = a.key and b.value = a.value);
-exception when data_exception or program_limit_exceeded then
-    -- jsonb refuses some valid JSON.
-    return 0;
-end
-$$;
+drop function if exists devart_private.equal_arguments;
 
 -- Chooses among the responses of parallel agents. Returns the response whose tool call has the most
 -- similar arguments, or else the first.
@@ -39,8 +27,8 @@ begin
         left join lateral jsonb_path_query(
             devart_private.read_response(b)::jsonb,
             'strict $.** ? (exists (@.name))') as c (call) on true
-        order by devart_private.equal_arguments(
-            coalesce(c.call ->> 'arguments', c.call ->> 'input'), p_arguments) desc, r.n
+        order by devart_private.shared_arguments(
+            coalesce(c.call ->> 'arguments', c.call ->> 'input', ''), p_arguments) desc, r.n
         limit 1);
 exception when data_exception or program_limit_exceeded then
     return p_ids[1];
@@ -181,13 +169,7 @@ begin
     if found then
         return v_occurrence;
     end if;
-    for v_occurrence in
-        select s from unnest(devart_private.skipped_occurrences(p_call, p_replayed_steps)) s
-        order by s
-    loop
-        exit when v_occurrence > p_number;
-        p_number := p_number + 1;
-    end loop;
-    return p_number;
+    return devart_private.number_after_skipped(
+        p_number, devart_private.skipped_occurrences(p_call, p_replayed_steps));
 end
 $$;

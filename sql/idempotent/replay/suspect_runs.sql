@@ -54,7 +54,7 @@ begin
                 devart_private.times_called(v_turn, p_call.server, p_call.tool))
             else devart_private.offered_tool(p_call.asked_by, c.server, c.tool) is not true and (
                 not devart_private.follow_other_messages(c.asked_by, p_call.asked_by)
-                or devart_private.equal_arguments(c.arguments, p_call.arguments) > 0) end;
+                or devart_private.shared_arguments(c.arguments, p_call.arguments) > 0) end;
     end loop;
 end
 $$;

@@ -205,7 +205,7 @@ $$;
 
 -- Deletes a task's wait and expires the wait's pending approval. The history trigger
 -- (pg_devart/src/tasks/history.rs) calls this whenever a task leaves WAITING or AWAITING_APPROVAL.
--- An approval that is being decided concurrently is skipped.
+-- A locked approval is left to withdraw_ended_requests.
 create or replace function devart_private.end_agents_wait(p_task_id uuid)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off

@@ -393,7 +393,9 @@ begin
             'replay_misses', devart_private.replay_misses(v_task.id),
             'replay_changes', devart_private.replay_changes(v_task.id));
     end if;
-    v_why := v_why || jsonb_build_object('denials', devart_private.denials_of_task(v_task));
+    v_why := v_why || jsonb_build_object(
+        'denials', devart_private.denials_of_task(v_task),
+        'unrecorded_tools', devart_private.unrecorded_tools(v_task.id));
     return jsonb_build_object(
             'task_id', v_task.id, 'status', v_task.status, 'trust', v_task.trust, 'stops', v_stops)
         || jsonb_strip_nulls(v_why);

@@ -19,7 +19,8 @@ $$;
 -- wait: the seconds for which the caller waits in place for an approval; null if it cannot.
 -- nested_in: the keys of the enclosing steps, and the ids of the enclosing tool calls.
 -- replayed_steps: the keys of the steps that this attempt has replayed.
--- context: a digest of each field of the tool's context, by name (see digests_fit).
+-- context: a digest of each field of the tool's context, by name. A value can have a second
+--   digest, after a space, that ignores any current time in the field.
 -- untrusted: the tool's result is untrusted input.
 -- denied says that a policy has just denied the call. The verdict is one of:
 --   run       run it, then call finish_tool_call

@@ -55,29 +55,6 @@ begin
 end
 $$;
 
--- The result that a user gave to confirm_step, in MCP's format for a tool server.
-create or replace function devart_private.confirmed_result(p_server text, p_result jsonb)
-returns text language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select case when p_server is null then coalesce(p_result, 'null')
-        else jsonb_build_object('content', jsonb_build_array(jsonb_build_object(
-                'type', 'text',
-                'text', coalesce(p_result #>> '{}', 'A user confirmed that this call succeeded.'))))
-            || case when jsonb_typeof(p_result) = 'object'
-                then jsonb_build_object('structuredContent', p_result) else '{}' end
-        end::text
-$$;
-
--- Records a user's confirmation that a run succeeded.
-create or replace function devart_private.confirm_tool_run(p_id uuid, p_result jsonb)
-returns devart.tool_calls language sql
-set search_path = pg_catalog, pg_temp as $$
-    update devart.tool_calls c
-    set outcome = 'succeeded', error = null, extra = null,
-        result = devart_private.confirmed_result(c.server, p_result)
-    where c.id = p_id returning c.*
-$$;
-
 -- Returns an object whose verdict is one of:
 --   replay, rejected  final, and recorded
 --   run               pass it to start_tool_call
@@ -105,7 +82,7 @@ begin
     end if;
     if v_run.id is null and v_step.status = 'DONE' and v_step.tries = 0 then
         -- A user has confirmed a run that a restore lost.
-        p_call.result := devart_private.confirmed_result(p_call.server, v_step.result);
+        p_call.result := devart_private.confirmed_result(p_call, v_step.result);
         perform devart_private.write_tool_step(p_call, 'DONE');
         return devart_private.record_tool_call(p_call, 'replay', 'succeeded')
             || jsonb_build_object('result', p_call.result, 'is_lost_run', true);
@@ -123,7 +100,7 @@ begin
     end if;
 
     if v_step.status = 'DONE' and v_run.outcome <> 'succeeded' then
-        v_run := devart_private.confirm_tool_run(v_run.id, v_step.result);
+        v_run := devart_private.confirm_tool_run(v_run.id, p_call, v_step.result);
     end if;
     if v_run.outcome = 'succeeded' or devart_private.is_error_replayed(p_call, v_run) then
         if v_step.trust = 'external' and v_step.attempt <> p_call.attempt then

@@ -1,6 +1,7 @@
 //! Acting once although requests change. Every request here has another system prompt, and the
 //! model rewords every tool call.
 
+mod answers;
 mod conversation;
 mod forks;
 mod gemini;
@@ -14,6 +15,7 @@ mod questions;
 mod random;
 mod reasoning;
 mod repetitions;
+mod steps;
 mod threads;
 
 use std::collections::HashMap;
@@ -88,6 +90,10 @@ struct Attempt<'a> {
 impl<'a> Attempt<'a> {
     async fn first(world: &'a World, uses_server: bool) -> Result<Self> {
         queue::create(&world.db.owner, json!({"title": "t", "max_retries": 20})).await?;
+        Self::claim(world, uses_server).await
+    }
+
+    async fn claim(world: &'a World, uses_server: bool) -> Result<Self> {
         let (claim, client) = world.claim().await?;
         Ok(Self {
             world,

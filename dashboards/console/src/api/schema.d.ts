@@ -11833,8 +11833,8 @@ export interface components {
             created_at: components["schemas"]["Timestamp"];
             decided_at: components["schemas"]["Timestamp"] | null;
             /**
-             * @description How it was decided: `approve`, `substitute`, `reject`, `revise` or `expire`. Null while
-             *     pending or once withdrawn.
+             * @description How it was decided: `approve`, `substitute`, `reject`, `revise`, `stop` or `expire`. Null
+             *     while pending or once withdrawn.
              */
             decision: string | null;
             /** @description Details of the request: for a budget, the service, the amount needed and the reason. */
@@ -12637,6 +12637,11 @@ export interface components {
             /** @description If nothing matched: similar customers and tags, also in your other projects. */
             suggestions: string[];
         };
+        /** @description A fact that helps to answer the question. */
+        Evidence: {
+            label: string;
+            text: string;
+        };
         /** @description Extends an open hold by dollars, by usage at the hold's prices, or only in time. */
         ExtendRequest: {
             /** @description Idempotency key. */
@@ -13058,6 +13063,7 @@ export interface components {
             /** @description Why you cannot approve it. */
             objection?: string | null;
             question?: components["schemas"]["Question"] | null;
+            replay_question?: components["schemas"]["ReplayQuestion"] | null;
             since?: components["schemas"]["Timestamp"] | null;
             snoozed_until?: components["schemas"]["Timestamp"] | null;
             /** @description The task's title, or the workflow's or schedule's name. */
@@ -14527,8 +14533,8 @@ export interface components {
                 created_at: components["schemas"]["Timestamp"];
                 decided_at: components["schemas"]["Timestamp"] | null;
                 /**
-                 * @description How it was decided: `approve`, `substitute`, `reject`, `revise` or `expire`. Null while
-                 *     pending or once withdrawn.
+                 * @description How it was decided: `approve`, `substitute`, `reject`, `revise`, `stop` or `expire`. Null
+                 *     while pending or once withdrawn.
                  */
                 decision: string | null;
                 /** @description Details of the request: for a budget, the service, the amount needed and the reason. */
@@ -14831,6 +14837,7 @@ export interface components {
                 /** @description Why you cannot approve it. */
                 objection: string | null;
                 question: components["schemas"]["Question"] | null;
+                replay_question: components["schemas"]["ReplayQuestion"] | null;
                 since: components["schemas"]["Timestamp"] | null;
                 snoozed_until: components["schemas"]["Timestamp"] | null;
                 /** @description The task's title, or the workflow's or schedule's name. */
@@ -16496,6 +16503,17 @@ export interface components {
             /** @description Defaults to the original payload; at most 256 KiB. */
             payload?: unknown;
         };
+        /** @description An answer to a question of replay. */
+        ReplayAnswer: {
+            decision: components["schemas"]["Vote"] | null;
+            /** @description What follows from it. */
+            effect: string;
+            label: string;
+            /** @description Send it as the approval's `decision`. */
+            name: components["schemas"]["Vote"];
+            /** @description Why you cannot give this answer. */
+            objection: string | null;
+        };
         /** @description A replay of a changed request, or a question about an attempt that differed from the record. */
         ReplayChange: {
             /** @description Passages that only the new request has. */
@@ -16526,6 +16544,17 @@ export interface components {
              */
             call_id: string;
             explanation: string;
+        };
+        /** @description A question of replay, in words for the user who decides. */
+        ReplayQuestion: {
+            /** @description Which answer is safe in doubt. */
+            advice: string;
+            answers: components["schemas"]["ReplayAnswer"][];
+            /** @description It quotes prompts and tool calls only if you may read them. Treat it as untrusted text. */
+            evidence: components["schemas"]["Evidence"][];
+            /** @description `changed`: whether the task does the same work. `repeats`: whether a call runs again. */
+            kind: string;
+            text: string;
         };
         /**
          * @description A row of a cost report. A field is null if the report is not grouped by it, or if the spending
@@ -18157,6 +18186,11 @@ export interface components {
         UnflagReason: {
             reason: string;
         };
+        /** @description A tool that is neither wrapped nor on a tool server, so that every attempt runs it again. */
+        UnrecordedTool: {
+            explanation: string;
+            tool: string;
+        };
         /**
          * @description Spend and usage. A field is null if the results are not grouped by it, or if the spend had no
          *     agent, workflow or task.
@@ -18264,7 +18298,7 @@ export interface components {
          * @description An approver's vote.
          * @enum {string}
          */
-        Vote: "approve" | "substitute" | "reject" | "revise" | "delegate";
+        Vote: "approve" | "substitute" | "reject" | "revise" | "delegate" | "same_work" | "other_work" | "use_earlier" | "run_again" | "stop";
         /** @description Whether a task waits. */
         Wait: {
             /** @description Why it is over: `reason` is event, time, children, approval, answer or expired. */
@@ -18428,6 +18462,8 @@ export interface components {
             task_id: string;
             /** @description Whether the task may contain untrusted input. */
             trust: components["schemas"]["Trust"];
+            /** @description The tools that the model called, and of which the task has no recorded call. */
+            unrecorded_tools: components["schemas"]["UnrecordedTool"][];
             /** @description When the wait ends at the latest (RFC 3339). */
             until: string | null;
             /** @description A one-sentence explanation. */

@@ -8,6 +8,7 @@ mod approval_grants {
 mod approvals {
     mod data;
     pub mod model;
+    mod replay_question;
     pub mod routes;
 }
 mod knowledge {

@@ -31,12 +31,17 @@ pub fn request(question: &Question, target: &Target, links: &Links) -> Value {
         return text.slack();
     }
     let mut buttons = Vec::new();
-    if question.is_whole {
-        buttons.push(button("approve", "Approve", "primary", target));
-    } else {
+    if !question.is_whole {
         text = text.plain("\nThe request is not shown in full. Approve it in the console.");
     }
-    buttons.push(button("reject", "Reject", "danger", target));
+    if question.replay_question.is_some() {
+        let answers = question.answers();
+        buttons.extend(answers.map(|it| button(&it.name, &it.label, None, target)));
+    } else {
+        let approve = button("approve", "Approve", Some("primary"), target);
+        buttons.extend(question.is_whole.then_some(approve));
+        buttons.push(button("reject", "Reject", Some("danger"), target));
+    }
     let project = question.project.as_deref().unwrap_or("default");
     let path = format!("/inbox?item={}", target.approval);
     buttons.push(console_button(&links.page(project, &path)));
@@ -71,11 +76,15 @@ fn with_buttons(text: &Text, buttons: Vec<Value>) -> Value {
     message
 }
 
-fn button(action: &str, label: &str, style: &str, target: &Target) -> Value {
-    json!({
-        "type": "button", "action_id": action, "text": plain(label), "style": style,
+fn button(action: &str, label: &str, style: Option<&str>, target: &Target) -> Value {
+    let mut button = json!({
+        "type": "button", "action_id": action, "text": plain(label),
         "value": json!(target).to_string(),
-    })
+    });
+    if let Some(style) = style {
+        button["style"] = json!(style);
+    }
+    button
 }
 
 fn console_button(url: &str) -> Value {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use anyhow::Result;
 use devart_kit::db::{OneTrip, Pool};
+use devart_messages::replay_question::ANSWERS;
 use serde_json::{Value, json};
 
 use super::api::Api;
@@ -42,9 +43,9 @@ impl Interactions {
     pub async fn act(&self, payload: &Value) -> Result<()> {
         let (action, view) = (&payload["actions"][0], &payload["view"]);
         match (text(&payload["type"]), text(&action["action_id"])) {
-            ("block_actions", "approve") => {
+            ("block_actions", name) if name == "approve" || ANSWERS.contains(&name) => {
                 let target: Target = serde_json::from_str(text(&action["value"]))?;
-                self.vote(payload, target, "approve", None).await
+                self.vote(payload, target, name, None).await
             }
             ("block_actions", "reject") => {
                 let target: Target = serde_json::from_str(text(&action["value"]))?;

@@ -232,12 +232,22 @@ pub struct Why {
     /// The differences between attempts, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub replay_changes: Vec<ReplayChange>,
+    /// The tools that the model called, and of which the task has no recorded call.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unrecorded_tools: Vec<UnrecordedTool>,
     /// The last ten tool calls that policies denied, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub denials: Vec<Denial>,
     /// Present for an unfinished task with a concurrency key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub concurrency: Option<Concurrency>,
+}
+
+/// A tool that is neither wrapped nor on a tool server, so that every attempt runs it again.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct UnrecordedTool {
+    pub tool: String,
+    pub explanation: String,
 }
 
 /// A tool call that policies denied.

@@ -106,7 +106,7 @@ pub async fn inbox(
         approval_columns!(),
         ", item_id, kind, title, why, since, votes, decisions, objection,
          item_trust::text as item_trust, item_cost_usd, snoozed_until, lacks_approvers, question,
-         item_call
+         item_call, replay_question
          from devart.inbox(after => "
     );
     let mut query = QueryBuilder::<Postgres>::new(columns);
@@ -121,7 +121,8 @@ pub async fn inbox(
         .push(
             ") as i (
                  item_id, kind, title, why, since, votes, decisions, objection, item_trust,
-                 item_cost_usd, snoozed_until, lacks_approvers, question, item_call)
+                 item_cost_usd, snoozed_until, lacks_approvers, question, item_call,
+                 replay_question)
              left join devart.approvals a on id = item_id and kind = 'approval' where true",
         );
     page(db, query, filter.cursor, limit).await

@@ -17,6 +17,8 @@ use sqlx::{FromRow, Row};
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
+use super::replay_question::ReplayQuestion;
+
 /// The status of an approval.
 pub type ApprovalStatus = Label<status::ApprovalStatus>;
 
@@ -58,8 +60,8 @@ pub struct Approval {
     pub expires_at: Option<Timestamp>,
     pub created_at: Timestamp,
     pub decided_at: Option<Timestamp>,
-    /// How it was decided: `approve`, `substitute`, `reject`, `revise` or `expire`. Null while
-    /// pending or once withdrawn.
+    /// How it was decided: `approve`, `substitute`, `reject`, `revise`, `stop` or `expire`. Null
+    /// while pending or once withdrawn.
     pub decision: Option<String>,
     /// The comment on the decision.
     pub note: Option<String>,
@@ -96,6 +98,8 @@ pub struct InboxItem {
     pub approval: Option<Approval>,
     /// Present only for the kind `question`.
     pub question: Option<Question>,
+    /// Present if the approval asks whether the task does the same work, or repeats a call.
+    pub replay_question: Option<ReplayQuestion>,
     /// The number of approvals so far.
     pub votes: i32,
     /// The decisions available to you.
@@ -126,6 +130,9 @@ impl FromRow<'_, PgRow> for InboxItem {
             approval: approval.transpose()?,
             question: row
                 .try_get::<Option<Json<Question>>, _>("question")?
+                .map(|Json(it)| it),
+            replay_question: row
+                .try_get::<Option<Json<ReplayQuestion>>, _>("replay_question")?
                 .map(|Json(it)| it),
             votes: row.try_get("votes")?,
             decisions: row.try_get("decisions")?,
@@ -274,7 +281,7 @@ pub struct ApprovalFilter {
 }
 
 /// An approver's vote.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Vote {
     /// The task continues. For a budget request, the limits are raised by the shortfall.
@@ -290,6 +297,16 @@ pub enum Vote {
     Revise,
     /// Another user, `delegate_to`, votes in your place.
     Delegate,
+    /// For a `replay_question`: the task does the same work as before. Stored as `reject`.
+    SameWork,
+    /// For a `replay_question`: the task does other work. Stored as `approve`.
+    OtherWork,
+    /// For a `replay_question`: the call gets the earlier call's result. Stored as `reject`.
+    UseEarlier,
+    /// For a `replay_question`: the call runs too. Stored as `approve`.
+    RunAgain,
+    /// For a `replay_question`: the task is cancelled.
+    Stop,
 }
 
 /// An approver's vote and comment.
@@ -354,6 +371,11 @@ impl Vote {
             Self::Reject => "reject",
             Self::Revise => "revise",
             Self::Delegate => "delegate",
+            Self::SameWork => "same_work",
+            Self::OtherWork => "other_work",
+            Self::UseEarlier => "use_earlier",
+            Self::RunAgain => "run_again",
+            Self::Stop => "stop",
         }
     }
 }

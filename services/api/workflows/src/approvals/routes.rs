@@ -125,7 +125,8 @@ async fn consume(Id(id): Id, change: Change<Use>) -> ApiResult<Response> {
 ///
 /// Each user has one vote and cannot approve their own request. A task waiting for budget continues
 /// if the budget is raised (`approve`) or a fallback service pays (`substitute`), and is cancelled
-/// on `reject`. `reject` and `revise` require a `comment`.
+/// on `reject`. `reject` and `revise` require a `comment`. An inbox item with a `replay_question`
+/// also takes the name of one of its answers.
 #[utoipa::path(
     post, path = "/api/approvals/{id}/decision", tag = "approvals", params(("id" = Uuid, Path)),
     request_body = Decision, responses((status = 200, body = Approval), Problems),

@@ -1,6 +1,7 @@
 //! `devart inbox`, `approve`, `reject`, `revise` and `delegate`: list and decide the items that
 //! wait for a user.
 
+pub mod answers;
 mod of_task;
 mod policies;
 mod through_api;
@@ -13,6 +14,7 @@ use sqlx::{Connection, PgConnection};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
+use self::answers::ReplayQuestion;
 use self::policies::AskingPolicy;
 use crate::ids::GivenId;
 use crate::remote::Remote;
@@ -89,7 +91,7 @@ pub struct Delegate {
 struct Decision<'a> {
     approval: &'a GivenId,
     /// The decision's name in `devart.decide_approval`.
-    name: &'static str,
+    name: &'a str,
     comment: Option<&'a str>,
     delegate_to: Option<Uuid>,
     amount: Option<Decimal>,
@@ -118,6 +120,8 @@ struct Waiting {
     /// Read only for the approval that is shown in full.
     #[sqlx(skip)]
     policies: Vec<AskingPolicy>,
+    #[sqlx(json(nullable))]
+    replay_question: Option<ReplayQuestion>,
     action: Option<Vec<u8>>,
     cost_usd: Option<Decimal>,
     detail: Option<String>,
@@ -137,6 +141,7 @@ const WAITING: &str = "
     select a.id, a.subject::text, a.subject_id,
            devart.approval_trust(a) = 'external' as is_from_outside, about.title::text, a.summary,
            devart_private.call_in_words(a) as call,
+           devart_private.replay_question(a, true) as replay_question,
            a.action, coalesce(a.cost_usd, (a.detail ->> 'needed_usd')::numeric) as cost_usd,
            jsonb_pretty(devart.readable_json(a.detail)) as detail,
            a.preconditions, a.quorum, a.expires_at, t.description::text,
@@ -309,6 +314,11 @@ async fn decide(decision: &Decision<'_>, person: Option<&str>) -> Result<()> {
         .approval
         .resolve(&mut connection, &["approval"])
         .await?;
+    if answers::needs_confirming(decision)
+        && let Some(question) = answers::from_database(&mut connection, approval_id).await?
+    {
+        question.confirm(approval_id, decision.name)?;
+    }
     let mut transaction = connection.begin().await.context("beginning")?;
     if let Some(email) = person {
         let person = people::account(&mut transaction, email).await?;
@@ -341,6 +351,8 @@ fn print_outcome(decision: &Decision<'_>, status: &str, is_own: bool, progress: 
     match (decision.name, status) {
         ("delegate", _) => say!("Delegated."),
         ("revise", _) => say!("Sent back."),
+        ("stop", _) => say!("The task is cancelled."),
+        ("same_work" | "other_work" | "use_earlier", "APPROVED" | "REJECTED") => say!("Answered."),
         (_, "APPROVED") if is_own => say!("Approved, as their own request."),
         (_, "APPROVED") => say!("Approved."),
         (_, "REJECTED") => say!("Rejected."),
@@ -428,6 +440,10 @@ impl Waiting {
     }
 
     fn what(&self) -> String {
+        if let Some(question) = &self.replay_question {
+            let title = self.title.as_deref().unwrap_or_default();
+            return shown(format!("{title}: {}", question.text).as_bytes());
+        }
         let texts = [self.title.as_deref(), self.summary.as_deref()];
         let texts = texts.into_iter().flatten().map(str::as_bytes);
         let all: Vec<String> = texts.chain(self.action.as_deref()).map(shown).collect();
@@ -438,6 +454,14 @@ impl Waiting {
     fn show(&self) {
         self.list();
         say!("    about {}", self.subject_id);
+        if let Some(question) = &self.replay_question {
+            question.print_evidence();
+            // The action of the other kind only repeats the evidence.
+            if let Some(call) = self.action.as_ref().filter(|_| question.kind == "repeats") {
+                say!("\nThe new call:\n    {}", shown(call));
+            }
+            return question.print_answers(self.id);
+        }
         if let Some(cost) = &self.cost_usd {
             say!("    it costs {cost} USD");
         }

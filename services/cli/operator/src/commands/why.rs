@@ -53,6 +53,8 @@ struct Answer {
     #[serde(default)]
     replay_changes: Vec<Value>,
     #[serde(default)]
+    unrecorded_tools: Vec<Value>,
+    #[serde(default)]
     denials: Vec<Denial>,
     concurrency: Option<Concurrency>,
 }
@@ -213,8 +215,8 @@ impl Answer {
                 lines.extend(passages.map(line));
             }
         }
-        for miss in &self.replay_misses {
-            lines.push(output::one_line(&table::plain(&miss["explanation"])));
+        for note in self.replay_misses.iter().chain(&self.unrecorded_tools) {
+            lines.push(output::one_line(&table::plain(&note["explanation"])));
         }
         lines.extend(self.denials.iter().flat_map(Denial::lines));
         lines

@@ -7,7 +7,7 @@ use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 use uuid::Uuid;
 
-use super::{Decision, Trouble, Waiting, policies, print_inbox, print_outcome};
+use super::{Decision, Trouble, Waiting, answers, policies, print_inbox, print_outcome};
 use crate::ids::GivenId;
 use crate::remote::{Refusal, Remote, without_nulls};
 use crate::table::{decimal, plain};
@@ -54,6 +54,12 @@ pub(super) async fn decide(
         );
     }
     let id = remote.resolve(decision.approval, &["approval"]).await?;
+    if answers::needs_confirming(decision)
+        && let Some(item) = item(remote, id).await?
+        && let Some(question) = replay_question(&item)?
+    {
+        question.confirm(id, decision.name)?;
+    }
     let body = without_nulls(json!({
         "decision": decision.name,
         "comment": decision.comment,
@@ -115,6 +121,7 @@ fn waiting(item: &Value) -> Result<Waiting> {
         title: optional(&item["title"]),
         summary: optional(&approval["summary"]),
         call: optional(&item["call"]),
+        replay_question: replay_question(item)?,
         action: optional(&approval["action"]).map(String::into_bytes),
         cost_usd: decimal(&approval["cost_usd"]).or(decimal(&approval["detail"]["needed_usd"])),
         detail: pretty(&approval["detail"]),
@@ -124,6 +131,10 @@ fn waiting(item: &Value) -> Result<Waiting> {
         expires_at: expires_at.and_then(|it| OffsetDateTime::parse(it, &Rfc3339).ok()),
         ..Waiting::default()
     })
+}
+
+fn replay_question(item: &Value) -> Result<Option<answers::ReplayQuestion>> {
+    Ok(serde_json::from_value(item["replay_question"].clone())?)
 }
 
 /// Adds the task that an approval without an action is about.

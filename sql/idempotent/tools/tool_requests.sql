@@ -92,32 +92,6 @@ begin
 end
 $$;
 
--- Describes why a call may be a repetition, and how it differs from the run p_run.
-create or replace function devart_private.repetition_in_words(
-    p_detail jsonb, p_run devart.tool_calls
-)
-returns text language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select left(concat_ws(' ',
-        format(case p_detail ->> 'reason'
-            when 'failed' then 'An earlier call of %s failed, but may have taken effect.'
-            when 'restarted' then 'The conversation started over after a call of %s.'
-            when 'renamed' then 'This may repeat a call of %s under a new name.'
-            when 'earlier_turn' then 'Another turn of the conversation called %s.'
-            else 'This may repeat an earlier call of %s.' end, devart_private.tool_name(p_run)),
-        'Approve to run this one too, or reject',
-        case when p_detail ? 'reason' and p_run.outcome <> 'succeeded'
-            then 'if the earlier one took effect.' else 'to use the earlier result.' end,
-        case when devart_private.shows_prompts(p_run.task_id)
-            then 'Earlier arguments: ' || left(nullif(p_run.arguments, '{}'), 100) || '.' end,
-        'The context differs in ' || left((
-            select string_agg(f, ', ') from jsonb_array_elements_text(p_detail -> 'fields') f
-        ), 80) || '.',
-        case when p_detail ? 'message' then format('Earlier message: "%s". Now: "%s".',
-                left(p_detail ->> 'earlier_message', 80), left(p_detail ->> 'message', 80))
-            when p_detail ? 'has_other_message' then 'The user message differs.' end), 500)
-$$;
-
 -- Builds the approval request for a call. It lists the earlier calls of the same tool in this task,
 -- and in turns of its conversation that did not finish or were replaced.
 create or replace function devart_private.described_tool_request(
@@ -164,32 +138,6 @@ begin
 end
 $$;
 
--- Withdraws the request for which an attempt of this task waited in place. With p_key, only if it
--- is about that call.
-create or replace function devart_private.withdraw_tool_request(p_task_id uuid, p_key text)
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    update devart.approvals a set status = 'EXPIRED', decided_at = now()
-    where a.subject_id = p_task_id and a.status = 'PENDING' and a.detail ? 'waits_until'
-      and (p_key is null or a.key in (p_key, p_key || ':customer', p_key || ':policy'));
-end
-$$;
-
--- Withdraws the requests of tasks that ended while they waited in place.
-create or replace function devart_private.withdraw_ended_requests()
-returns void language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    update devart.approvals a set status = 'EXPIRED', decided_at = now()
-    where a.id = any (array(
-        select p.id from devart.approvals p
-        where p.status = 'PENDING' and p.detail ? 'waits_until'
-          and not devart_private.approval_is_current_action(p)
-        limit 1000 for update skip locked));
-end
-$$;
-
 -- Returns the deadline for waiting in place, or null. A fifth of the attempt's timeout is left for
 -- its work.
 create or replace function devart_private.in_place_until(p_task devart.tasks, p_seconds int)
@@ -199,42 +147,6 @@ set search_path = pg_catalog, pg_temp as $$
         clock_timestamp() + make_interval(secs => p_seconds),
         p_task.claimed_at + make_interval(secs => p_task.timeout_seconds * 0.8)) as w (until)
     where p_seconds > 0 and w.until > clock_timestamp()
-$$;
-
--- Makes the caller wait for the task's pending request, if that has this key or belongs to a
--- parallel call. A task has one pending request at a time. Returns a verdict like
--- ask_about_tool_call, or null if there is no such request.
-create or replace function devart_private.join_pending_request(
-    p_task devart.tasks, p_key text, p_can_wait boolean
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_request devart.approvals;
-    v_is_busy boolean;
-begin
-    select a.* into v_request from devart.approvals a
-    where a.subject_id = p_task.id and a.status = 'PENDING' and a.detail ? 'waits_until'
-      and (a.key in (p_key, p_key || ':customer', p_key || ':policy')
-           or (a.detail -> 'attempt')::int = p_task.attempt)
-      and devart_private.has_not_finished_since(p_task.id, a.created_at);
-    if not found then
-        return null;
-    end if;
-    v_is_busy := devart_private.running_step(p_task.id) is not null;
-    if p_can_wait and (case when v_request.detail ? 'changed' then v_is_busy
-        else (v_request.detail ->> 'waits_until')::timestamptz > clock_timestamp() end) then
-        update devart.approvals a
-        set detail = a.detail || jsonb_build_object('attempt', p_task.attempt)
-        where a.id = v_request.id and (a.detail -> 'attempt')::int <> p_task.attempt;
-        return jsonb_build_object('verdict', 'pending', 'approval_id', v_request.id);
-    elsif v_is_busy then
-        return '{"verdict": "busy"}';
-    end if;
-    perform devart_private.await_approval(
-        v_request, devart_private.unseal_lease_token(p_task.lease_token));
-    return jsonb_build_object('verdict', 'waiting', 'approval_id', v_request.id);
-end
 $$;
 
 -- Acts on the verdict ask or ask_again. p_wait: the seconds for which the client waits in place, or

@@ -1,0 +1,122 @@
+-- What a user is shown with the question whether an attempt does the same work.
+
+drop function if exists devart_private.changes_in_words;
+
+create or replace function devart_private.change_in_words(p_change jsonb)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select case p_change ->> 'kind'
+        when 'request' then format(
+            'There is a change in %s, and an earlier decision of the agent mentions something that '
+            'is no longer there.', p_change ->> 'changes')
+        when 'claimed' then
+            'Two different requests to the model fit the same earlier response, and the first has '
+            'received it.'
+        when 'field' then format(
+            'The field %s, which the tool %s works with, has another value than before.',
+            p_change ->> 'field', p_change ->> 'tool')
+        when 'message' then format(
+            'The call of %s now follows another message.', p_change ->> 'tool')
+        when 'unmade' then format(
+            'The agent finished without making the approved call of %s.', p_change ->> 'tool') end
+$$;
+
+-- The passages that were removed and added in the request that raised the question, or else in the
+-- attempt's changed request that led to it.
+create or replace function devart_private.passages_of_change(p_approval devart.approvals)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case when c ? 'removed' then c
+        when c ->> 'kind' = 'request' then (
+            select b.difference from devart_private.model_bodies b
+            where b.call_id = (c ->> 'call_id')::uuid
+              and b.difference ->> 'task_id' = p_approval.subject_id::text)
+        else (
+            select b.difference
+            from devart.model_calls m join devart_private.model_bodies b on b.call_id = m.id
+            where m.task_id = p_approval.subject_id and m.request_changes is not null
+              and m.attempt = (p_approval.detail -> 'attempt')::int
+            order by m.replay_of = (
+                select r.asked_by from devart.tool_calls r where r.id = (c ->> 'call_id')::uuid
+            ) is true desc, m.created_at desc limit 1) end
+    from jsonb_path_query(p_approval.detail, '$.changed[0]') c
+$$;
+
+-- Two user messages as evidence. p_stored has them only if every member may read prompts.
+create or replace function devart_private.messages_as_evidence(
+    p_task_id uuid, p_stored jsonb, p_earlier_id uuid, p_later_id uuid
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not devart_private.shows_prompts(p_task_id) then
+        p_stored := devart_private.differing_messages(p_earlier_id, p_later_id);
+    end if;
+    return devart_private.evidence_line('Earlier message', p_stored ->> 'earlier_message')
+        || devart_private.evidence_line('New message', p_stored ->> 'message');
+end
+$$;
+
+-- The task's last three irreversible actions.
+create or replace function devart_private.effects_in_words(p_task_id uuid, p_shows_prompts boolean)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(
+        string_agg(d.text, e'\n' order by d.at) filter (where d.place <= 3)
+            || case when count(*) > 3 then format(e'\nand %s earlier', count(*) - 3) else '' end,
+        'Nothing irreversible.')
+    from (
+        select e.*, row_number() over (order by e.at desc) as place from (
+            select concat_ws(' ', devart_private.tool_name(c),
+                    case when p_shows_prompts then left(nullif(c.arguments, '{}'), 110) end,
+                    case when c.outcome <> 'succeeded' then '(may have taken effect)'
+                        when p_shows_prompts then '→ ' || left(nullif(c.result, 'null'), 110) end
+                ) as text, c.created_at as at
+            from devart.tool_calls c
+            where c.task_id = p_task_id and c.effect = 'once' and c.replay_of is null
+              and c.outcome in ('running', 'succeeded', 'failed', 'unknown')
+              and c.had_no_effect is not true
+            union all
+            select 'the step ' || left(s.key, 100), s.started_at
+            from devart_private.plain_steps(p_task_id) s
+            where s.effect = 'once' and s.tries > 0) e) d
+$$;
+
+create or replace function devart_private.approval_evidence_change(
+    p_approval devart.approvals, p_shows_prompts boolean
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_first constant jsonb := p_approval.detail #> '{changed,0}';
+    v_passages jsonb;
+    v_lines jsonb := devart_private.evidence_line('What changed', (
+        select string_agg(devart_private.change_in_words(c), e'\n')
+        from jsonb_path_query(p_approval.detail, '$.changed[0 to 2]') c));
+begin
+    if not p_shows_prompts then
+        v_lines := v_lines || devart_private.evidence_line(
+            'Not shown', 'Only users who may read this project''s prompts see the changed text.');
+    elsif v_first ->> 'kind' = 'message' then
+        v_lines := v_lines || devart_private.messages_as_evidence(p_approval.subject_id, v_first,
+            (select c.asked_by from devart.tool_calls c where c.id = (v_first ->> 'call_id')::uuid),
+            (v_first ->> 'asked_by')::uuid);
+    else
+        v_passages := devart_private.passages_of_change(p_approval);
+        v_lines := v_lines || devart_private.evidence_line('Before', (
+            select string_agg(p, e'\n') from jsonb_array_elements_text(v_passages -> 'removed') p
+        )) || devart_private.evidence_line('Now', (
+            select string_agg(p, e'\n') from jsonb_array_elements_text(v_passages -> 'added') p));
+    end if;
+    return jsonb_build_object(
+        'kind', 'changed', 'text', 'Is this the same work as before?',
+        'evidence', v_lines || devart_private.evidence_line('Approval that would be used', (
+            select string_agg(concat(
+                coalesce(devart_private.call_in_words(o), o.summary, o.key, o.detail ->> 'step'),
+                case when o.detail ? 'approver' then ' (confirmed by the customer)'
+                    else ' (approved before this change)' end), e'\n' order by o.id)
+            from devart_private.open_approvals(p_approval.subject_id) o
+        )) || devart_private.evidence_line('Done so far',
+            devart_private.effects_in_words(p_approval.subject_id, p_shows_prompts)));
+end
+$$;

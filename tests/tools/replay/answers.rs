@@ -1,0 +1,269 @@
+//! The named answers to replay's questions, and the evidence that comes with them.
+
+use sqlx::PgConnection;
+
+use super::*;
+use crate::support::cli;
+
+/// A user's own connection.
+struct User(PgConnection);
+
+impl User {
+    async fn new(world: &World, role: &str) -> Result<Self> {
+        let person = world.db.person(role).await?;
+        Ok(Self(world.db.session_as(person).await?))
+    }
+
+    async fn value(&mut self, query: &str) -> Result<Value> {
+        let query = AssertSqlSafe(format!("select coalesce(to_jsonb(({query})), 'null')"));
+        Ok(sqlx::query_scalar(query).fetch_one(&mut self.0).await?)
+    }
+
+    async fn question(&mut self) -> Result<Value> {
+        self.value("select replay_question from devart.inbox(only_kind => 'approval')")
+            .await
+    }
+
+    async fn answer(&mut self, name: &str) -> Result<Value> {
+        self.value(&format!(
+            "select (devart.decide_approval(id, '{name}', case '{name}' when 'reject' then 'No' end))
+                 .decision
+             from devart.approvals where status = 'PENDING'"
+        ))
+        .await
+    }
+}
+
+/// Pays the invoice that the system prompt and the context name. Returns the tool's verdict.
+async fn pay(attempt: &mut Attempt<'_>, invoice: &str, approver: &str) -> Result<Value> {
+    let messages = [
+        json!({"role": "system", "content": format!("Be brief. Pay {invoice}.")}),
+        json!({"role": "user", "content": "Pay invoice 1 of this task."}),
+    ];
+    let reply = tool_call("pay_invoice", &json!({}));
+    ask_scripted(attempt, &messages, &["pay_invoice"], reply).await?;
+    attempt
+        .value(&format!(
+            "select verdict from devart.begin_tool_call(TASK, LEASE, 'pay_invoice', approval => true,
+                 approver => {approver}, context => '{{\"invoice\": \"{invoice}\"}}')"
+        ))
+        .await
+}
+
+/// A task of `creator` whose approved payment restarts with another invoice.
+async fn with_other_invoice<'a>(world: &'a World, creator: &mut User) -> Result<Attempt<'a>> {
+    creator.value("select devart.create_task('t')").await?;
+    let mut attempt = Attempt::claim(world, false).await?;
+    assert_eq!(pay(&mut attempt, "INV-1001", "null").await?, "waiting");
+    attempt.decide("approve").await?;
+    assert_eq!(pay(&mut attempt, "INV-1002", "null").await?, "waiting");
+    Ok(attempt)
+}
+
+fn evidence<'a>(question: &'a Value, label: &str) -> &'a str {
+    let mut lines = question["evidence"].as_array().into_iter().flatten();
+    let line = lines.find(|it| it["label"] == label);
+    line.and_then(|it| it["text"].as_str()).unwrap_or_default()
+}
+
+/// The names of the answers that the reader can give.
+fn open_answers(question: &Value) -> Value {
+    let answers = question["answers"].as_array().into_iter().flatten();
+    let open = answers.filter(|it| it["objection"].is_null());
+    open.map(|it| it["name"].clone()).collect()
+}
+
+#[tokio::test]
+async fn the_creator_sees_both_invoices_and_no_answer_of_theirs_uses_the_approval() -> Result<()> {
+    let world = start().await?;
+    let mut admin = User::new(&world, "admin").await?;
+    for (answer, decision) in [
+        ("same_work", "reject"),
+        ("reject", "reject"),
+        ("other_work", "approve"),
+    ] {
+        let mut attempt = with_other_invoice(&world, &mut admin).await?;
+        let question = admin.question().await?;
+        assert_eq!(evidence(&question, "Before"), "Pay INV-1001.");
+        assert_eq!(evidence(&question, "Now"), "Pay INV-1002.");
+        assert!(evidence(&question, "Approval that would be used").starts_with("pay_invoice"));
+        let all = json!(["same_work", "other_work", "stop"]);
+        assert_eq!(open_answers(&question), all);
+        let words = question.to_string();
+        assert!(!words.contains("handler") && !words.contains("replay"));
+
+        assert!(admin.answer("run_again").await.is_err());
+        assert_eq!(admin.answer(answer).await?, decision);
+        attempt.next().await?;
+        assert_eq!(pay(&mut attempt, "INV-1002", "null").await?, "waiting");
+        assert_eq!(
+            attempt.pending().await?["summary"],
+            "Call the tool pay_invoice"
+        );
+        attempt.decide("approve").await?;
+        assert_eq!(pay(&mut attempt, "INV-1002", "null").await?, "run");
+        attempt.value("select devart.cancel_task(TASK)").await?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_same_work_keeps_only_what_the_user_could_have_approved() -> Result<()> {
+    let world = start().await?;
+    let mut admin = User::new(&world, "admin").await?;
+    let mut supervisor = User::new(&world, "supervisor").await?;
+    let mut attempt = with_other_invoice(&world, &mut admin).await?;
+    let mut viewer = User::new(&world, "viewer").await?;
+    assert_eq!(open_answers(&viewer.question().await?), json!([]));
+    assert!(viewer.answer("other_work").await.is_err());
+    supervisor.answer("same_work").await?;
+    attempt.next().await?;
+    assert_eq!(pay(&mut attempt, "INV-1002", "null").await?, "run");
+    attempt.value("select devart.cancel_task(TASK)").await?;
+
+    let mut attempt = Attempt::first(&world, false).await?;
+    pay(&mut attempt, "INV-1001", "'customer'").await?;
+    let confirm = "select devart.answer_question(subject_id, id, 'true')::text
+        from devart.approvals where status = 'PENDING'";
+    admin.value(confirm).await?;
+    attempt.next().await?;
+    pay(&mut attempt, "INV-1002", "'customer'").await?;
+    supervisor.answer("same_work").await?;
+    attempt.next().await?;
+    pay(&mut attempt, "INV-1002", "'customer'").await?;
+    assert_eq!(attempt.pending().await?["detail"]["approver"], "customer");
+    Ok(())
+}
+
+#[tokio::test]
+async fn stop_cancels_the_task_and_a_retry_asks_again() -> Result<()> {
+    let world = start().await?;
+    let mut admin = User::new(&world, "admin").await?;
+    let mut attempt = with_other_invoice(&world, &mut admin).await?;
+    assert_eq!(admin.answer("stop").await?, "stop");
+    assert_eq!(attempt.status().await?, "CANCELLED");
+    attempt.value("select devart.retry_task(TASK)").await?;
+    attempt.next().await?;
+    assert_eq!(pay(&mut attempt, "INV-1002", "null").await?, "waiting");
+    assert_eq!(admin.question().await?["kind"], "changed");
+    Ok(())
+}
+
+#[tokio::test]
+async fn only_a_reader_of_prompts_sees_the_changed_text() -> Result<()> {
+    let world = start().await?;
+    world
+        .sql("update devart.projects set prompt_role = 'admin'")
+        .await?;
+    let mut attempt = Attempt::first(&world, false).await?;
+    for invoice in ["INV-1", "INV-2"] {
+        let messages = [
+            json!({"role": "system", "content": invoice}),
+            json!({"role": "user", "content": "Pay it."}),
+        ];
+        let reply = tool_call("pay", &json!({"it": invoice}));
+        if ask_scripted(&attempt, &messages, &["pay"], reply)
+            .await?
+            .is_some()
+        {
+            attempt.commit().await?;
+        }
+    }
+    let question = User::new(&world, "admin").await?.question().await?;
+    assert_eq!(evidence(&question, "Now"), "INV-2");
+    let hidden = User::new(&world, "supervisor").await?.question().await?;
+    let in_chat = "select devart_private.approval_in_words(a) from devart.approvals a";
+    for shown in [hidden, world.value(in_chat).await?] {
+        let shown = shown.to_string();
+        assert!(shown.contains("Not shown") && !shown.contains("INV-"));
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_possible_repeat_shows_the_error_and_the_arguments_that_differ() -> Result<()> {
+    let world = start().await?;
+    let mut admin = User::new(&world, "admin").await?;
+    let mut supervisor = User::new(&world, "supervisor").await?;
+    let (first, second) = (
+        json!({"to": "ada", "usd": 5}),
+        json!({"to": "ada", "usd": 7}),
+    );
+    for (answer, verdict) in [
+        ("use_earlier", "replay"),
+        ("run_again", "run"),
+        ("stop", ""),
+    ] {
+        admin.value("select devart.create_task('t')").await?;
+        let mut attempt = Attempt::claim(&world, false).await?;
+        attempt.wait = Some(60);
+        let permit = attempt.begin("send_email", &first).await?;
+        attempt
+            .finish(&permit, "error => 'It does not add up.'")
+            .await?;
+        assert_eq!(
+            attempt.begin("send_email", &second).await?["verdict"],
+            "pending"
+        );
+
+        let question = admin.question().await?;
+        assert_eq!(
+            evidence(&question, "The earlier call's error"),
+            "It does not add up."
+        );
+        assert_eq!(evidence(&question, "Argument usd"), "Earlier: 5\nNow: 7");
+        assert_eq!(evidence(&question, "Argument to"), "");
+        assert!(question.to_string().contains("no_effect_errors"));
+        assert_eq!(open_answers(&question), json!(["use_earlier", "stop"]));
+        assert!(admin.answer("run_again").await.is_err());
+
+        supervisor.answer(answer).await?;
+        if answer == "stop" {
+            assert_eq!(attempt.status().await?, "CANCELLED");
+        } else {
+            assert_eq!(
+                attempt.begin("send_email", &second).await?["verdict"],
+                verdict
+            );
+            attempt.value("select devart.cancel_task(TASK)").await?;
+        }
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_command_line_names_the_answers_and_asks_first_at_a_terminal() -> Result<()> {
+    let world = start().await?;
+    let mut admin = User::new(&world, "admin").await?;
+    let attempt = with_other_invoice(&world, &mut admin).await?;
+    let pending = attempt.pending().await?;
+    let (id, url) = (
+        pending["id"].as_str().context("an id")?,
+        world.db.url(),
+    );
+    let shown = cli::devart(&url, &["inbox", id])?.ok().stdout;
+    for part in [
+        "INV-1001",
+        "INV-1002",
+        &format!("devart decide {id} other_work"),
+    ] {
+        assert!(shown.contains(part), "{shown}");
+    }
+
+    // `script` gives the command a terminal, at which nothing is typed.
+    let reject = cli::command(&url, &[])?;
+    let line = format!("{} reject {id} why", reject.get_program().display());
+    let mut terminal = std::process::Command::new("script");
+    terminal.args(["-qec", &line, "/dev/null"]);
+    terminal.envs(reject.get_envs().filter_map(|(name, it)| Some((name, it?))));
+    let asked = cli::run(terminal.stdin(std::process::Stdio::null()))?.stdout;
+    assert!(
+        asked.contains("reject means \"It is the same work\""),
+        "{asked}"
+    );
+    assert_eq!(attempt.status().await?, "AWAITING_APPROVAL");
+
+    cli::devart(&url, &["decide", id, "other-work"])?.ok();
+    assert_eq!(attempt.status().await?, "TODO");
+    Ok(())
+}
