@@ -11,6 +11,8 @@ const agent = JSON.parse(sql("select devart.register_agent('support', capabiliti
 sql("select devart.add_model('smart', 'mock', input_price => 1, output_price => 4)");
 const page = await signedIn("admin", "/tools?tab=servers");
 const timeline = page.getByRole("list", { name: "Task timeline" });
+const evidence = page.getByRole("group", { name: "Evidence" });
+const system = (content) => [{ role: "system", content }];
 
 async function post(url, credential, body) {
   const headers = {
@@ -33,8 +35,8 @@ function claim() {
   const send = (path, body) =>
     post(`${API_URL}/api/tasks/${id}/${path}`, { "x-agent-key": agent.api_key }, { lease_token, ...body });
   return {
-    model: (content, model = "smart", before = []) =>
-      post(`${GATEWAY_URL}/v1/chat/completions`, bearer, { model, messages: [...before, { role: "user", content }] }),
+    model: (content, model = "smart", before = [], more = {}) =>
+      post(`${GATEWAY_URL}/v1/chat/completions`, bearer, { model, messages: [...before, { role: "user", content }], ...more }),
     server: (params) => post(`${GATEWAY_URL}/mcp/clock`, bearer, { jsonrpc: "2.0", id: 1, method: "tools/call", params }),
     /** Without a result, the call stays unfinished. Returns the verdict. */
     async tool(call, result) {
@@ -237,7 +239,7 @@ test("a long call cannot be approved before it is shown, and becomes a standing 
   next.complete({});
 });
 
-test("a call whose outcome is unknown shows its arguments, and is marked as done", async () => {
+test("a call whose outcome is unknown shows its arguments, and is marked as done with a result", async () => {
   const task = sql("select id from devart.create_task('Pay the invoice')");
   const pay = { tool: "pay", arguments: '{"invoice":"R-204"}', effect: "once" };
   const first = claim();
@@ -249,9 +251,13 @@ test("a call whose outcome is unknown shows its arguments, and is marked as done
   const asked = page.locator("section", { hasText: "Call that may have run" });
   await asked.getByRole("group", { name: "Arguments" }).getByText("R-204").waitFor();
   await page.getByRole("list", { name: "Earlier runs of this tool" }).getByText("Outcome unknown").waitFor();
+  await decide("Mark call as done");
+  await page.getByRole("textbox", { name: "Result" }).fill("Paid on Monday");
+  await page.getByText("the agent gets it as text").waitFor();
   await inspect(page, "inbox-unknown-outcome");
   await decide("Mark call as done");
   await isQueued(task);
+  assert.equal(sql(`select result from devart.task_steps where task_id = '${task}'`), '"Paid on Monday"');
   const last = claim();
   assert.equal(await last.tool(pay), "replay");
   last.complete({});
@@ -259,9 +265,8 @@ test("a call whose outcome is unknown shows its arguments, and is marked as done
 
 const notify = (text) => ({ tool: "notify", arguments: JSON.stringify({ text, to: "ann@example.org" }), effect: "once" });
 
-/** Creates a task whose second attempt rewords a `once` call, and opens the decision about it. */
-async function reworded() {
-  const task = sql("select id from devart.create_task('Notify the customer')");
+/** Lets a task's second attempt reword a `once` call, and opens the decision about it. */
+async function reworded(task = sql("select id from devart.create_task('Notify the customer')")) {
   const first = claim();
   await first.model("It is 10:00");
   await first.tool(notify("Your order has shipped."), "Message 1 sent");
@@ -279,9 +284,8 @@ test("a possible repeat shows both calls, and the earlier result is used", async
   const task = await reworded();
   assert.equal(await page.getByRole("article").getByRole("button", { name: /standing|Approve|Reject|Request changes/ }).count(), 0);
   await inspect(page, "inbox-repeat");
-  await page.keyboard.press("a");
-  await page.keyboard.press("u");
-  await page.getByText("Using the earlier result:").waitFor();
+  for (const key of ["a", "Shift+U"]) await page.keyboard.press(key);
+  await page.getByText("Not run again:").waitFor();
   await isQueued(task);
   const last = claim();
   await last.model("It is 10:10");
@@ -314,8 +318,8 @@ test("an attempt with another context asks whether it is the same work", async (
   assert.equal(await claim().tool(pay("b")), "waiting");
 
   await page.goto("/inbox");
-  await page.getByRole("list", { name: "What differs" }).getByText("invoice", { exact: true }).waitFor();
-  await page.getByRole("list", { name: "Done so far" }).getByText("Paid R-204").waitFor();
+  await evidence.getByText(/\binvoice\b/).first().waitFor();
+  await evidence.getByText("Paid R-204").waitFor();
   await inspect(page, "inbox-changed-attempt");
   await page.getByRole("button", { name: "Request a standing approval for invoice" }).click();
   assert.equal(await page.getByRole("dialog").getByLabel("Action pattern").inputValue(), "context field invoice");
@@ -327,7 +331,7 @@ test("an attempt with another context asks whether it is the same work", async (
 
   assert.equal(await claim().tool(pay("b")), "waiting");
   await page.goto("/inbox");
-  await page.locator("section", { hasText: "What differs" }).getByText("invoice", { exact: true }).waitFor();
+  await evidence.getByText(/\binvoice\b/).first().waitFor();
   await decide("Run this one too");
   await isQueued(task);
   const last = claim();
@@ -339,9 +343,77 @@ test("an attempt with another context asks whether it is the same work", async (
   await inspect(page, "task-other-work");
 });
 
+test("an admin's own task shows both invoices first, also on a phone, and has all three answers", async (t) => {
+  const task = (await ask(page, "POST", "/api/tasks", { title: "Pay the next invoice" })).body.id;
+  async function pay(invoice) {
+    const attempt = claim();
+    await attempt.model("Pay it", "smart", system(`You pay the invoice ${invoice}.`));
+    return attempt.tool({ tool: "pay_invoice", arguments: "{}", effect: "once", approval: true, context: { invoice } });
+  }
+  assert.equal(await pay("INV-1001"), "waiting");
+  const colleague = await signedIn("supervisor");
+  const approval = sql(`select id from devart.approvals where subject_id = '${task}'`);
+  assert.equal((await ask(colleague, "POST", `/api/approvals/${approval}/decision`, { decision: "approve" })).status, 200);
+  await colleague.close();
+  assert.equal(await pay("INV-1002"), "waiting");
+
+  await page.goto("/inbox");
+  const request = page.getByRole("article");
+  for (const name of ["It is the same work", "It is other work", "Stop the task"]) {
+    assert.equal(await request.getByRole("button", { name }).getAttribute("aria-disabled"), null, name);
+  }
+  await request.getByText("Related task").waitFor();
+  assert.doesNotMatch(await request.innerText(), /handler|replay|self-approval/i);
+  await inspect(page, "inbox-other-invoice");
+
+  const desktop = page.viewportSize();
+  t.after(() => page.setViewportSize(desktop));
+  await page.setViewportSize({ width: 390, height: 844 });
+  await page.getByRole("button", { name: "Back to inbox" }).waitFor();
+  const footer = await request.locator("footer").boundingBox();
+  for (const invoice of ["INV-1001", "INV-1002"]) {
+    const { y, height } = await evidence.getByText(invoice).first().boundingBox();
+    assert.ok(y + height < footer.y, `${invoice} is in view`);
+  }
+  await inspect(page, "inbox-other-invoice-phone");
+  await decide("Stop the task");
+  await page.getByText("Task stopped:").waitFor();
+  assert.equal(sql(`select status from devart.tasks where id = '${task}'`), "CANCELLED");
+  await page.goto(`/tasks/${task}`);
+  await timeline.getByText(/stop/i).waitFor();
+});
+
+test("an answer that would approve the user's own call is disabled, and says why", async () => {
+  const own = (await ask(page, "POST", "/api/tasks", { title: "Notify the customer" })).body.id;
+  await reworded(own);
+  const again = page.getByRole("button", { name: "Run this one too" });
+  assert.equal(await again.getAttribute("aria-disabled"), "true");
+  await page.getByText(`You cannot answer “Run this one too”. ${await again.getAttribute("aria-description")}`).waitFor();
+  await inspect(page, "inbox-own-repeat");
+  for (const key of ["Shift+A", "u", "Shift+C"]) await page.keyboard.press(key);
+  await page.getByText("Task stopped:").waitFor();
+});
+
+test("a task names the tool that its model called and that is not wrapped", async () => {
+  const task = sql("select id from devart.create_task('Find the order')");
+  const attempt = claim();
+  const tools = [{ type: "function", function: { name: "find_order", parameters: { type: "object" } } }];
+  const prompt = "call find_order {}";
+  const { message } = JSON.parse(await attempt.model(prompt, "smart", [], { tools })).choices[0];
+  const result = { role: "tool", tool_call_id: message.tool_calls[0].id, content: "Shipped" };
+  await attempt.model("Thanks", "smart", [{ role: "user", content: prompt }, message, result], { tools });
+  const note = page.getByText("Unrecorded tool: find_order");
+  await page.goto(`/tasks/${task}`);
+  await note.waitFor();
+  attempt.complete("Found it");
+  await page.reload();
+  await page.getByText("Found it").waitFor();
+  await note.waitFor();
+  await inspect(page, "task-unrecorded-tool");
+});
+
 test("a changed request is marked, and its task is run again and forked", async () => {
   const task = sql("select id from devart.create_task('Answer the ticket')");
-  const system = (content) => [{ role: "system", content }];
   const first = claim();
   await first.model("Where is my order?", "smart", system("Be brief."));
   await first.tool(notify("It has shipped."), "Sent");

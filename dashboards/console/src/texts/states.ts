@@ -81,10 +81,8 @@ export const texts = {
   toolCall: "Tool call",
   callInDoubt: "May have run already",
   askedBy: (policies: readonly string[]) => `${policies.length === 1 ? "Policy" : "Policies"}: ${policies.join(", ")}`,
-  mayRepeat: (tool: string) => `Call the tool ${tool} again?`,
   repeatedCall: "Possible repeat",
   changedAttempt: "Changed attempt",
-  sameWork: (task: string | null) => (task ? `${task}: the same work as before?` : "The same work as before?"),
   paused: "Work is paused",
   stops: {
     all: "All work is stopped",

@@ -160,6 +160,7 @@ export const texts = {
   needsAnswer: "This task is waiting for an answer",
   needsConfirmation: "This task is waiting for its customer to confirm a call",
   decide: "Review in the inbox",
+  unrecordedTools: (names: string[]) => `Unrecorded ${names.length === 1 ? "tool" : "tools"}: ${names.join(", ")}`,
 
   pullRequest: {
     title: "Pull request",

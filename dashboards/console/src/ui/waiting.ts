@@ -9,6 +9,9 @@ export type InboxItem = Schemas["InboxItem"] & {
   snoozed_until?: string | null;
 };
 
+/** Asks whether an attempt does the same work as before, or whether a call repeats an earlier one. */
+export type ReplayQuestion = NonNullable<InboxItem["replay_question"]>;
+
 /** What it is about: the subject of an approval, or what else went wrong. */
 export type { Matter };
 
@@ -48,43 +51,16 @@ export function policiesOf({ approval }: Pick<InboxItem, "approval">): { name: s
   return ((approval?.detail ?? {}) as { policies?: { name: string; reason: string }[] }).policies ?? [];
 }
 
-/** The ids of the earlier runs that a tool call may repeat. Empty for an ordinary approval. */
-export function repeatedCalls({ approval }: Pick<InboxItem, "approval">): string[] {
-  return ((approval?.detail ?? {}) as { repeats?: string[] }).repeats ?? [];
-}
-
-/** One way in which an attempt differs from its task's record. Texts of prompts may be withheld. */
-export interface Difference {
-  kind: "request" | "claimed" | "field" | "message" | "unmade";
-  key: string;
-  /** The recorded call: a model call for `request` and `claimed`, and otherwise a tool call. */
-  call_id: string;
-  tool?: string;
-  field?: string;
-  changes?: string;
-  values?: string[];
-  removed?: string[];
-  added?: string[];
-  earlier_message?: string;
-  message?: string;
-}
-
-/** The differences that make a task ask whether it does the same work. Empty for any other request. */
-export function differencesOf({ approval }: Pick<InboxItem, "approval">): Difference[] {
-  return ((approval?.detail ?? {}) as { changed?: Difference[] }).changed ?? [];
-}
-
 /** For a task that has reached the limit on its paid calls: that limit. */
 export function callLimitOf({ approval }: Pick<InboxItem, "approval">): number | undefined {
   return approval?.subject === "budget" ? ((approval.detail ?? {}) as { call_limit?: number }).call_limit : undefined;
 }
 
-export function matterWord(item: Pick<InboxItem, "kind" | "approval" | "question">): string {
+export function matterWord(item: Pick<InboxItem, "kind" | "approval" | "question" | "replay_question">): string {
   if (item.question?.kind === "approval") return texts.confirmation;
   if (item.question?.connection) return texts.connection;
   if (callLimitOf(item)) return texts.callLimit;
-  if (differencesOf(item).length > 0) return texts.changedAttempt;
-  if (repeatedCalls(item).length > 0) return texts.repeatedCall;
+  if (item.replay_question) return item.replay_question.kind === "changed" ? texts.changedAttempt : texts.repeatedCall;
   const policies = policiesOf(item).map(({ name }) => name);
   if (policies.length > 0) return texts.askedBy(policies);
   if (!toolOf(item)) return texts.matters[matterOf(item)];
@@ -100,11 +76,8 @@ export function itemTitle(item: InboxItem): string {
   const { approval } = item;
   if (item.kind === "stop") return texts.stops[item.title?.split(" ")[0] ?? ""] ?? texts.paused;
   if (item.question) return firstLine(item.question.text) ?? matterWord(item);
-  const tool = toolOf(item);
-  // Their summaries speak of approving and rejecting, which have other names here.
-  if (differencesOf(item).length > 0) return texts.sameWork(filled(item.title));
   if (item.call) return spelledOut(item.call);
-  if (tool && repeatedCalls(item).length > 0) return texts.mayRepeat(tool.name);
+  if (item.replay_question) return spelledOut([filled(item.title), item.replay_question.text].filter(Boolean).join(": "));
   const written = typeof approval?.action === "string" ? firstLine(approval.action) : null;
   return (
     filled(approval?.summary) ??

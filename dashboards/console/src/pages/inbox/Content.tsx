@@ -3,8 +3,7 @@ import { Actor, EntityLink, EntityName, PageLink, Section } from "@/app";
 import { texts } from "@/texts/inbox";
 import { ErrorText, KeyValues, Skeleton } from "@/ui";
 import { ExactText } from "@/ui/exact-text";
-import { callLimitOf, differencesOf, type InboxItem, itemTitle, matterOf, toolOf } from "@/ui/waiting";
-import { ChangeAsked } from "./ChangeAsked";
+import { callLimitOf, type InboxItem, itemTitle, matterOf, toolOf } from "@/ui/waiting";
 import { isAboutTask, stopOf } from "./matters";
 import { MoneyAsked } from "./MoneyAsked";
 import { QuestionAsked } from "./QuestionAsked";
@@ -26,7 +25,7 @@ export function Content({ item, task, isLoading }: ContentProps) {
       {question ? (
         <QuestionAsked question={question} known={itemTitle(item)} />
       ) : approval ? (
-        <Asked approval={approval} />
+        !item.replay_question && <Asked approval={approval} />
       ) : (
         <Trouble item={item} />
       )}
@@ -41,7 +40,6 @@ export function Content({ item, task, isLoading }: ContentProps) {
 const exactly: Record<string, string> = { grant: texts.exactlyGrant, item: texts.exactlyItem };
 
 function Asked({ approval }: { approval: Schemas["Approval"] }) {
-  if (differencesOf({ approval }).length > 0) return <ChangeAsked approval={approval} />;
   const tool = toolOf({ approval });
   if (tool) return <ToolAsked approval={approval} {...tool} />;
   const callLimit = callLimitOf({ approval });

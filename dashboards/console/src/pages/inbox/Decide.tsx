@@ -11,6 +11,7 @@ import { type Choice, needsTask } from "./choices";
 import { peopleQuery } from "./inbox";
 import { laterTimes } from "./order";
 import type { Answer } from "./send";
+import { stepResult } from "./step-result";
 import { useServices } from "./TaskContent";
 
 export interface DecideProps {
@@ -39,7 +40,7 @@ export function Decide(props: DecideProps) {
           key={choice.wish}
           kind={choice.wish === primary ? "primary" : "plain"}
           isBusy={isBusy && choice.wish === "yes"}
-          blocked={needsTask(choice) && blocked}
+          blocked={choice.objection ? sentence(choice.objection) : needsTask(choice) && blocked}
           onClick={() => choose(choice)}
           className="max-sm:grow"
         >
@@ -49,17 +50,29 @@ export function Decide(props: DecideProps) {
           </span>
         </Button>
       ))}
-      {item.objection && !item.lacks_approvers && (
-        <p className="text-sm text-muted">{sentence(item.objection)}</p>
-      )}
+      {objectionsTo(item, choices).map((text) => (
+        <p key={text} className="text-sm text-muted">
+          {text}
+        </p>
+      ))}
     </div>
   );
 }
 
 const onPrimary = "max-sm:hidden [&_kbd]:border-on-accent/40 [&_kbd]:text-on-accent";
 
+/** Why the user cannot approve, or cannot give some of the named answers. */
+function objectionsTo(item: InboxItem, choices: readonly Choice[]): string[] {
+  if (!item.replay_question) return item.objection && !item.lacks_approvers ? [sentence(item.objection)] : [];
+  const reasons = new Set(choices.flatMap(({ objection }) => objection ?? []));
+  return [...reasons].map((reason) => {
+    const labels = choices.filter(({ objection }) => objection === reason).map(({ label }) => label);
+    return `${texts.cannotAnswer(labels)} ${sentence(reason)}`;
+  });
+}
+
 function sentence(text: string): string {
-  return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+  return `${text.charAt(0).toUpperCase()}${text.slice(1).replace(/\.$/, "")}.`;
 }
 
 function Said(props: DecideProps & { choice: Choice }) {
@@ -77,6 +90,8 @@ function Said(props: DecideProps & { choice: Choice }) {
       return <QuestionAnswer {...props} />;
     case "amount":
       return <Amount {...props} />;
+    case "result":
+      return <StepResult {...props} />;
     default:
       return <Time {...props} />;
   }
@@ -166,6 +181,20 @@ function Amount(props: DecideProps & { choice: Choice }) {
     >
       <Labelled id={id} label={texts.amountLabel} hint={hint} error={null}>
         <MoneyInput id={id} value={usd} onChange={setUsd} onFocus={({ target }) => target.select()} className="w-40" />
+      </Labelled>
+    </Frame>
+  );
+}
+
+function StepResult(props: DecideProps & { choice: Choice }) {
+  const { choice, item, answer } = props;
+  const id = useId();
+  const [text, setText] = useState("");
+  const { kind, value } = stepResult(text);
+  return (
+    <Frame props={props} missing={false} send={() => answer({ item, wish: choice.wish, value })}>
+      <Labelled id={id} label={texts.resultLabel} optional hint={texts.resultHints[kind]} error={null}>
+        <Textarea id={id} aria-describedby={`${id}-note`} spellCheck={false} value={text} onChange={setText} />
       </Labelled>
     </Frame>
   );

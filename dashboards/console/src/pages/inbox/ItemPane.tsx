@@ -2,9 +2,10 @@ import { ArrowDown, ChevronLeft } from "lucide-react";
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import { apiQuery, type Schemas, useCan, useQuery } from "@/api";
 import { Account, useCommands, useOpen } from "@/app";
+import { spelledOut } from "@/lib/hidden";
 import { texts } from "@/texts/inbox";
 import { Badge, Button, Callout, cx, Mark, Money, Time, useNow } from "@/ui";
-import { callLimitOf, differencesOf, type InboxItem, itemTitle, matterMark, matterWord, policiesOf, repeatedCalls, toolOf } from "@/ui/waiting";
+import { callLimitOf, type InboxItem, itemTitle, matterMark, matterWord, policiesOf, toolOf } from "@/ui/waiting";
 import { type Choice, choicesOf, needsTask } from "./choices";
 import { Content } from "./Content";
 import { Decide } from "./Decide";
@@ -12,7 +13,7 @@ import { isAboutTask, taskIdOf } from "./matters";
 import { NoApprovers } from "./NoApprovers";
 import { endsSoon } from "./order";
 import { PoliciesAsking } from "./PoliciesAsking";
-import { repetitionOf } from "./repetition";
+import { ReplayAsked } from "./ReplayAsked";
 import type { Answer } from "./send";
 import { useToolCall } from "./use-tool-call";
 
@@ -27,12 +28,13 @@ export function ItemPane({ item, isBusy, answer }: ItemPaneProps) {
   const scroller = useRef<HTMLDivElement>(null);
   const [open, setOpen] = useState<Choice | null>(null);
   const can = useCan();
-  const earlier = useToolCall(repetitionOf(item).closest);
-  const choices = choicesOf(item, can("supervisor"), earlier.data?.outcome);
+  const choices = choicesOf(item, can("supervisor"));
   const { task, isLoading, blocked: byTask } = useTaskOf(item);
   const tool = toolOf(item);
   const call = useToolCall(tool?.callId);
   const blocked = byTask ?? (tool && !call.data ? texts.argumentsNotRead : null);
+  const question = item.replay_question;
+  const noApprovers = item.lacks_approvers && <NoApprovers quorum={item.approval?.quorum ?? 1} />;
   const drawer = useOpen();
   // What lies over it hides what would be decided.
   const isInSight = drawer.current === null;
@@ -46,7 +48,7 @@ export function ItemPane({ item, isBusy, answer }: ItemPaneProps) {
 
   useCommands([
     ...choices.map((choice) => {
-      const isBlocked = needsTask(choice) && blocked !== null;
+      const isBlocked = !!choice.objection || (needsTask(choice) && blocked !== null);
       // What is half written is not overtaken by a key that sends at once.
       const isOn = !isBlocked && (open === null || choice.asks !== "nothing");
       return isInSight && isOn && { title: choice.label, keys: choice.keys, run: () => choose(choice) };
@@ -61,6 +63,9 @@ export function ItemPane({ item, isBusy, answer }: ItemPaneProps) {
       <div ref={scroller} className="scroll-slim min-h-0 grow overflow-y-auto">
         <div className="flex max-w-3xl flex-col gap-6 px-4 py-5 sm:px-6">
           <Head item={item} />
+          {question && item.approval && <ReplayAsked question={question} approval={item.approval} />}
+          {/* In the footer, it would cover the evidence on a phone. */}
+          {choices.some(({ objection }) => objection) && noApprovers}
           {item.approval && policiesOf(item).length > 0 && <PoliciesAsking approval={item.approval} />}
           {item.approval && <Facts item={item} approval={item.approval} task={task} />}
           {item.trust === "external" && (
@@ -74,7 +79,7 @@ export function ItemPane({ item, isBusy, answer }: ItemPaneProps) {
       <footer className="relative shrink-0 border-t bg-surface px-4 py-3 sm:px-6">
         <MoreBelow scroller={scroller} onPress={() => scroll(1)} />
         <div className="max-w-3xl">
-          {item.lacks_approvers && open === null && <NoApprovers quorum={item.approval?.quorum ?? 1} />}
+          {!question && open === null && noApprovers}
           <Decide
             item={item}
             task={task}
@@ -110,6 +115,7 @@ function useTaskOf(item: InboxItem) {
 }
 
 function Head({ item }: { item: InboxItem }) {
+  const question = item.replay_question;
   return (
     <header className="flex flex-col gap-2">
       <div className="flex flex-wrap items-center gap-x-3 gap-y-1 text-sm text-muted">
@@ -122,7 +128,10 @@ function Head({ item }: { item: InboxItem }) {
           </span>
         )}
       </div>
-      <h2 className="text-xl font-medium wrap-anywhere">{itemTitle(item)}</h2>
+      <h2 className={cx("text-xl font-medium wrap-anywhere", question && "max-sm:text-base")}>
+        {question ? spelledOut(question.text) : itemTitle(item)}
+      </h2>
+      {question && item.title && <p className="truncate text-sm text-muted">{texts.inTask(item.title)}</p>}
     </header>
   );
 }
@@ -144,14 +153,13 @@ function Facts({ item, approval, task }: FactsProps) {
   const callLimit = callLimitOf(item);
   // Supervisors cannot list viewers, so a budget request carries the name.
   const member = approval.subject === "allowance" && (approval.detail as { member?: string } | null)?.member;
-  const failsUndecided = differencesOf(item).length + repeatedCalls(item).length > 0;
   const facts: [name: string, value: ReactNode, note?: string | null][] = [
     callLimit
       ? [texts.moreCalls, callLimit]
       : [["budget", "allowance"].includes(approval.subject) ? texts.amount : texts.cost, <Money usd={item.cost_usd ?? estimate} />],
     [texts.by, member ? <span title={member}>{member}</span> : <Account id={approval.requested_by} />],
     [texts.votes, texts.votesOf(item.votes, approval.quorum), asked],
-    [texts.ends, <Ends approval={approval} />, failsUndecided ? texts.endsInFailure : texts.endsHint],
+    [texts.ends, <Ends approval={approval} />, item.replay_question ? texts.endsInFailure : texts.endsHint],
   ];
   return (
     <dl className="grid grid-cols-2 gap-px overflow-hidden rounded border bg-line lg:grid-cols-4">

@@ -4,13 +4,12 @@ import { Section, useCommands } from "@/app";
 import { spelledOut } from "@/lib/hidden";
 import { texts as connections } from "@/texts/connections";
 import { texts } from "@/texts/inbox";
-import { Async, Button, Callout, cx, ErrorText, KeyValues } from "@/ui";
+import { Async, Button, cx, ErrorText, KeyValues } from "@/ui";
 import { GrantForm } from "@/ui/grant-form";
-import { Passages } from "@/ui/passages";
 import { ToolArguments } from "@/ui/tool-arguments";
-import { policiesOf, repeatedCalls } from "@/ui/waiting";
+import { policiesOf } from "@/ui/waiting";
+import { repeatedCalls } from "./differences";
 import { EarlierCalls } from "./EarlierCalls";
-import { closestLast, explainRepetition, repetitionOf } from "./repetition";
 import { useToolCall } from "./use-tool-call";
 
 interface ToolAskedProps {
@@ -21,16 +20,15 @@ interface ToolAskedProps {
 
 /** A tool call that needs a decision, with the tool's earlier runs. */
 export function ToolAsked(props: ToolAskedProps) {
-  const repeats = repeatedCalls(props);
+  const repeats = repeatedCalls(props.approval);
   const isRepeat = repeats.length > 0;
   const { earlier_calls: earlier } = props.approval.detail as { earlier_calls?: string[] };
   const taskId = props.approval.subject_id;
   return (
     <>
-      {isRepeat && <WhyAsked approval={props.approval} />}
       <div className={cx("grid grid-cols-1 gap-6", isRepeat && "xl:grid-cols-2")}>
         <Call {...props} isRepeat={isRepeat} />
-        <EarlierCalls title={texts.repeated} ids={closestLast(props)} taskId={taskId} />
+        <EarlierCalls title={texts.repeated} ids={repeats} taskId={taskId} />
       </div>
       <EarlierCalls
         title={isRepeat ? texts.otherCalls : texts.earlierCalls}
@@ -39,31 +37,6 @@ export function ToolAsked(props: ToolAskedProps) {
       />
       {!isRepeat && earlier?.length === 0 && props.approval.subject === "command" && (
         <p className="text-sm text-muted">{texts.noEarlierCalls}</p>
-      )}
-    </>
-  );
-}
-
-/** Why a call may be a repeat, and what besides its arguments tells it from the earlier one. */
-function WhyAsked(item: { approval: Schemas["Approval"] }) {
-  const { closest, fields, has_other_message, earlier_message, message } = repetitionOf(item);
-  const earlier = useToolCall(closest);
-  const hasMessages = !!(earlier_message ?? message);
-  const messages = hasMessages ? <Passages removed={[earlier_message]} added={[message]} /> : texts.otherMessage;
-  return (
-    <>
-      <Callout tone="person" title={texts.repeatTitle}>
-        {explainRepetition(item, earlier.data?.outcome)}
-      </Callout>
-      {(hasMessages || !!has_other_message || !!fields) && (
-        <Section title={texts.differs}>
-          <KeyValues
-            items={[
-              fields && [texts.differingFields, <code className="font-mono text-xs">{spelledOut(fields.join(", "))}</code>],
-              (hasMessages || has_other_message) && [texts.userMessage, messages],
-            ]}
-          />
-        </Section>
       )}
     </>
   );

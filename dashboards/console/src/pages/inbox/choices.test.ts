@@ -46,13 +46,6 @@ test("each key does one thing", () => {
   }
 });
 
-test("a possible repeat has its own keys, and no comment to type", () => {
-  const item = asked("command", ["approve", "reject", "revise", "delegate"], { repeats: ["1"] });
-  expect(keysOf(item)).toEqual(["u", "shift+a", "d", "z"]);
-  expect(choicesOf(item, true)[0]).toMatchObject({ label: "Use the earlier result", asks: "nothing" });
-  expect(keysOf({ ...item, decisions: [] })).toEqual(["z"]);
-});
-
 test("only supervisors answer questions, and the key that approves never decides for a customer", () => {
   const question = (kind: string) => ({ ...other, kind: "question", question: { kind } }) as InboxItem;
   expect(keysOf(question("question"))).toEqual(["a", "z"]);
@@ -60,17 +53,19 @@ test("only supervisors answer questions, and the key that approves never decides
   expect(keysOf(question("approval"))).toEqual(["shift+a", "shift+r", "z"]);
 });
 
-test("an earlier call that did not succeed has no result to use, if the guard gives a reason", () => {
-  const first = (reason: string | undefined, earlier?: "succeeded" | "failed") =>
-    choicesOf(asked("command", ["approve", "reject"], { repeats: ["1"], reason }), true, earlier)[0]?.wish;
-  expect(first("failed", "failed")).toBe("tookEffect");
-  expect(first("earlier_turn")).toBe("tookEffect");
-  expect(first("restarted", "succeeded")).toBe("reuse");
-  expect(first(undefined, "failed")).toBe("reuse");
+function withAnswers(names: string[], decisions: InboxItem["decisions"], objection: string | null = null): InboxItem {
+  const answers = names.map((name) => ({ name, label: `Label of ${name}`, objection }));
+  return { ...asked("command", decisions), replay_question: { answers } as InboxItem["replay_question"] };
+}
+
+test("named answers need Shift, and no comment", () => {
+  const changed = withAnswers(["same_work", "other_work", "stop"], ["reject"]);
+  expect(keysOf(changed)).toEqual(["shift+i", "shift+n", "shift+c", "z"]);
+  const repeats = withAnswers(["use_earlier", "run_again", "stop"], ["approve", "reject", "revise", "delegate"]);
+  expect(keysOf(repeats)).toEqual(["shift+u", "shift+a", "shift+c", "d", "z"]);
+  expect(choicesOf(repeats, true)[0]).toMatchObject({ wish: "use_earlier", label: "Label of use_earlier", asks: "nothing" });
 });
 
-test("a changed attempt has two answers, and no key of another request gives one", () => {
-  const item = asked("command", ["approve", "reject", "delegate"], { changed: [{ kind: "field" }] });
-  expect(choicesOf(item, true).map(({ wish }) => wish)).toEqual(["sameWork", "otherWork", "delegate", "snooze"]);
-  expect(keysOf(item)).toEqual(["shift+i", "shift+n", "d", "z"]);
+test("an answer that the user cannot give is offered with the reason", () => {
+  expect(choicesOf(withAnswers(["run_again"], [], "you created the task"), true)[0]?.objection).toBe("you created the task");
 });

@@ -1,10 +1,11 @@
-import type { Schemas } from "@/api";
 import { texts as connections } from "@/texts/connections";
 import { texts } from "@/texts/inbox";
 import type { InboxItem } from "@/ui/waiting";
-import { callLimitOf, differencesOf, matterOf, repeatedCalls, toolOf } from "@/ui/waiting";
+import { callLimitOf, matterOf, toolOf } from "@/ui/waiting";
 import { stopOf } from "./matters";
-import { isEffectInDoubt } from "./repetition";
+
+/** The names of the answers to a question about changed or repeated work. */
+export type NamedAnswer = "same_work" | "other_work" | "use_earlier" | "run_again" | "stop";
 
 /** What can be wished for an item. The keys are the same for all that waits. */
 export type Wish =
@@ -14,11 +15,7 @@ export type Wish =
   | "back"
   | "other"
   | "happened"
-  | "reuse"
-  | "tookEffect"
-  | "repeat"
-  | "sameWork"
-  | "otherWork"
+  | NamedAnswer
   | "answer"
   | "confirm"
   | "decline"
@@ -32,7 +29,9 @@ export interface Choice {
   keys: string;
   label: string;
   /** What has to be said with it, before it is sent. */
-  asks: "nothing" | "reason" | "maybe-reason" | "person" | "service" | "time" | "payload" | "amount" | "answer";
+  asks: "nothing" | "reason" | "maybe-reason" | "person" | "service" | "time" | "payload" | "amount" | "answer" | "result";
+  /** Why this user cannot choose it. */
+  objection?: string | null;
 }
 
 const keys: Record<Wish, string> = {
@@ -42,13 +41,12 @@ const keys: Record<Wish, string> = {
   back: "e",
   other: "s",
   happened: "h",
-  reuse: "u",
-  tookEffect: "h",
-  // Not "a": approving one item after another must not repeat a side effect.
-  repeat: "shift+a",
-  // Neither is safe, so no other request uses these letters, with or without Shift.
-  sameWork: "shift+i",
-  otherWork: "shift+n",
+  // With Shift, so that working through the inbox gives none of these answers by accident.
+  same_work: "shift+i",
+  other_work: "shift+n",
+  use_earlier: "shift+u",
+  run_again: "shift+a",
+  stop: "shift+c",
   answer: "a",
   // With Shift, so that working through the inbox does not decide for a customer by accident.
   confirm: "shift+a",
@@ -65,37 +63,29 @@ function choice(wish: Wish, label: string, asks: Choice["asks"] = "nothing"): Ch
 
 /** Whether nobody may wish it before they have seen the task as it is. */
 export function needsTask({ wish, asks }: Choice): boolean {
-  return wish === "yes" || wish === "repeat" || asks === "payload";
+  return wish === "yes" || wish === "run_again" || asks === "payload";
 }
 
-/** What this person can do about it, the most wanted first. `earlier`: of the run that a call may repeat. */
-export function choicesOf(item: InboxItem, isSupervisor: boolean, earlier?: Schemas["ToolCallOutcome"]): Choice[] {
+/** What this person can do about it, the most wanted first. */
+export function choicesOf(item: InboxItem, isSupervisor: boolean): Choice[] {
   const later = item.snoozed_until
     ? choice("unsnooze", texts.unsnooze)
     : choice("snooze", texts.snooze, "time");
-  const decisions = item.approval ? votes(item, earlier) : isSupervisor ? remedies(item) : [];
+  const decisions = item.approval ? votes(item) : isSupervisor ? remedies(item) : [];
   return [...decisions, later];
 }
 
-function votes(item: InboxItem, earlier: Schemas["ToolCallOutcome"] | undefined): Choice[] {
+function votes(item: InboxItem): Choice[] {
   const { approval, decisions } = item;
   const subject = approval?.subject;
   const may = (decision: (typeof decisions)[number]) => decisions.includes(decision);
   const delegate = may("delegate") && choice("delegate", texts.delegate, "person");
-  if (differencesOf(item).length > 0) {
-    return [
-      may("reject") && choice("sameWork", texts.sameWork),
-      may("approve") && choice("otherWork", texts.otherWork),
-      delegate,
-    ].filter((it) => it !== false);
-  }
-  if (repeatedCalls(item).length > 0) {
-    const skip = isEffectInDoubt(item, earlier) ? "tookEffect" : "reuse";
-    return [
-      may("reject") && choice(skip, texts[skip]),
-      may("approve") && choice("repeat", texts.repeat),
-      delegate,
-    ].filter((it) => it !== false);
+  if (item.replay_question) {
+    const answers = item.replay_question.answers.map(({ name, label, objection }) => ({
+      ...choice(name as NamedAnswer, label),
+      objection,
+    }));
+    return delegate ? [...answers, delegate] : answers;
   }
   const isOwn = decisions.length === 1 && may("reject");
   const wasTried = subject === "step" && (triesOf(item) > 0 || isRestored(item));
@@ -105,7 +95,7 @@ function votes(item: InboxItem, earlier: Schemas["ToolCallOutcome"] | undefined)
   return [
     may("approve") && choice("yes", wasTried ? again : yes),
     may("approve") && (subject === "budget" || subject === "allowance") && !isCallLimit && choice("amount", texts.changeAmount, "amount"),
-    may("approve") && wasTried && choice("happened", happened),
+    may("approve") && wasTried && choice("happened", happened, "result"),
     may("substitute") && !isCallLimit && choice("other", texts.substitute, "service"),
     may("reject") && choice("no", isOwn ? texts.withdraw : texts.reject, "reason"),
     may("revise") && choice("back", texts.revise, "reason"),

@@ -13,11 +13,15 @@ test("what people approved of their own is marked", () => {
 });
 
 test("a repeat is not reported as allowed before it has its quorum", () => {
-  expect(outcomeOf({ item, wish: "repeat" }, { status: "PENDING", quorum: 2 })).toBe("1 of 2 approvals");
-  expect(outcomeOf({ item, wish: "repeat" }, { status: "APPROVED", quorum: 1 })).toBe("Allowed to run too");
+  expect(outcomeOf({ item, wish: "run_again" }, { status: "PENDING", quorum: 2 })).toBe("1 of 2 approvals");
+  expect(outcomeOf({ item, wish: "run_again" }, { status: "APPROVED", quorum: 1 })).toBe("Allowed to run again");
 });
 
 test("other work is not reported as decided before it has its quorum", () => {
-  expect(outcomeOf({ item, wish: "otherWork" }, { status: "PENDING", quorum: 2 })).toBe("1 of 2 approvals");
-  expect(outcomeOf({ item, wish: "otherWork" }, { status: "APPROVED", quorum: 1 })).toBe("Other work");
+  expect(outcomeOf({ item, wish: "other_work" }, { status: "PENDING", quorum: 2 })).toBe("1 of 2 approvals");
+  expect(outcomeOf({ item, wish: "other_work" }, { status: "APPROVED", quorum: 1 })).toBe("Other work");
+});
+
+test("a stopped task is not reported as rejected", () => {
+  expect(outcomeOf({ item, wish: "stop" }, { status: "REJECTED", quorum: 2 })).toBe("Task stopped");
 });

@@ -1,5 +1,4 @@
 import { api } from "@/api";
-import { texts } from "@/texts/inbox";
 import type { InboxItem } from "@/ui/waiting";
 import type { Wish } from "./choices";
 import { stopOf } from "./matters";
@@ -16,19 +15,22 @@ export interface Answer {
   until?: string;
   /** Left out: the one that it has. */
   payload?: unknown;
-  /** The answer to a question. */
+  /** The answer to a question, or the result of a step that happened. */
   value?: unknown;
 }
 
 const votes = {
   yes: "approve",
   amount: "approve",
-  repeat: "approve",
-  otherWork: "approve",
   no: "reject",
   back: "revise",
   other: "substitute",
   delegate: "delegate",
+  same_work: "same_work",
+  other_work: "other_work",
+  use_earlier: "use_earlier",
+  run_again: "run_again",
+  stop: "stop",
 } as const;
 
 /** Asks the API for it. */
@@ -43,10 +45,7 @@ export function send(answer: Answer, key: string): Promise<unknown> {
     const body = { answer: wish === "answer" ? answer.value : wish === "confirm" };
     return api.post("/api/tasks/{id}/questions/{question_id}/answer", { path, body, key });
   }
-  if (wish === "happened") return confirmStep(item, key);
-  if (wish === "reuse" || wish === "tookEffect" || wish === "sameWork") {
-    return vote(item.id, "reject", { ...answer, comment: texts[wish] }, key);
-  }
+  if (wish === "happened") return confirmStep(answer, key);
   if (wish === "seen") return api.post("/api/tasks/{id}/acknowledge", { path: { id: item.id }, key });
   return item.approval ? vote(item.id, votes[wish], answer, key) : remedy(answer, key);
 }
@@ -66,10 +65,10 @@ function vote(id: string, decision: (typeof votes)[keyof typeof votes], answer: 
 }
 
 /** That a step happened of which nobody knew it: its task goes on. */
-function confirmStep({ approval }: InboxItem, key: string) {
+function confirmStep({ item: { approval }, value }: Answer, key: string) {
   const detail = approval?.detail as { step: string };
   const path = { id: approval?.subject_id ?? "", key: detail.step };
-  return api.post("/api/tasks/{id}/steps/{key}/confirm", { path, body: {}, key });
+  return api.post("/api/tasks/{id}/steps/{key}/confirm", { path, body: { result: value }, key });
 }
 
 async function remedy({ item, comment, payload }: Answer, key: string): Promise<unknown> {

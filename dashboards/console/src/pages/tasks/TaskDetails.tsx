@@ -19,6 +19,7 @@ import { TaskActions } from "./TaskActions";
 import { PriorityBadge, TaskMarks } from "./TaskMarks";
 import { Thread } from "./Thread";
 import { Timeline } from "./Timeline";
+import { UnrecordedTools } from "./UnrecordedTools";
 import { WhyNotDone } from "./WhyNotDone";
 
 /** All of a task: where it stands and why, its time, its data, its money. */
@@ -44,6 +45,7 @@ export default function TaskDetails({ id }: DetailsProps) {
         <>
           <WhyNotDone task={found} />
           <Errors task={found} />
+          <UnrecordedTools taskId={found.id} />
           {found.trust === "external" && <Callout tone="person" title={texts.marks.external} />}
           {found.conversation ? (
             <>
