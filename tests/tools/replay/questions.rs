@@ -94,7 +94,7 @@ async fn the_request_and_why_say_what_changed_and_either_answer_holds() -> Resul
             "select convert_from(action, 'UTF8') from devart.approvals where subject_id = TASK";
         let action = attempt.value(action).await?.to_string();
         for part in [
-            "may depend on INV-1",
+            "Before: Pay INV-1.",
             "Now: Pay INV-2.",
             "Done so far: send_email",
         ] {
@@ -269,8 +269,11 @@ async fn a_handler_that_returns_without_its_approved_call_does_not_end_the_task(
                     .await?
                     .is_replayed
             );
+            // The approval was for the earlier work.
+            assert_eq!(attempt.call("delete_all", &json!({})).await?, None);
+            attempt.decide("approve").await?;
             attempt.call("delete_all", &json!({})).await?;
-            assert_eq!(attempt.counts().await?, json!([2, 0, 2, 1]));
+            assert_eq!(attempt.counts().await?, json!([2, 0, 3, 1]));
         }
     }
     Ok(())

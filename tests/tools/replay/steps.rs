@@ -96,9 +96,10 @@ async fn a_confirmed_call_gives_a_model_a_sentence_and_code_null() -> Result<()>
         let mut attempt = Attempt::first(&world, false).await?;
         let send = async |attempt: &mut Attempt<'_>| {
             if has_model {
-                Conversation::new("call send_email {}").ask(attempt).await?;
+                let mut talk = Conversation::new(r#"call send_email {"to": "ada"}"#);
+                talk.ask(attempt).await?;
             }
-            attempt.begin("send_email", &json!({})).await
+            attempt.begin("send_email", &json!({"to": "ada"})).await
         };
         send(&mut attempt).await?;
         attempt.crash().await?;
