@@ -339,7 +339,7 @@ test("an attempt with another context asks whether it is the same work", async (
   last.complete({});
 
   await page.goto(`/tasks/${task}`);
-  await timeline.getByText(/The field invoice .* it is other work/).waitFor();
+  await timeline.getByText(/The field invoice, .* it is other work/).waitFor();
   await inspect(page, "task-other-work");
 });
 
