@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
 import { randomBytes, randomUUID } from "node:crypto";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { describe, it } from "node:test";
 import { setTimeout } from "node:timers/promises";
-import { NoEffect } from "devart";
+import { NoEffect, TaskStopped } from "devart";
 import OpenAI from "openai";
+import { Present } from "../dist/present.js";
 import { admin, assertTask, decide, eventually, pending, register } from "./support.mjs";
 
 const SUITE = { concurrency: true, timeout: 120_000 };
@@ -22,6 +24,19 @@ class Counter {
   }
   add() {
     this.#count++;
+  }
+}
+
+/** Mastra's class, as far as the SDK reads it. */
+class RequestContext {
+  constructor(entries) {
+    this.registry = new Map(Object.entries(entries));
+  }
+  entries() {
+    return this.registry.entries();
+  }
+  toJSON() {
+    return Object.fromEntries(this.registry);
   }
 }
 
@@ -370,6 +385,9 @@ describe("replayed values", SUITE, () => {
       { wait: 86_401 },
       { replay: 0 },
       { classes: Customer },
+      { noEffectErrors: TypeError },
+      { noEffectErrors: ["TypeError"] },
+      { noEffectErrors: [Customer] },
     ];
     for (const options of [...invalid, { replay: false, approval: true }]) {
       assert.throws(() => agent.tool("a", String, options), new RegExp(Object.keys(options)[0]));
@@ -414,6 +432,48 @@ describe("a context that differs", SUITE, () => {
     }));
     await assertTask(id, { status: "DONE" });
     assert.deepEqual(paid, [1]);
+  });
+
+  /** The second argument of a tool in Mastra 1.85, with memory and tracing. */
+  function mastra(entries) {
+    const [runId, toolCallId, threadId] = [randomUUID(), randomUUID(), randomUUID()];
+    const own = { MastraMemory: { thread: { id: threadId } }, mastra__authToken: randomUUID() };
+    return {
+      mastra: undefined,
+      runId,
+      requestContext: new RequestContext({ ...own, ...entries }),
+      writer: { name: "pay", callId: toolCallId, runId },
+      tracingContext: { currentSpan: { id: randomUUID() } },
+      agent: { agentId: "billing", toolCallId, threadId, resourceId: entries.user },
+    };
+  }
+
+  it("replays a change to Mastra's requestContext, whatever Mastra's own ids", async () => {
+    const { id, seen } = await twice(async (agent) => {
+      const argument = mastra({ user: "ada" });
+      const identify = (_, it) => void it.requestContext.registry.set("customer", randomUUID());
+      await agent.tool("identify", identify)({}, argument);
+      return argument.requestContext.registry.get("customer");
+    });
+    await assertTask(id, { status: "DONE" });
+    assert.deepEqual([typeof seen[0], seen[1]], ["string", seen[0]]);
+  });
+
+  it("asks about the application's own runId, in Mastra and elsewhere", async () => {
+    const inMastra = await payTwice(({ attempt }) => mastra({ runId: attempt, user: attempt }));
+    const fields = ["agent.resourceId", "requestContext.runId", "requestContext.user"];
+    assert.deepEqual((await askedFields(inMastra.id)).sort(), fields);
+    const elsewhere = await payTwice(({ attempt }) => ({ runId: attempt }));
+    assert.deepEqual(await askedFields(elsewhere.id), ["runId"]);
+  });
+
+  it("raises no question for LangChain's callbacks outside a graph", async () => {
+    class CallbackManager {
+      inheritableHandlers = [];
+      _parentRunId = randomUUID();
+    }
+    const { id } = await payTwice(() => ({ recursionLimit: 25, callbacks: new CallbackManager() }));
+    await assertTask(id, { status: "DONE" });
   });
 
   const fresh = () => ({ request_id: randomUUID(), customer: { id: 7 } });
@@ -579,6 +639,8 @@ describe("the starting values of replayed changes", SUITE, () => {
 
 describe("a once tool that fails and is called again", SUITE, () => {
   class ToolInputParsingException extends Error {}
+  class BookingError extends Error {}
+  class SoldOut extends RangeError {}
 
   async function refusedConnection() {
     const server = createServer().listen(0, "127.0.0.1");
@@ -592,6 +654,9 @@ describe("a once tool that fails and is called again", SUITE, () => {
     NoEffect: [() => new NoEffect("no such address"), true],
     "LangChain's invalid input": [() => new ToolInputParsingException("no"), true],
     "a refused connection": [refusedConnection, true],
+    "a class that the tool lists": [() => new BookingError("payment does not add up"), true],
+    "a subclass of one that the agent lists": [() => new SoldOut(), true],
+    "an error that wraps a listed one": [() => new Error("sent", { cause: new SoldOut() }), false],
     "a timeout": [() => new DOMException("timeout", "TimeoutError"), false],
     "an error that wraps a failed fetch": [
       async () => new Error("sent, but not logged", { cause: await refusedConnection() }),
@@ -600,16 +665,19 @@ describe("a once tool that fails and is called again", SUITE, () => {
   };
   for (const [what, [errorOf, hadNoEffect]] of Object.entries(errors)) {
     it(`${hadNoEffect ? "runs" : "asks"} after ${what}`, async () => {
-      const { agent, create, run } = await register();
+      const { agent, create, run } = await register({ noEffectErrors: [RangeError] });
       const [id, error] = [await create(), await errorOf()];
       let runs = 0;
       const work = () => ++runs > 1 || Promise.reject(error);
-      const send = agent.tool("send", work, { effect: "once" });
+      const send = agent.tool("send", work, { effect: "once", noEffectErrors: [BookingError] });
       await run(() => send().catch(() => send()));
       await assertTask(id, { status: hadNoEffect ? "DONE" : "AWAITING_APPROVAL" });
       assert.equal(runs, hadNoEffect ? 2 : 1);
     });
   }
+
+  it("refuses an agent's list with anything but classes of error", () =>
+    assert.rejects(register({ noEffectErrors: [new SoldOut()] }), /noEffectErrors must be/));
 
   it("replays NoEffect as that class", async () => {
     const refuse = () => Promise.reject(new NoEffect("closed"));
@@ -718,6 +786,97 @@ describe("the questions of the gateway and of a completion", SUITE, () => {
       await run(handler);
       await assertTask(id, { status: "AWAITING_APPROVAL", retry_count: 0 });
       assert.deepEqual([refusal, warnings], ["attempt_differs", []]);
+    });
+  }
+});
+
+describe("the current time", () => {
+  // The extension and the Python SDK are tested with the same cases.
+  const file = new URL("../../../pg_devart/core/src/replay/present.json", import.meta.url);
+  const { earlier, later, cases } = JSON.parse(readFileSync(file, "utf8"));
+
+  it("is the only difference that is ignored", (t) => {
+    const zone = process.env.TZ;
+    t.after(() => (zone === undefined ? delete process.env.TZ : (process.env.TZ = zone)));
+    process.env.TZ = "UTC";
+    function masked(text, seconds) {
+      const clock = t.mock.method(Date, "now", () => seconds * 1000);
+      const present = new Present(Date.now());
+      clock.mock.restore();
+      return present.masked(`It is ${text}.`);
+    }
+    assert.deepEqual(
+      cases.filter((it) => masked(it.before, earlier) === masked(it.after, later)),
+      cases.filter((it) => it.is_now && !it.in_requests_only),
+    );
+  });
+});
+
+describe("a conversation whose system prompt has the time", SUITE, () => {
+  /** Returns a handler that talks for three turns. The mock model always gives the same reply. */
+  function chat(agent, hear) {
+    return async (task) => {
+      const [openai, messages] = [new OpenAI(await agent.gateway()), []];
+      for (let answer = "Hello", turn = 0; turn < 3; turn++) {
+        messages.push({ role: "user", content: answer });
+        const system = { role: "system", content: `The time is ${Date.now()}.` };
+        const request = { model: "mock", messages: [system, ...messages] };
+        const { content } = (await openai.chat.completions.create(request)).choices[0].message;
+        messages.push({ role: "assistant", content });
+        answer = await hear(task, content, turn);
+      }
+    };
+  }
+
+  async function assertPaidOnce(id) {
+    await assertTask(id, { status: "DONE" });
+    const { items } = await admin("GET", `/model-calls?task_id=${id}`);
+    assert.equal(items.filter((it) => Number(it.cost_usd) > 0).length, 3);
+  }
+
+  for (const key of [undefined, "reply"]) {
+    it(`replays each of two equal answers in its place${key ? ", with a key" : ""}`, async () => {
+      const { agent, create, run } = await register();
+      const [id, handler] = [await create(), chat(agent, (task, text) => task.ask(text, { key }))];
+      for (const answer of ["yes", "yes", "no"]) {
+        await run(handler);
+        await assertTask(id, { status: "WAITING" });
+        const { question } = await admin("GET", `/tasks/${id}/output`);
+        await admin("POST", `/tasks/${id}/questions/${question.id}/answer`, { answer });
+      }
+      await run(handler);
+      await assertPaidOnce(id);
+    });
+  }
+
+  it("replays the model calls before a step that returned the answer", async () => {
+    const { agent, create, run } = await register();
+    const id = await create();
+    const handler = chat(agent, async (task, _, turn) => {
+      const answer = await task.step("hear", () => `Answer ${turn}`);
+      if (turn === 1 && task.attempt === 1) throw new TaskStopped();
+      return answer;
+    });
+    await run(handler, { maxTasks: 2 });
+    await assertPaidOnce(id);
+  });
+});
+
+describe("an interrupted once call that a user confirms", SUITE, () => {
+  const callers = {
+    "a model": [(agent, book) => converse(agent, { book }), /A user confirmed that this call/],
+    code: [async (_, book) => String(await book()), /^null$/],
+  };
+  for (const [caller, [work, result]] of Object.entries(callers)) {
+    it(`returns ${caller === "code" ? "null" : "a sentence"} to ${caller}`, async () => {
+      const { agent, create, run } = await register();
+      const id = await create();
+      const book = agent.tool("book", () => Promise.reject(new TaskStopped()), { effect: "once" });
+      await run(() => work(agent, book), { maxTasks: 2 });
+      const step = encodeURIComponent((await pending(id)).detail.step);
+      await admin("POST", `/tasks/${id}/steps/${step}/confirm`, {});
+      await run(() => work(agent, book));
+      assert.match((await assertTask(id, { status: "DONE" })).result, result);
     });
   }
 });

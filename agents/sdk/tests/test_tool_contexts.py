@@ -6,14 +6,17 @@ import asyncio
 import contextlib
 import functools
 import io
+import json
 import sys
 import threading
+import time
 from collections import Counter, defaultdict, deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, make_dataclass
 from datetime import datetime, timedelta, timezone
 from decimal import Decimal
 from http import HTTPStatus
+from pathlib import Path
 from typing import Annotated, Any
 
 import httpx
@@ -21,10 +24,15 @@ import pytest
 from pydantic import BaseModel, HttpUrl
 
 from devart import StepRefused, Task, TaskThreads
+from devart._tools.fields import Fields
 from devart.testing import Rehearsal
 
 # LangChain's marker, which the SDK knows by name. tests/sdk/frameworks has the real contexts.
 InjectedToolArg = Annotated[Any, "injected"]
+# The extension and the TypeScript SDK are tested with the same cases.
+PRESENT = json.loads(
+    (Path(__file__).parents[3] / "pg_devart/core/src/replay/present.json").read_text()
+)
 
 
 class Order(BaseModel):
@@ -239,3 +247,26 @@ def test_a_tool_that_is_not_replayed_can_put_anything_into_the_context() -> None
 def test_a_change_that_may_have_been_made_twice_fails_the_task() -> None:
     with pytest.raises(StepRefused, match=r"parallel calls changed state\.log.*replay=False"):
         beside_a_replayed_call(lambda it: it.log.append("a"))
+
+
+@pytest.fixture
+def utc() -> Iterator[None]:
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("TZ", "UTC")
+        time.tzset()
+        yield
+    time.tzset()
+
+
+@pytest.mark.usefixtures("utc")
+@pytest.mark.parametrize("case", PRESENT["cases"], ids=lambda it: f"{it['before']}, {it['after']}")
+def test_only_the_current_time_is_no_difference(
+    monkeypatch: pytest.MonkeyPatch, case: dict[str, Any]
+) -> None:
+    def digests(text: str, now: int) -> set[str]:
+        monkeypatch.setattr(time, "time", lambda: now)
+        fields = Fields({"context": f"It is {text}."}, __name__, frozenset(), now)
+        return set(fields.digests()["context"].split())
+
+    shared = digests(case["before"], PRESENT["earlier"]) & digests(case["after"], PRESENT["later"])
+    assert bool(shared) == (case["is_now"] and not case.get("in_requests_only"))

@@ -22,7 +22,7 @@ from openai import OpenAI
 from pydantic import BaseModel, Field
 from stand_in import StandIn, json_answer
 
-from devart import Client, StepRefused, Task, TaskStopped, ToolRejected
+from devart import AgentSDK, AsyncAgentSDK, Client, StepRefused, Task, TaskStopped, ToolRejected
 from devart.testing import Rehearsal
 
 Twice = Callable[[Callable[[], Any]], list[Any]]
@@ -108,6 +108,44 @@ def test_an_exception_is_raised_again(client: Client, twice: Twice, error: Excep
     first, second = twice(client.tool(look_up))
     assert isinstance(second, type(error))
     assert (str(first), repr(first)) == (str(second), repr(second))
+
+
+@pytest.mark.parametrize(
+    ("error", "status"),
+    [
+        (CodedError(code=7), "DONE"),
+        (ZeroDivisionError(), "DONE"),
+        (KeyError("a"), "AWAITING_APPROVAL"),
+    ],
+    ids=["the tool's class", "a subclass of the SDK's", "another class"],
+)
+def test_a_call_is_corrected_without_a_question_after_a_listed_error(
+    admin: Admin, agent: Agent, monkeypatch: pytest.MonkeyPatch, error: Exception, status: str
+) -> None:
+    monkeypatch.setenv("DEVART_API_URL", admin.api_url)
+    monkeypatch.setenv("DEVART_API_KEY", agent.api_key)
+    task_id, runs = admin.create_task(agent), []
+    with AsyncAgentSDK.from_env(no_effect_errors=[ArithmeticError]).sdk as sdk:
+
+        @sdk.tool(effect="once", no_effect_errors=[CodedError])
+        def book(dollars: int) -> None:
+            runs.append(dollars)
+            if dollars == 1:
+                raise error
+
+        def handle(_: Task) -> None:
+            with pytest.raises(type(error)):
+                book(1)
+            book(2)
+
+        sdk.run(handle, 1)
+    assert (admin.task(task_id)["status"], runs) == (status, [1, 2] if status == "DONE" else [1])
+
+
+def test_an_sdk_refuses_a_listed_error_that_is_no_class() -> None:
+    names: Any = ["CodedError"]
+    with pytest.raises(TypeError, match="no_effect_errors must be a list of exception classes"):
+        AgentSDK("http://127.0.0.1:1", "dva_key", no_effect_errors=names)
 
 
 def test_an_exception_is_not_replayed_after_a_reported_failure(
@@ -221,6 +259,10 @@ def test_outside_a_task_only_a_call_that_needs_approval_is_refused(client: Clien
         {"wait": 86_401},
         {"replay": False, "effect": "once"},
         {"replay": False, "approval": True},
+        {"no_effect_errors": CodedError},
+        {"no_effect_errors": ["CodedError"]},
+        {"no_effect_errors": [CodedError(code=7)]},
+        {"no_effect_errors": [Order]},
     ],
 )
 def test_an_invalid_option_is_named(client: Client, options: dict[str, Any]) -> None:

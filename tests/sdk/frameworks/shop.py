@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 from typing import Any
+from urllib.parse import quote
 
 from driver import Agent, api, pending_approvals, wait_until
 from shop_model import ADDRESS, INVOICE, respond
@@ -12,6 +13,7 @@ from world import Case, OutageError
 
 INVOICES = ["INV-1041", "INV-1042", "INV-1043"]
 ADA = "ada@example.org"
+CONFIRMED = "A user confirmed that this call succeeded."
 
 
 class Shop(Case):
@@ -20,7 +22,8 @@ class Shop(Case):
     Attributes:
         invoices: those that have not been withdrawn.
         current: the invoice on which the handler last began to work.
-        failures: how the next emails fail: `timeout` after sending, `invalid` or `busy` before.
+        failures: how the next emails fail: `timeout` after sending, or `invalid`, `refused` or
+            `busy` before.
         outages: the numbers of the model calls that get a 500.
         is_other_work: the truth about an attempt that differs from the record.
         before_approval: runs once, while the task waits for its first ordinary approval.
@@ -87,6 +90,14 @@ class Shop(Case):
 
         wait_until(has_ended)
         return task
+
+    def confirm(self, task_id: str, **body: Any) -> Any:
+        """Confirm the call in which a task crashed, and return the task when it has ended."""
+        wait_until(lambda: pending_approvals(task_id))
+        [request] = pending_approvals(task_id)
+        step = quote(request["detail"]["step"], safe="")
+        api("POST", f"/tasks/{task_id}/steps/{step}/confirm", body, "APPROVER")
+        return self.finish(task_id)
 
     def asked(self) -> list[str]:
         """Return the kind of each question: of its first difference, or the guard's reason."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from shop import ADA, INVOICES, Shop
+from shop import ADA, CONFIRMED, INVOICES, Shop
 
 
 def test_with_retry_sends_once_after_a_providers_error(shop: Shop) -> None:
@@ -44,3 +44,9 @@ def test_each_invoice_is_paid_once(shop: Shop, event: str, tool: str, place: str
 def test_state_that_a_tool_changed_raises_no_question(shop: Shop, checkpointer: bool) -> None:
     assert shop.run("resume", checkpointer=checkpointer, system="time")["result"] == INVOICES[0]
     assert (shop.runs, shop.asked()) == ({"open_invoice": 1, ADA: 1, INVOICES[0]: 1}, [])
+
+
+def test_a_confirmed_call_of_a_tool_with_an_artifact_returns_a_pair(shop: Shop) -> None:
+    task = shop.confirm(shop.start("book_with_artifact", crash=True))
+    assert (task["status"], shop.runs) == ("DONE", {"book": 1})
+    assert shop.requests[-1]["messages"][-1]["content"] == CONFIRMED

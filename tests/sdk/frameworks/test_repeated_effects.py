@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 from driver import api, pending_approvals, wait_until
-from shop import ADA, Shop
+from shop import ADA, CONFIRMED, Shop
 
 
 @pytest.mark.parametrize("through", [None, "tool"])
@@ -91,3 +91,19 @@ def test_a_tool_that_sends_and_raises_inside_a_step_sends_once(shop: Shop) -> No
     shop.failures = ["timeout"]
     shop.run("in_step", inner="converse", tools=["send_email"])
     assert (shop.runs, shop.asked()) == ({ADA: 1}, ["failed"])
+
+
+@pytest.mark.parametrize(
+    ("body", "shown"), [({}, CONFIRMED), ({"result": {"seat": "2B"}}, "seat='2B'")]
+)
+def test_the_model_gets_a_text_for_a_confirmed_call(
+    shop: Shop, body: dict[str, Any], shown: str
+) -> None:
+    task = shop.confirm(shop.start("converse", tools=["book"], crash=True), **body)
+    assert (task["status"], shop.runs, shop.asked()) == ("DONE", {"book": 1}, [])
+    assert shop.requests[-1]["messages"][-1]["content"] == shown
+
+
+def test_code_gets_none_for_a_confirmed_call(shop: Shop) -> None:
+    task = shop.confirm(shop.start("book_by_code", crash=True))
+    assert (task["result"], shop.runs) == ("None", {"book": 1})

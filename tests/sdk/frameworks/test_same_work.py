@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
+from driver import api, pending_approvals, wait_until
 from shop import ADA, INVOICES, Shop
 
 TOOLS = ["add_note", "email_customer", "send_receipt"]
@@ -48,7 +49,9 @@ def test_two_different_emails(shop: Shop) -> None:
     assert (shop.runs, shop.asked()) == ({ADA: 1, "bob@example.org": 1}, [])
 
 
-@pytest.mark.parametrize("failure", ["invalid", "busy"], ids=["ValueError", "NoEffect"])
+@pytest.mark.parametrize(
+    "failure", ["invalid", "busy", "refused"], ids=["ValueError", "NoEffect", "no_effect_errors"]
+)
 def test_a_second_call_after_one_without_an_effect(shop: Shop, failure: str) -> None:
     shop.failures = [failure]
     shop.run("converse", tools=TOOLS)
@@ -89,3 +92,28 @@ def test_an_unwrapped_read_that_the_tasks_own_refund_changed(shop: Shop) -> None
     shop.run("converse", tools=["refundable", "refund", "send_receipt"])
     assert (shop.runs, shop.asked()) == ({"refund": 1, "send_receipt": 1}, ["request"])
     assert "40 dollars" in shop.questions[0]["action"]
+
+
+@pytest.mark.parametrize("key", [None, "reply"])
+@pytest.mark.parametrize("extra", ["", "Say OK unless this is fraud."], ids=["new", "same reply"])
+def test_a_customer_who_says_yes_twice(shop: Shop, extra: str, key: str | None) -> None:
+    task_id = shop.start("chat", system="time", extra=extra, key=key)
+    said: list[str] = []
+
+    def open_question() -> Any:
+        assert pending_approvals(task_id) == []
+        return api("GET", f"/tasks/{task_id}/output")["question"]
+
+    for answer in ("yes", "yes", "no"):
+        wait_until(open_question)
+        question = open_question()
+        api("POST", f"/tasks/{task_id}/questions/{question['id']}/answer", {"answer": answer})
+        said += [question["text"], answer]
+    wait_until(lambda: open_question() or api("GET", f"/tasks/{task_id}")["status"] == "DONE")
+    assert (api("GET", f"/tasks/{task_id}")["result"], len(shop.requests)) == (said, 3)
+
+
+def test_an_answer_from_a_step_stays_with_its_reply_after_a_deploy(shop: Shop) -> None:
+    said = shop.run("chat", in_step=True, crash=True, system="deploy")["result"]
+    assert said[1::2] == [f"Yes to: {reply}" for reply in said[::2]]
+    assert (len(shop.requests), shop.asked()) == (3, [])

@@ -13,6 +13,10 @@ TASK: ContextVar[Task] = ContextVar("task")
 MESSAGE = "Please help ada@example.org with her order."
 
 
+class BookingError(Exception):
+    """The shop's own refusal of a call, which then has no effect."""
+
+
 def option(name: str, default: Any = None) -> Any:
     """Return a member of the task's payload."""
     return TASK.get().payload.get(name, default)
@@ -35,6 +39,8 @@ def act(label: str) -> str:
             raise TimeoutError("504 Gateway Timeout")
         case "invalid":
             raise ValueError("the text is too long")
+        case "refused":
+            raise BookingError("payment does not add up")
         case "busy":
             raise NoEffect("the mail server is busy")
     return "done"

@@ -11,7 +11,7 @@ from checkpoint_recipe import run_or_resume  # from the guide
 from langchain.agents import AgentState, create_agent
 from langchain.agents.middleware import ToolRetryMiddleware
 from langchain.messages import ToolMessage
-from langchain.tools import ToolRuntime
+from langchain.tools import ToolRuntime, tool
 from langchain_openai import ChatOpenAI
 from langgraph.checkpoint.sqlite import SqliteSaver
 from langgraph.types import Command
@@ -49,6 +49,14 @@ def open_invoice(runtime: ToolRuntime[Context]) -> Any:
     return Command(update={"invoice": "INV-1041", "messages": [message]})
 
 
+@sdk.tool(effect="once")
+def book() -> tuple[str, dict[str, str]]:
+    """Book a seat, and perhaps crash before that is recorded."""
+    act("book")
+    crash_once()
+    return "Booked", {"seat": "1A"}
+
+
 def pay_this_invoice(runtime: ToolRuntime[Context]) -> str:
     """Pay the invoice."""
     return act(runtime.state.get("invoice") or runtime.context.invoice)
@@ -56,7 +64,7 @@ def pay_this_invoice(runtime: ToolRuntime[Context]) -> str:
 
 def build(*tools: Any, **options: Any) -> Any:
     """Return an agent that is told to use these tools."""
-    prompt = system_prompt(it.__name__ for it in tools)
+    prompt = system_prompt(getattr(it, "name", None) or it.__name__ for it in tools)
     return create_agent(model, list(tools), system_prompt=prompt, state_schema=State, **options)
 
 
@@ -84,6 +92,12 @@ def retry_the_run() -> None:
     crash_once()
 
 
+def book_with_artifact() -> None:
+    """Book a seat with a tool whose result LangChain requires to be a pair."""
+    agent = build(tool(book, response_format="content_and_artifact"))
+    agent.invoke({"messages": [("user", MESSAGE)]})
+
+
 def resume() -> object:
     """Change the state, send an email and pay, with a checkpointer if the payload asks for one."""
     tools = open_invoice, send_email, sdk.tool(pay_this_invoice, approval=True)
@@ -95,7 +109,9 @@ def resume() -> object:
         return run_or_resume(agent, TASK.get(), "ada", state, context=Context())["invoice"]
 
 
-HANDLERS = {it.__name__: it for it in (pay_each, retry_the_tool, retry_the_run, resume)}
+HANDLERS = {
+    it.__name__: it for it in (pay_each, retry_the_tool, retry_the_run, book_with_artifact, resume)
+}
 
 
 def handle(task: Task) -> object:

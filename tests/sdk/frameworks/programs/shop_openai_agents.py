@@ -20,7 +20,7 @@ from shop_back_end import (
     option,
     unpaid_invoices,
 )
-from shop_tools import Context, Order, Run, agent_with, build, invoice_of, sdk
+from shop_tools import TOOLS, Context, Order, Run, agent_with, build, invoice_of, sdk
 
 from devart import Task, TaskStopped
 
@@ -113,6 +113,31 @@ async def in_step() -> None:
     await sdk.step("work")(HANDLERS[option("inner")])
 
 
+async def hear(reply: str) -> str:
+    """Show a reply to the customer, and return an answer that quotes it."""
+    return f"Yes to: {reply}"
+
+
+async def chat() -> object:
+    """Talk for three turns, and return the messages. The customer answers in a step, or `ask`."""
+    messages: list[Any] = [{"role": "user", "content": MESSAGE}]
+    for turn in range(3):
+        reply = (await Runner.run(build({}, option("extra", "")), messages)).final_output
+        if option("in_step"):
+            answer = await sdk.step("hear")(partial(hear, reply))
+        else:
+            answer = await sdk.ask(reply, key=option("key"))
+        messages += [{"role": "assistant", "content": reply}, {"role": "user", "content": answer}]
+        if turn == 1:
+            crash_once()
+    return [it["content"] for it in messages[1:]]
+
+
+async def book_by_code() -> object:
+    """Call a tool that no model asked for."""
+    return repr(TOOLS["book"]())
+
+
 async def change_context() -> object:
     """Run a tool that changes the context, which the next attempt loads from the options."""
     loaded = option("loads")[0 if is_first_attempt() else 1]
@@ -194,6 +219,7 @@ HANDLERS: dict[str, Any] = {
     for it in (
         *(pay_each, pay_side_by_side, pay_in_one_run, converse, in_step, change_context),
         *(write_after_check, skip_first_agent, send, delegate, remind_twice, send_after_event),
+        *(chat, book_by_code),
     )
 }
 

@@ -8,11 +8,12 @@ from typing import Any
 
 from agents import Agent, OpenAIChatCompletionsModel, RunContextWrapper, function_tool
 from openai import AsyncOpenAI
-from shop_back_end import act, call, system_prompt
+from pydantic import BaseModel
+from shop_back_end import BookingError, act, call, crash_once, system_prompt
 
 from devart import AsyncAgentSDK
 
-sdk = AsyncAgentSDK.from_env(volatile=["trace_id"])
+sdk = AsyncAgentSDK.from_env(volatile=["trace_id"], no_effect_errors=[BookingError])
 model = OpenAIChatCompletionsModel("counted", AsyncOpenAI(**sdk.gateway(), max_retries=0))
 
 
@@ -36,6 +37,12 @@ class Context:
     trace_id: str = field(default_factory=lambda: uuid.uuid4().hex)
     client: AsyncAgentSDK = sdk
     connection: sqlite3.Connection = field(default_factory=lambda: sqlite3.connect(":memory:"))
+
+
+class Booking(BaseModel):
+    """A tool's typed result."""
+
+    seat: str
 
 
 Run = RunContextWrapper[Any]
@@ -88,6 +95,13 @@ def ship(ctx: Run) -> str:
     return act("ship")
 
 
+def book() -> Booking:
+    """Book a seat, and perhaps crash before that is recorded."""
+    act("book")
+    crash_once()
+    return Booking(seat="1A")
+
+
 TOOLS: dict[str, Any] = {
     "send_email": sdk.tool(send_email, effect="once"),
     "email_customer": sdk.tool(send_email, effect="once", name="email_customer"),
@@ -99,6 +113,7 @@ TOOLS: dict[str, Any] = {
     "refundable": refundable,
     "charge": sdk.tool(charge, effect="once"),
     "ship": sdk.tool(ship),
+    "book": sdk.tool(book, effect="once"),
 }
 
 
