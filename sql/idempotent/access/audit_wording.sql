@@ -15,6 +15,7 @@ set search_path = pg_catalog, pg_temp as $$
         "policy_counts reset": "Reset counts of policy",
         "tool_calls approve": "Approved a call of", "tool_calls reject": "Rejected a call of",
         "tool_calls revise": "Sent back a call of", "tool_calls confirm": "Confirmed a call of",
+        "tool_calls stop": "Stopped the task at a call of",
         "project_retention update": "Changed the retention of project"
     }'::jsonb ->> (p_table || ' ' || p_action), coalesce('{
         "insert": "Added", "update": "Changed", "delete": "Deleted", "request": "Requested",
