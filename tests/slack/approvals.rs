@@ -139,3 +139,26 @@ async fn a_message_follows_votes_from_elsewhere_and_expiry() -> Result<()> {
     .await;
     Ok(())
 }
+
+#[tokio::test]
+async fn a_possible_repeat_shows_its_evidence_and_takes_a_named_answer() -> Result<()> {
+    let world = World::start().await?;
+    let (mut slack, _bridge) = connect(&world.db).await?;
+    let supervisor = world.db.person("supervisor").await?;
+    link(&world.db, &mut slack, "U1", supervisor).await?;
+    let allow = "select devart.set_tool_rule('mail/send_email', 'allow')";
+    sql(&world.db, allow).await?;
+    let (_, client) = world.task().await?;
+    for arguments in [json!({"fail": 1}), json!({"text": "Once more"})] {
+        call(&client, "mail/send_email", arguments).await?;
+    }
+
+    let request = message(&slack, "Argument text").await;
+    assert_eq!(button(&request, "Reject"), None);
+    assert!(button(&request, "Run this one too").is_some());
+    let stop = button(&request, "Stop the task").expect("a button");
+    slack.click("U1", &stop).await?;
+    let decided = message(&slack, "Stop the task, answered by").await;
+    until(&world.db, "select status = 'CANCELLED' from devart.tasks").await;
+    validate_with_sdk(&[request, decided]).await
+}
