@@ -4,6 +4,7 @@ use anyhow::Result;
 use serde_json::{Value, json};
 
 use super::reader::Reader;
+use super::transcripts::{begin, finish};
 use super::world::{World, column, refused, text};
 
 fn refund(usd: u32, wait: u32) -> Value {
@@ -161,5 +162,37 @@ async fn a_user_decides_when_a_deploy_changes_a_call_that_ran_for_the_customer()
     }
     let guarded = "select count(*) from devart.approvals where detail ? 'repeats'";
     assert_eq!(world.value(guarded).await?, 2);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_tool_words_its_confirmation_and_the_warning_stays() -> Result<()> {
+    let world = World::start().await?;
+    let worded = |usd: u32, question: &str| {
+        let mut call = refund(usd, 0);
+        call["question"] = json!(question);
+        call
+    };
+    let task = begin(&world, "Refund", json!({})).await?;
+    let mut for_nobody = worded(5, "Sure?");
+    for_nobody["approver"].take();
+    refused(task.post("/tool-calls", for_nobody).await?, 422, "approver");
+    task.ok("/tool-calls", worded(5, "Refund\n$5?")).await?;
+    let question = task.question(&world.app).await?;
+    assert_eq!(question["text"], "Refund $5?");
+    assert_eq!(question["arguments"], json!({"usd": 5}));
+    let answered = task.answer(&world.app, &question["id"], json!(true));
+    answered.await?.expect(204);
+    let task = world.claim().await?;
+    // A deploy may reword the question.
+    let permit = task.ok("/tool-calls", worded(5, "Pay $5 back?")).await?;
+    finish(&task, &permit).await?;
+    task.complete("done").await?;
+
+    let again = begin(&world, "Refund", json!({"replaces": task.id})).await?;
+    again.ok("/tool-calls", worded(6, &"é".repeat(600))).await?;
+    let warning = "An earlier message already led to such an action. You confirmed: Refund $5?";
+    let expected = format!("{}...\n{warning}", "é".repeat(297));
+    assert_eq!(again.question(&world.app).await?["text"], expected);
     Ok(())
 }

@@ -160,3 +160,22 @@ async fn a_conversation_has_one_customer_whom_children_and_runs_inherit() -> Res
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn why_names_the_agents_that_are_full() -> Result<()> {
+    let world = World::start().await?;
+    let id = world.create(json!({"title": "t"})).await?;
+    let why = format!("select devart.why('{id}') ->> 'why'");
+    let name = text(&world.value("select name from devart.agents").await?);
+    for (detail, expected) in [
+        (json!({"full_at": 2}), format!("full: {name} runs 2 of 2.")),
+        (json!({}), "Queued for the next available agent.".to_owned()),
+    ] {
+        let beat = json!({"detail": detail});
+        let response = world.agent.put("/api/agents/heartbeat", beat).await?;
+        response.expect(200);
+        let why = text(&world.value(&why).await?);
+        assert!(why.contains(&expected), "{why}");
+    }
+    Ok(())
+}

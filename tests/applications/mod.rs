@@ -3,6 +3,7 @@
 mod chat;
 mod confirmations;
 mod conversations;
+mod descendants;
 mod files;
 mod prompt_role;
 mod questions;

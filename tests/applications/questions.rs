@@ -91,9 +91,54 @@ async fn an_answer_is_checked_for_dates_and_not_for_patterns_that_look_ahead() -
     }
     let valid = json!({
         "day": "2028-02-29", "at": "2027-12-31T14:30", "times": ["09:00", "23:59:59.5+01:00"],
-        "amount": "1.50", "site": "our shop", "enum": "abc", "pattern": {"pattern": "(?=a)"},
+        "amount": "1.50", "site": "https://shop.example", "enum": "abc", "pattern": {"pattern": "(?=a)"},
     });
     answer(valid).await?.expect(204);
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_answer_is_checked_for_the_common_formats() -> Result<()> {
+    let world = World::start().await?;
+    let task = world.running().await?;
+    let uuid = "0198c0de-0000-7000-8000-00000000000A";
+    let formats = [
+        ("email", "zoë+a@mail.example", "nobody a@b a..b@c.de @c.de"),
+        ("uri", "https://a.example/b c?d", "shop.example http:// /a"),
+        (
+            "uuid",
+            uuid,
+            "0198c0de 0198c0de-0000-7000-8000-00000000000g",
+        ),
+        ("ipv4", "192.0.2.255", "192.0.2 192.0.2.256 192.0.2.01"),
+        ("ipv6", "2001:db8::192.0.2.1", "1:2:3 1::2::3 12345::"),
+        ("hostname", "a-b.example", "-a.example a..b a_b"),
+        ("duration", "P1DT1.5S", "P PT 1D P1H"),
+    ];
+    let zods = r"^(?!\.)(?!.*\.\.)([A-Za-z0-9_'+\-\.]*)[A-Za-z0-9_+-]@([A-Za-z0-9][A-Za-z0-9\-]*\.)+[A-Za-z]{2,}$";
+    let mut properties = json!({
+        "zod": {"type": "string", "format": "email", "pattern": zods},
+        "either": {"anyOf": [{"format": "ipv4"}, {"format": "ipv6"}]},
+        "format": {"format": "phone"},
+    });
+    let mut valid = json!({"zod": "o'neil@mail.example", "either": "::1", "format": "any"});
+    let mut invalid = vec![
+        ("zod", "nobody", "is not a valid email address"),
+        ("zod", "zoë@mail.example", "is not a valid email address"),
+        ("either", "localhost", "has none of the formats"),
+    ];
+    for (format, good, bad) in formats {
+        (properties[format], valid[format]) = (json!({"format": format}), json!(good));
+        invalid.extend(bad.split(' ').map(|it| (format, it, "is not a valid")));
+    }
+    let ask = json!({"step": "q", "text": "Where?", "schema": {"properties": properties}});
+    task.ok("/questions", ask).await?;
+    let id = &task.question(&world.app).await?["id"];
+    for (name, value, problem) in invalid {
+        let response = task.answer(&world.app, id, json!({name: value})).await?;
+        refused(response, 422, &format!("at {name} {problem}"));
+    }
+    task.answer(&world.app, id, valid).await?.expect(204);
     Ok(())
 }
 

@@ -6,14 +6,14 @@ use serde_json::{Value, json};
 use super::reader::Reader;
 use super::world::{Attempt, World, column, refused, text, upload};
 
-fn turn(title: &str, mut options: Value) -> Value {
+pub fn turn(title: &str, mut options: Value) -> Value {
     options["title"] = json!(title);
     options["customer"] = json!("ada");
     options["conversation"] = json!("chat");
     options
 }
 
-async fn begin(world: &World, title: &str, options: Value) -> Result<Attempt> {
+pub async fn begin(world: &World, title: &str, options: Value) -> Result<Attempt> {
     world.create(turn(title, options)).await?;
     world.claim().await
 }
@@ -23,12 +23,12 @@ async fn shown(world: &World) -> Result<Value> {
     Ok(page.expect(200))
 }
 
-fn refund(order: u32) -> Value {
+pub fn refund(order: u32) -> Value {
     let arguments = json!({"order": order}).to_string();
     json!({"tool": "refund", "arguments": arguments, "occurrence": 1, "effect": "once"})
 }
 
-async fn finish(task: &Attempt, permit: &Value) -> Result<()> {
+pub async fn finish(task: &Attempt, permit: &Value) -> Result<()> {
     let path = format!("/tool-calls/{}/finish", text(&permit["call_id"]));
     let result = json!({"result": "\"secret receipt\""});
     task.post(&path, result).await?.expect(204);
@@ -138,6 +138,27 @@ async fn a_replaced_turn_is_forgotten_by_all_but_the_guard() -> Result<()> {
     assert_eq!(permit["verdict"], "waiting");
     let reason = "select detail -> 'reason' from devart.approvals";
     assert_eq!(world.value(reason).await?, "earlier_turn");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_turn_that_the_page_has_not_seen_is_not_replaced() -> Result<()> {
+    let world = World::start().await?;
+    let seen = world.create(turn("seen", json!({}))).await?;
+    let unseen = world.create(turn("unseen", json!({}))).await?;
+    let other = world.create(json!({"title": "other"})).await?;
+    let edit = |last_turn: &str| turn("edit", json!({"replaces": seen, "last_turn": last_turn}));
+    for (task, status, cause) in [
+        (edit(&seen), 409, "newer message"),
+        (edit(&other), 422, "same conversation"),
+        (turn("t", json!({"last_turn": seen})), 422, "replaces"),
+    ] {
+        refused(world.app.post("/api/tasks", task).await?, status, cause);
+    }
+    world.create(edit(&unseen)).await?;
+    let tasks = world.app.get("/api/tasks").await?.expect(200);
+    let replaced = json!([false, null, true, true]);
+    assert_eq!(column(&tasks, "is_replaced"), replaced);
     Ok(())
 }
 

@@ -384,7 +384,7 @@ async fn what_was_changed_by_hand_is_mended_by_the_next_migrate() -> Result<()> 
     let db = Database::create().await?;
     let right = snapshot::catalog(&db.owner).await?;
     sqlx::raw_sql(
-        "drop function devart.cancel_task(uuid, text);
+        "drop function devart.cancel_task;
          drop policy tasks_read on devart.tasks;
          grant select on devart_private.agent_api_keys to anon;
          grant execute on function devart.register_agent to public;

@@ -236,7 +236,7 @@ async fn devart(user: &Http, arguments: &str) -> Result<String> {
 }
 
 /// What `devart doctor` prints about a database.
-async fn doctor(db: &Database) -> Result<String> {
+pub async fn doctor(db: &Database) -> Result<String> {
     let mut command = tokio::process::Command::new(program::path("devart")?);
     command
         .arg("doctor")

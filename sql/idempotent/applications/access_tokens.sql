@@ -76,20 +76,22 @@ set search_path = pg_catalog, pg_temp as $$
     select devart_private.record_answer(p_task_id, p_question_id, p_answer, 'customer');
 $$;
 
--- Errors: also 55000 the task has ended, or a cancellation could leave an effect half done.
+-- Cancels the task and its descendants. Errors: also 55000 the task has ended, or a cancellation
+-- could leave an effect half done.
 create or replace function devart_private.cancel_by_token(p_task_id uuid, p_token text)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_tree uuid[];
 begin
     perform devart_private.check_access_token(p_task_id, p_token);
-    perform devart_private.lock_with_dependents(array[p_task_id], false);
-    perform devart_private.require_interruptible(array[p_task_id], 'task_id');
-    update devart.tasks t
-    set status = 'CANCELLED', finished_at = now(), lease_token = null, lease_expires_at = null,
-        last_error = 'Cancelled by the customer.'
+    v_tree := devart_private.lock_task_trees(array[p_task_id]);
+    perform from devart.tasks t
     where t.id = p_task_id and t.status <> all (devart_private.finished_statuses());
     if not found then
         perform devart_private.refuse_argument('task_id', 'The task has already ended.', '55000');
     end if;
+    perform devart_private.require_interruptible(v_tree, 'task_id');
+    perform devart_private.cancel_unfinished(v_tree, 'Cancelled by the customer.');
 end
 $$;

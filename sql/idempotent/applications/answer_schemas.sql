@@ -31,32 +31,59 @@ exception when invalid_parameter_value then
 end
 $$;
 
--- Null for other formats. Seconds and the offset are optional, unlike in RFC 3339: browsers' inputs
--- omit them, and Pydantic and Zod can accept that.
-create or replace function devart_private.format_pattern(p_format text)
-returns text language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select '^' || case p_format when 'date' then p.day when 'time' then p.clock
-        when 'date-time' then p.day || '[Tt ]' || p.clock end || '$'
+-- The formats that are checked, each with its pattern and a hint for the customer. Seconds and the
+-- offset are optional, unlike in RFC 3339: browsers' inputs omit them, and Pydantic and Zod can
+-- accept that.
+drop function if exists devart_private.format_pattern(text);
+create or replace function devart_private.answer_formats()
+returns table (name text, pattern text, hint text) language sql immutable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select unnest(f.names), '^(' || f.pattern || ')$', f.hint
     from (select
         '(([0-9]{2}(0[48]|[2468][048]|[13579][26])|([02468][048]|[13579][26])00)-02-29|[0-9]{4}-('
             '(0[1-9]|1[0-2])-(0[1-9]|1[0-9]|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31))',
         '([01][0-9]|2[0-3]):[0-5][0-9](:[0-5][0-9]([.][0-9]+)?)?'
-            '([Zz]|[+-]([01][0-9]|2[0-3]):?[0-5][0-9])?'
-    ) as p (day, clock)
+            '([Zz]|[+-]([01][0-9]|2[0-3]):?[0-5][0-9])?',
+        '[^\s@.,;:<>()"]+', '[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?', '[0-9A-Fa-f]',
+        format('(%1$s[.]){3}%1$s', '(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])'),
+        format('T(%1$sH(%1$sM)?(%2$s)?|%1$sM(%2$s)?|%2$s)', '[0-9]+', '[0-9]+([.,][0-9]+)?S')
+    ) as p (day, clock, word, label, hex, ipv4, hours),
+    lateral (values
+        ('{date}'::text[], p.day, 'date, such as 2027-03-31'),
+        ('{time}', p.clock, 'time, such as 14:30:00Z'),
+        ('{date-time}', p.day || '[Tt ]' || p.clock, 'date and time, such as 2027-03-31T14:30:00Z'),
+        ('{duration}', format(
+            '[+-]?P(%1$sW|(%1$sY(%1$sM)?(%1$sD)?|%1$sM(%1$sD)?|%1$sD)(%2$s)?|%2$s)', '[0-9]+',
+            p.hours), 'duration, such as P1DT12H'),
+        ('{email,idn-email}', format('%1$s([.]%1$s)*@%1$s([.]%1$s)+', p.word),
+            'email address, such as ada@example.com'),
+        ('{uri,iri,url}', '[A-Za-z][A-Za-z0-9+.-]*:(//[^\s/?#]+([/?#].*)?|///.*|/?[^\s/].*)',
+            'URL, such as https://example.com'),
+        ('{hostname}', format('%1$s([.]%1$s)*[.]?', p.label), 'host name, such as example.com'),
+        ('{uuid,uuid1,uuid3,uuid4,uuid5,uuid6,uuid7,uuid8}',
+            format('%1$s{8}(-%1$s{4}){3}-%1$s{12}', p.hex), 'UUID'),
+        ('{ipv4}', p.ipv4, 'IPv4 address, such as 192.0.2.1'),
+        -- The grammar of RFC 3986.
+        ('{ipv6}', format(
+            '((%1$s:){6}|::(%1$s:){5}|(%1$s)?::(%1$s:){4}|((%1$s:)?%1$s)?::(%1$s:){3}'
+            '|((%1$s:){0,2}%1$s)?::(%1$s:){2}|((%1$s:){0,3}%1$s)?::%1$s:|((%1$s:){0,4}%1$s)?::)'
+            '(%1$s:%1$s|%2$s)|((%1$s:){0,5}%1$s)?::%1$s|((%1$s:){0,6}%1$s)?::',
+            p.hex || '{1,4}', p.ipv4), 'IPv6 address, such as 2001:db8::1')
+    ) as f (names, pattern, hint)
 $$;
 
 -- Returns the schema without the patterns that need backtracking. The result accepts every value
 -- that the original does, so a negation or a condition that has such a pattern is dropped as a
--- whole. p_checks_dates adds the formats of dates and times as patterns.
-create or replace function devart_private.applied_answer_schema(
-    p_schema jsonb, p_checks_dates boolean
-)
+-- whole. The formats in p_formats are added as patterns.
+drop function if exists devart_private.applied_answer_schema(jsonb, boolean);
+create or replace function devart_private.applied_answer_schema(p_schema jsonb, p_formats text[])
 returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 declare
     v_applied jsonb := p_schema;
-    v_format constant text := devart_private.format_pattern(p_schema ->> 'format');
+    -- Zod's pattern for an email address looks ahead only for dots that the format forbids too.
+    v_zod constant text := substring(
+        p_schema ->> 'pattern' from '^\^\(\?!\\\.\)\(\?!\.\*\\\.\\\.\)([^|]*)$');
     v_key text;
     v_value jsonb;
     v_new jsonb;
@@ -64,7 +91,7 @@ begin
     if jsonb_typeof(p_schema) = 'array' then
         return (
             select coalesce(jsonb_agg(
-                devart_private.applied_answer_schema(e.value, p_checks_dates) order by e.n), '[]')
+                devart_private.applied_answer_schema(e.value, p_formats) order by e.n), '[]')
             from jsonb_array_elements(p_schema) with ordinality as e (value, n));
     elsif jsonb_typeof(p_schema) <> 'object' then
         return p_schema;
@@ -77,10 +104,10 @@ begin
         if v_key in ('properties', 'patternProperties', '$defs', 'definitions', 'dependentSchemas')
            and jsonb_typeof(v_value) = 'object' then
             select coalesce(jsonb_object_agg(
-                e.key, devart_private.applied_answer_schema(e.value, p_checks_dates)), '{}')
+                e.key, devart_private.applied_answer_schema(e.value, p_formats)), '{}')
             into v_new from jsonb_each(v_value) e;
         else
-            v_new := devart_private.applied_answer_schema(v_value, p_checks_dates);
+            v_new := devart_private.applied_answer_schema(v_value, p_formats);
         end if;
         v_applied := v_applied || jsonb_build_object(v_key, v_new);
         if v_key in ('not', 'if', 'oneOf') and jsonb_path_exists(v_new, '$.**."x-skipped"') then
@@ -99,9 +126,13 @@ begin
         v_applied := v_applied - '{patternProperties,additionalProperties}'::text[]
             || '{"x-skipped": true}';
     end if;
-    if p_checks_dates and v_format is not null then
+    if p_schema ->> 'format' = any (p_formats) then
         v_applied := v_applied || jsonb_build_object('allOf', coalesce(v_applied -> 'allOf', '[]')
-            || jsonb_build_object('pattern', v_format));
+            || jsonb_build_array(jsonb_strip_nulls(jsonb_build_object('pattern', (
+                select f.pattern from devart_private.answer_formats() f
+                where f.name = p_schema ->> 'format'))))
+            || case when v_zod is null or devart_private.needs_backtracking(v_zod) then '[]'
+                else jsonb_build_object('pattern', '^' || v_zod) end);
     end if;
     return v_applied;
 end
@@ -120,27 +151,35 @@ begin
         perform devart_private.refuse_argument('schema', 'has an unknown type');
     end if;
     perform devart_private.check_linear_schema(
-        devart_private.applied_answer_schema(p_schema, false));
+        devart_private.applied_answer_schema(p_schema, '{}'));
 exception when invalid_parameter_value then
     perform devart_private.refuse_argument(
         'schema', regexp_replace(sqlerrm, '^(configuration_)?schema ', ''));
 end
 $$;
 
--- Returns the answer's validation error like misfit(), but also checks date and time formats.
+-- Returns the answer's validation error like misfit(), but also checks formats.
 create or replace function devart_private.answer_misfit(p_schema jsonb, p_answer jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_formats constant text[] := array(
+        select distinct f #>> '{}' from jsonb_path_query(p_schema, '$.**.format') f);
     v_misfit constant jsonb := devart_private.misfit(
-        devart_private.applied_answer_schema(p_schema, true), p_answer);
+        devart_private.applied_answer_schema(p_schema, v_formats), p_answer);
 begin
     if v_misfit is null then
         return null;
     end if;
     return coalesce(
-        devart_private.misfit(devart_private.applied_answer_schema(p_schema, false), p_answer),
-        v_misfit || jsonb_build_object('problem', 'is not a valid date or time: write a date as '
-            '2027-03-31, a time as 14:30:00Z, and both as 2027-03-31T14:30:00Z'));
+        devart_private.misfit(devart_private.applied_answer_schema(p_schema, '{}'), p_answer),
+        (select m.misfit || jsonb_build_object('problem', 'is not a valid ' || f.hint)
+         from (
+             select a.* from devart_private.answer_formats() a where a.name = any (v_formats)
+             offset 0) f,
+             devart_private.misfit(
+                 devart_private.applied_answer_schema(p_schema, array[f.name]), p_answer) m (misfit)
+         where m.misfit is not null limit 1),
+        v_misfit || '{"problem": "has none of the formats that the schema allows"}');
 end
 $$;

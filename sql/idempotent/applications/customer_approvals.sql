@@ -12,6 +12,41 @@ begin
 end
 $$;
 
+-- Gives a confirmation its tool's own text. A second line warns of the latest earlier call, in the
+-- words in which that was confirmed. Any other request keeps its summary.
+create or replace function devart_private.word_confirmation(
+    p_request devart.approvals, p_question text
+)
+returns devart.approvals language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_text constant text := btrim(regexp_replace(p_question, '[[:space:]]+', ' ', 'g'));
+    v_run devart.tool_calls;
+    v_earlier text;
+begin
+    if coalesce(v_text, '') = '' or not p_request.detail ? 'approver' then
+        return p_request;
+    end if;
+    p_request.summary := case when char_length(v_text) > 300
+        then left(v_text, 297) || '...' else v_text end;
+    p_request.detail := p_request.detail || '{"is_worded": true}';
+    select c.* into v_run from devart.tool_calls c
+    where c.id = (p_request.detail -> 'earlier_calls' ->> -1)::uuid;
+    if found then
+        select 'You confirmed: ' || split_part(a.summary, chr(10), 1) into v_earlier
+        from devart.approvals a
+        where a.subject_id = v_run.task_id and a.status = 'APPROVED' and a.detail ? 'is_worded'
+          and a.key = devart_private.tool_step_key(v_run) || ':customer';
+        p_request.summary := left(p_request.summary || chr(10) || concat_ws(' ',
+            case when v_run.task_id = p_request.subject_id
+                then 'This message already led to such an action.'
+                else 'An earlier message already led to such an action.' end,
+            coalesce(v_earlier, 'Its details: ' || v_run.arguments)), 500);
+    end if;
+    return p_request;
+end
+$$;
+
 -- Adds the customer's confirmation to p_decision, the verdict that the call would get without one.
 -- Only users decide whether a call runs a second time, and they decide before the customer if the
 -- call may repeat an effect.

@@ -2,10 +2,12 @@
 
 -- The part of create_task that needs the owner's rights. Errors: 22023, 55000, 42501.
 drop function if exists devart.equip_new_task(uuid, numeric, uuid[]),
-    devart.equip_new_task(uuid, numeric, uuid[], uuid, text, int);
+    devart.equip_new_task(uuid, numeric, uuid[], uuid, text, int),
+    devart.equip_new_task(uuid, numeric, uuid[], uuid, text, int, boolean);
 create or replace function devart.equip_new_task(
     task_id uuid, budget_usd numeric, files uuid[], replaces uuid default null,
-    on_question text default null, lease_seconds int default null, untrusted boolean default false
+    on_question text default null, lease_seconds int default null, untrusted boolean default false,
+    last_turn uuid default null
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -21,8 +23,9 @@ begin
     if untrusted then
         perform devart_private.mark_external(array[task_id], null);
     end if;
-    if num_nonnulls(replaces, on_question, lease_seconds) > 0 then
-        perform devart_private.equip_new_turn(task_id, replaces, on_question, lease_seconds);
+    if num_nonnulls(replaces, on_question, lease_seconds, last_turn) > 0 then
+        perform devart_private.equip_new_turn(
+            task_id, replaces, on_question, lease_seconds, last_turn);
     end if;
     if budget_usd is not null then
         perform devart_private.give_task_budget(task_id, budget_usd);

@@ -22,6 +22,8 @@ comment on function devart.conversation_transcripts is
 comment on function devart.earlier_transcripts is
     'Returns a page of the turns before a running task, newest first, with their tool calls. It '
     'includes failed and cancelled turns, but not replaced ones.';
+comment on function devart.is_replaced is
+    'Returns whether an edit or a regeneration has replaced a turn, and null for any other task.';
 comment on function devart.upload_file is
     'Stores a file of up to 25 MiB: an output of a running task, or without task_id an input for '
     'create_task. With more, it returns an upload_id to pass with the next part.';

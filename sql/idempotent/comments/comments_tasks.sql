@@ -16,7 +16,8 @@ comment on function devart.update_task is
     'Edits a task that is neither in progress nor finished. changes maps columns to new values. '
     'Editing approved content requires a new approval.';
 comment on function devart.cancel_task is
-    'Cancels an unfinished task and the tasks that depend on it. Its agent''s lease ends.';
+    'Cancels an unfinished task and the tasks that depend on it. Its agent''s lease ends. With '
+    'descendants, it also cancels its unfinished descendants.';
 comment on function devart.retry_task is
     'Requeues a failed or cancelled task with all its retries. Saved steps are kept.';
 comment on function devart.fork_task is

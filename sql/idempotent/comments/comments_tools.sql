@@ -33,6 +33,8 @@ comment on function devart.confirm_tool_consent is
 comment on function devart.disconnect_tool is
     'Deletes a connection with its tokens. Tasks that wait for it continue without it.';
 
+comment on column devart.tool_servers.connect_error is
+    'Why the gateway could not connect an account at the latest attempt.';
 comment on column devart.tool_servers.account is
     'Whose account calls use: shared, user or customer. Null if the server needs no connection.';
 comment on column devart.tool_calls.connection_id is 'The connection whose account the call used.';

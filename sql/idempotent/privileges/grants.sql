@@ -95,7 +95,7 @@ grant execute on function
     devart.create_task(
         text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric,
         uuid[], boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int,
-        boolean),
+        boolean, uuid),
     devart.create_tasks(jsonb),
     devart.task_request_digest(
         text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric,
@@ -127,7 +127,7 @@ grant execute on function
     devart.inbox(uuid, int, boolean, text),
     devart.find_budgets(devart.budget_scope, uuid, uuid, int),
     devart.name_of_budget(devart.budget_scope, uuid),
-    devart.update_task(uuid, jsonb), devart.delete_task(uuid), devart.cancel_task(uuid, text),
+    devart.update_task(uuid, jsonb), devart.delete_task(uuid), devart.cancel_task,
     devart.retry_task(uuid), devart.trust_task(uuid, text),
     devart.stuck_tasks(), devart.confirm_step(uuid, text, jsonb),
     devart.service_account_keys(uuid),
@@ -393,7 +393,7 @@ grant execute on function devart_private.issue_task_token, devart_private.authen
 -- Applications: streams, questions, conversations, files and access tokens
 grant execute on function
     devart.equip_new_task, devart.task_output, devart.upload_file, devart.task_files,
-    devart.read_task_file, devart.check_content_access
+    devart.read_task_file, devart.check_content_access, devart.is_replaced
     to authenticated, devart_agent;
 grant execute on function devart.create_access_token, devart.answer_question to authenticated;
 grant execute on function devart.write_streams, devart.ask_question, devart.conversation_history

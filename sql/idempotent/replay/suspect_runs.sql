@@ -112,13 +112,13 @@ end
 $$;
 
 -- Runs of this tool in the conversation's failed and cancelled turns since its last successful one,
--- and in the turns that the model does not see: replaced ones, and later ones after a retry.
+-- and in the turns that the model does not see: replaced ones, and later ones after a retry. A
+-- descendant's calls count as its turn's.
 create or replace function devart_private.runs_of_earlier_turns(p_call devart.tool_calls)
 returns setof uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_own devart_private.conversation_turns := (
-        select t from devart_private.conversation_turns t where t.task_id = p_call.task_id);
+    v_own devart_private.conversation_turns := devart_private.turn_of_task(p_call.task_id);
     v_turn record;
     v_ids uuid[] := array(
         select e.task_id from devart_private.conversation_turns e
@@ -138,6 +138,7 @@ begin
         exit when v_turn.status = 'DONE';
         v_ids := v_ids || v_turn.task_id;
     end loop;
+    v_ids := devart_private.task_trees(v_ids);
     return query
     select c.id from devart.tool_calls c
     where c.task_id = any (v_ids) and c.tool = p_call.tool

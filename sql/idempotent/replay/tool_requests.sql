@@ -283,8 +283,8 @@ begin
     end if;
     p_call.id := devart.uuid_v7();
     p_call.effect := 'once';
-    v_request := devart_private.described_tool_request(
-        p_call, p_decision - '{policy,effect}'::text[]);
+    v_request := devart_private.word_confirmation(devart_private.described_tool_request(
+        p_call, p_decision - '{policy,effect,question}'::text[]), p_decision ->> 'question');
     if p_call.policies is not null and v_is_inside_step then
         v_expires_in := least(v_expires_in, v_until - now());
     end if;

@@ -136,6 +136,23 @@ set search_path = pg_catalog, pg_temp as $$
           and devart_private.offered_again_at(p_task.id, a.id) is null)
 $$;
 
+-- Why a queued task waits if every agent that could claim it is full; otherwise null. The heartbeat
+-- of a full agent has its concurrency in full_at.
+create or replace function devart_private.why_all_full(p_task devart.tasks)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select format(
+        'Queued, but every agent that could claim it is full%s. Raise the concurrency, start '
+        'another agent, or look for a handler that does not return.',
+        case when devart_private.sees_project(p_task.project_id) then ': ' || array_to_string(
+            (array_agg(format('%s runs %s of %2$s', a.name, g.detail -> 'full_at')
+                order by a.name))[:3], ', ')
+            || case when count(*) > 3 then format(', and %s more', count(*) - 3) else '' end end)
+    from devart_private.able_agents(p_task) a join devart.agents g on g.id = a.id
+    where not a.is_paused and devart_private.offered_again_at(p_task.id, a.id) is null
+    having bool_and(jsonb_typeof(g.detail -> 'full_at') is not distinct from 'number')
+$$;
+
 -- Each why_* function explains a task in one status, and returns fields of devart.why's result.
 create or replace function devart_private.why_todo(p_task devart.tasks)
 returns jsonb language plpgsql stable
@@ -169,8 +186,8 @@ begin
             when v_again is not null then format(
                 'Queued, but every agent that could claim it has declined it. It will be offered '
                 'again at %s.', devart_private.minute(v_again))
-            when not v_are_paused then
-                'Queued for the next available agent.'
+            when not v_are_paused then coalesce(
+                devart_private.why_all_full(p_task), 'Queued for the next available agent.')
             when p_task.required_capabilities = '{}' then
                 'Queued, but no agent is online.'
             else format(

@@ -25,6 +25,9 @@ drop function if exists devart_private.create_task_as(
 drop function if exists devart_private.create_task_as(
     text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
     boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int);
+drop function if exists devart_private.create_task_as(
+    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int, boolean);
 create or replace function devart_private.create_task_as(
     caller_role text, caller_claims text, title text, description text, priority text,
     payload jsonb, parent_task_id uuid, service_id uuid, required_capabilities text[],
@@ -34,7 +37,7 @@ create or replace function devart_private.create_task_as(
     concurrency_key text default null, concurrency_limit int default null,
     customer text default null, conversation text default null, budget_usd numeric default null,
     files uuid[] default null, replaces uuid default null, on_question text default null,
-    lease_seconds int default null, untrusted boolean default false
+    lease_seconds int default null, untrusted boolean default false, last_turn uuid default null
 )
 returns devart.tasks language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -51,7 +54,7 @@ begin
         concurrency_key => concurrency_key, concurrency_limit => concurrency_limit,
         customer => customer, conversation => conversation, budget_usd => budget_usd,
         files => files, replaces => replaces, on_question => on_question,
-        lease_seconds => lease_seconds, untrusted => untrusted);
+        lease_seconds => lease_seconds, untrusted => untrusted, last_turn => last_turn);
 end
 $$;
 

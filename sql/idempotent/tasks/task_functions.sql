@@ -20,19 +20,22 @@ drop function if exists devart.create_task(
 drop function if exists devart.create_task(
     text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
     boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int);
+drop function if exists devart.create_task(
+    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int, boolean);
 
 -- Creates one task. Amounts are in US dollars.
 -- - priority: if null, the parent's, or MEDIUM without a parent.
 -- - traceparent: the task's trace, in W3C Trace Context format.
 -- - timeout_seconds: the limit for each attempt, regardless of heartbeats. Null means no limit.
 -- - concurrency_key: at most concurrency_limit tasks with this key run at once, by default one.
--- - replaces, on_question, lease_seconds: for a turn of a conversation (equip_new_turn).
+-- - replaces, on_question, lease_seconds, last_turn: for a turn of a conversation (equip_new_turn).
 -- - untrusted: the task's content is untrusted input, so its trust is external.
 -- - idempotency_key: the same key from the same caller returns the first task, as long as it
 --   exists. A child that an agent created is also returned to another agent in a later attempt of
 --   its parent. With a task token, keys are scoped to the task and prefixed with its id.
 -- Errors: 22023 and 23514 invalid argument, 23503 unknown parent, service or dependency, 23505 the
--- key was used with other arguments (except traceparent, which a retry may change), 42501.
+-- key was used with other arguments (a retry may change traceparent and last_turn), 42501.
 --
 -- Runs with the caller's privileges and without a pinned search_path, which would add a twentieth
 -- to its cost. Every name is qualified instead, including operators.
@@ -61,7 +64,8 @@ create or replace function devart.create_task(
     replaces uuid default null,
     on_question text default null,
     lease_seconds int default null,
-    untrusted boolean default false
+    untrusted boolean default false,
+    last_turn uuid default null
 )
 returns devart.tasks language plpgsql as $$
 #variable_conflict use_column
@@ -186,10 +190,12 @@ begin
     end if;
     if create_task.budget_usd is not null or create_task.files is not null
        or create_task.replaces is not null or create_task.on_question is not null
-       or create_task.lease_seconds is not null or create_task.untrusted then
+       or create_task.lease_seconds is not null or create_task.untrusted
+       or create_task.last_turn is not null then
         perform devart.equip_new_task(
             (v_created.task).id, create_task.budget_usd, create_task.files, create_task.replaces,
-            create_task.on_question, create_task.lease_seconds, create_task.untrusted);
+            create_task.on_question, create_task.lease_seconds, create_task.untrusted,
+            create_task.last_turn);
         if create_task.untrusted then
             select t as task into v_created from devart.tasks t
             where t.id operator(pg_catalog.=) (v_created.task).id;
@@ -241,6 +247,11 @@ begin
         if exists (select from devart.model_calls c where c.task_id = p_parent_task_id) then
             perform from devart.tasks t where t.id = p_parent_task_id for no key update;
             perform devart_private.commit_calls(p_parent_task_id);
+        else
+            -- With this lock, a customer's Stop either finds the child or precedes its creation.
+            perform from devart.tasks t
+            where t.id = p_parent_task_id and coalesce(t.customer, t.conversation) is not null
+            for no key update;
         end if;
         if strpos(p_key, 'devart:child:') > 0 then
             perform devart_private.release_child_key(p_parent_task_id, p_key);
@@ -473,30 +484,36 @@ end
 $$;
 
 -- Cancels an unfinished task. If it is running, its lease ends and its worker's calls are refused.
+-- descendants: also cancel its unfinished descendants.
 -- Errors: P0002, 55000 already finished, 22023 reason is longer than 10,000 characters, 42501.
-create or replace function devart.cancel_task(task_id uuid, reason text default null)
+drop function if exists devart.cancel_task(uuid, text);
+create or replace function devart.cancel_task(
+    task_id uuid, reason text default null, descendants boolean default false
+)
 returns devart.tasks language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
     v_task devart.tasks;
+    v_ids uuid[];
 begin
     if char_length(cancel_task.reason) > 10000 then
         perform devart_private.refuse_argument(
             'reason', 'must not be longer than 10,000 characters');
     end if;
     perform devart_private.require_supervisor('tasks');
+    v_ids := devart_private.tasks_in_project(array[cancel_task.task_id]);
     -- Lock the task together with the dependents that will be cancelled, in id order.
-    perform devart_private.lock_with_dependents(
-        devart_private.tasks_in_project(array[cancel_task.task_id]), false);
+    if cancel_task.descendants then
+        v_ids := devart_private.lock_task_trees(v_ids);
+    else
+        perform devart_private.lock_with_dependents(v_ids, false);
+    end if;
     perform devart_private.task_in_state(
         cancel_task.task_id, '{BLOCKED,AWAITING_APPROVAL,SCHEDULED,TODO,IN_PROGRESS,WAITING}',
         'cancelled');
-    update devart.tasks t
-    set status = 'CANCELLED', finished_at = now(), lease_token = null, lease_expires_at = null,
-        last_error = cancel_task.reason
-    where t.id = cancel_task.task_id
-    returning t.* into v_task;
+    perform devart_private.cancel_unfinished(v_ids, cancel_task.reason);
+    select t.* into v_task from devart.tasks t where t.id = cancel_task.task_id;
     return v_task;
 end
 $$;

@@ -21,6 +21,7 @@ $$;
 -- replayed_steps: the keys of the steps that this attempt has replayed.
 -- context: a digest of each field of the tool's context, by name (see digests_fit).
 -- untrusted: the tool's result is untrusted input.
+-- question: the text of the customer's confirmation.
 -- denied says that a policy has just denied the call. The verdict is one of:
 --   run       run it, then call finish_tool_call
 --   replay    an earlier attempt ran it, with this result or error; see also raise_for_code
@@ -37,12 +38,14 @@ drop function if exists devart.begin_tool_call(
     uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text);
 drop function if exists devart.begin_tool_call(
     uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb);
+drop function if exists devart.begin_tool_call(
+    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb, boolean);
 create or replace function devart.begin_tool_call(
     task_id uuid, lease_token uuid, tool text, arguments text default '{}',
     occurrence int default 1, effect text default 'idempotent', approval boolean default false,
     wait int default null, replay boolean default true, nested_in text[] default null,
     replayed_steps text[] default null, approver text default null, context jsonb default null,
-    untrusted boolean default false
+    untrusted boolean default false, question text default null
 )
 returns table (
     verdict text, call_id uuid, result text, error text, approval_id uuid, extra text,
@@ -73,6 +76,8 @@ begin
     elsif approver <> 'customer' or approver is not null and not approval then
         perform devart_private.refuse_argument(
             'approver', 'must be customer, and requires approval');
+    elsif question is not null and approver is null then
+        perform devart_private.refuse_argument('question', 'requires approver');
     elsif wait not between 0 and 86400 then
         perform devart_private.refuse_argument('wait', 'must be from 0 to 86400 seconds');
     elsif not replay and (approval or effect = 'once') then
@@ -138,7 +143,8 @@ begin
     elsif v_decision ->> 'verdict' = 'run' then
         v_decision := devart_private.start_tool_call(v_call, v_decision);
     elsif v_decision ->> 'verdict' in ('ask', 'ask_again') then
-        v_decision := devart_private.ask_about_tool_call(v_call, v_decision, wait);
+        v_decision := devart_private.ask_about_tool_call(
+            v_call, v_decision || jsonb_build_object('question', question), wait);
     elsif v_decision ->> 'verdict' = 'running' then
         -- The response to the first request was lost.
         v_decision := v_decision || '{"verdict": "run"}';

@@ -111,8 +111,7 @@ declare
         p_call.attempt = 1 and devart_private.related_tasks(p_call.task_id) = '{}';
     v_is_guarded boolean := p_call.effect = 'once' and (
         not v_is_first or devart_private.has_run_since(p_call, '-infinity')
-        or exists (
-            select from devart_private.conversation_turns t where t.task_id = p_call.task_id));
+        or (devart_private.turn_of_task(p_call.task_id)).task_id is not null);
     v_approval devart.approvals;
     v_decision jsonb;
 begin

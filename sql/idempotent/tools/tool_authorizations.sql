@@ -186,6 +186,7 @@ begin
     from devart_private.tool_authorizations a
     join devart_private.tool_connections c on c.id = a.connection_id
     where a.id = p_id for update of c;
+    p_error := devart_private.report_connect_error(v_of, p_error);
     update devart_private.tool_authorizations a
     set stage = case when p_url is null then 'ended' else 'open' end, url = p_url,
         state = coalesce(p_state, a.state), error = left(p_error, 2000),

@@ -141,7 +141,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticated", "select devart.snooze('{agent}', now() + interval '1 hour')"),
     ("authenticated", "select devart.delete_view(devart.save_view('tasks', 'mine', '')), devart.saved_views()"),
     ("authenticated", "select devart.audit_entries(), devart.audit_report(), devart.outbox_rows(), devart.replay_outbox('t'), devart.purge_outbox('t')"),
-    ("authenticated", "select devart.waits_for(t.id), devart.replay_task(t.id) from devart.tasks t where t.title = 'open'"),
+    ("authenticated", "select devart.waits_for(t.id), devart.is_replaced(t.id), devart.replay_task(t.id) from devart.tasks t where t.title = 'open'"),
     ("authenticated", "select devart.task_messages(t.id) from devart.tasks t where t.title = 'open'"),
     ("authenticated", "select devart.change_tasks(array[t.id], 'cancel') from devart.tasks t where t.replay_of is not null"),
     ("authenticated", "select devart.invite_user('guest@example.org', 'viewer')"),

@@ -300,6 +300,7 @@ pub const MAY: &[(&str, &str)] = &[
     ),
     ("read: select from devart.task_counts()", "-+++----++-"),
     ("select devart.waits_for('{own}')", "-+++++++++-"),
+    ("select devart.is_replaced('{own}')", "-+++++++++-"),
     (
         "read: select from devart.task_phases('{own}')",
         "-++++--+++-",

@@ -53,6 +53,7 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("files", "null"),
     ("upload_id", "null"),
     ("replaces", "null"),
+    ("last_turn", "null"),
     ("on_question", "null"),
     ("lease_seconds", "null"),
     ("equip_new_task.task_id", "(devart.create_task('new', null, null, null, <own.id>)).id"),
@@ -61,6 +62,7 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("question_id", "<question.question_id>"),
     ("ask_question.step", "'answered'"),
     ("approver", "null"),
+    ("begin_tool_call.question", "null"),
     (
         "writes",
         "jsonb_build_array(jsonb_build_object('task_id', <own.id>, 'lease_token', <own.lease_token>,

@@ -1,6 +1,7 @@
 //! Waiting for a connection, and each way in which that ends.
 
 use super::*;
+use crate::gateway::doctor;
 use crate::support::cli;
 
 #[tokio::test]
@@ -207,6 +208,31 @@ async fn a_link_connects_only_its_owner_once_and_briefly() -> Result<()> {
         notes_of(&client, "users").await?,
         "The notes of ada: none yet."
     );
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_operator_is_told_why_a_customer_cannot_connect() -> Result<()> {
+    let mut setup = Setup::start_with(NotesServer::start(true).await?).await?;
+    let (path, setting) = (
+        format!("{CONNECTIONS}/authorize"),
+        "GATEWAY_OAUTH_ALLOWED_NETWORKS",
+    );
+    for customer in ["ada", "bob"] {
+        let request = request_for("customers", Some(customer));
+        let blocked = setup.app.post(&path, request).await?;
+        assert!(!blocked.text.contains(setting), "{}", blocked.text);
+        refused(blocked, 409, "account cannot be connected right now");
+    }
+    let alerts = format!("select count(*) from devart.alerts where payload::text ~ '{setting}'");
+    assert_eq!(setup.world.value(&alerts).await?, 1);
+    let checks = doctor(&setup.world.db).await?;
+    assert!(checks.contains(setting), "{checks}");
+
+    let servers = json!({"customers": setup.notes.entry(json!({"account": "customer"}))});
+    setup.configure(servers, &[(setting, "127.0.0.1")]).await?;
+    setup.connect_customer("ada").await?;
+    assert!(!doctor(&setup.world.db).await?.contains(setting));
     Ok(())
 }
 

@@ -13,6 +13,7 @@ use devart_deployment::checks::{Check, bad, report};
 use devart_deployment::model_checks;
 use devart_deployment::policy_checks;
 use devart_deployment::recovery_check;
+use devart_deployment::tool_checks;
 use devart_kit::strong_secret::require_signing_secret;
 use devart_mocks::mail::INSTEAD_OF;
 use sqlx::{Connection, PgConnection};
@@ -331,6 +332,7 @@ async fn database(layout: &Layout) -> Vec<Check> {
     let mut checks = vec![version, preload, newcomers, walls];
     checks.extend(model_checks::run(&mut connection).await);
     checks.extend(policy_checks::run(&mut connection).await);
+    checks.extend(tool_checks::run(&mut connection).await);
     checks.extend(recovery_check::run(&mut connection).await);
     let _ = connection.close().await;
     checks

@@ -22,6 +22,7 @@ pub mod realtime;
 pub mod recovery_check;
 pub mod requirements;
 pub mod sandboxes;
+pub mod tool_checks;
 
 /// An environment variable, unless it is empty.
 pub fn variable(name: &str) -> Option<String> {

@@ -55,9 +55,17 @@ pub struct Leases {
     running: Arc<Mutex<HashMap<Lease, Option<oneshot::Sender<Interruption>>>>>,
     /// Shared by the heartbeats in flight.
     beats: Arc<RwLock<()>>,
+    concurrency: u16,
 }
 
 impl Leases {
+    pub fn new(concurrency: u16) -> Self {
+        Self {
+            concurrency,
+            ..Self::default()
+        }
+    }
+
     /// Extends the lease until [`Leases::remove`].
     pub fn add(&self, lease: Lease) -> oneshot::Receiver<Interruption> {
         let (sender, receiver) = oneshot::channel();
@@ -123,8 +131,11 @@ impl Leases {
         let leases = self.all();
         let tokens: Vec<_> = leases.iter().map(|it| it.lease_token).collect();
         let runner = concat!("devart-runner/", env!("CARGO_PKG_VERSION"));
-        let body =
+        let mut body =
             json!({"detail": {"sdk": runner, "pid": std::process::id(), "lease_tokens": tokens}});
+        if leases.len() >= self.concurrency.into() {
+            body["detail"]["full_at"] = json!(self.concurrency);
+        }
         let response = api
             .send(Method::PUT, "/api/agents/heartbeat", Some(&body), None)
             .await?;

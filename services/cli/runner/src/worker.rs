@@ -40,7 +40,7 @@ pub async fn run(api: Api, program: Program, options: Options) -> Result<()> {
         api,
         program,
         options,
-        leases: Leases::default(),
+        leases: Leases::new(concurrency),
         crashes: Crashes::default(),
         slots: Arc::new(Semaphore::new(concurrency.into())),
     });

@@ -89,7 +89,7 @@ pub async fn begin(
 ) -> sqlx::Result<ToolCallPermit> {
     sqlx::query_as(
         "select * from devart.begin_tool_call(
-             $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14)",
+             $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)",
     )
     .bind(task_id)
     .bind(call.lease_token)
@@ -105,6 +105,7 @@ pub async fn begin(
     .bind(&call.approver)
     .bind(call.context.as_ref().map(Json))
     .bind(call.untrusted.unwrap_or(false))
+    .bind(&call.question)
     .fetch_one(db)
     .await
 }

@@ -36,6 +36,8 @@ pub struct NewToolCall {
     pub approval: bool,
     /// With `customer`, the task's customer approves the call, as a question.
     pub approver: Option<String>,
+    /// With `approver`: the text that the customer confirms. It is cut at 300 characters.
+    pub question: Option<String>,
     /// The seconds to wait in place for an approval. Any value, even 0, allows the verdict
     /// `pending`.
     #[schema(minimum = 0, maximum = 86400)]

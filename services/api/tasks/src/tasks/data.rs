@@ -9,7 +9,7 @@ use sqlx::{PgConnection, Postgres, QueryBuilder};
 use uuid::Uuid;
 
 use super::history::{Charge, TaskEvent};
-use super::model::{NewTask, OutsideAct, Task, TaskChanges, TaskFilter};
+use super::model::{NewTask, OutsideAct, Task, TaskCancellation, TaskChanges, TaskFilter};
 
 /// The columns are listed explicitly, because only the agent that holds a task may see its lease
 /// token. An unreadable payload is replaced with the reason, so that it cannot fail a whole list.
@@ -18,10 +18,11 @@ macro_rules! task_columns {
         task_columns!(
             "devart.readable_json(payload)",
             "devart.readable_json(result)",
-            "devart.waits_for(id)"
+            "devart.waits_for(id)",
+            "devart.is_replaced(id)"
         )
     };
-    ($payload:literal, $result:literal, $waits_for:literal) => {
+    ($payload:literal, $result:literal, $waits_for:literal, $is_replaced:literal) => {
         concat!(
             "id, title, description, priority::text as priority, status::text as status,
              parent_task_id, workflow_run_id, template_id, service_id, agent_id,
@@ -35,7 +36,9 @@ macro_rules! task_columns {
              replay_of, concurrency_key, concurrency_limit, customer, conversation,
              case when status in ('AWAITING_APPROVAL', 'WAITING') then ",
             $waits_for,
-            " end as waits_for"
+            " end as waits_for, case when conversation is not null then ",
+            $is_replaced,
+            " end as is_replaced"
         )
     };
 }
@@ -44,7 +47,7 @@ macro_rules! task_columns {
 // has just been validated.
 pub const CREATE: &str = concat!(
     "select ",
-    task_columns!("payload", "result", "'people'"),
+    task_columns!("payload", "result", "'people'", "false"),
     " from devart_private.create_task_as(
         $1, $2, title => $3, description => $4, priority => $5, payload => $6,
         parent_task_id => $7, service_id => $8, required_capabilities => $9, run_at => $10,
@@ -52,7 +55,7 @@ pub const CREATE: &str = concat!(
         traceparent => $15, idempotency_key => $16, timeout_seconds => $17,
         concurrency_key => $18, concurrency_limit => $19, customer => $20, conversation => $21,
         budget_usd => $22, files => $23, replaces => $24, on_question => $25,
-        lease_seconds => $26, untrusted => $27)"
+        lease_seconds => $26, untrusted => $27, last_turn => $28)"
 );
 
 pub const UPDATE: &str = concat!(
@@ -64,7 +67,7 @@ pub const UPDATE: &str = concat!(
 pub const CANCEL: &str = concat!(
     "select ",
     task_columns!(),
-    " from devart.cancel_task($1, $2)"
+    " from devart.cancel_task($1, $2, $3)"
 );
 
 pub const RETRY: &str = concat!("select ", task_columns!(), " from devart.retry_task($1)");
@@ -146,6 +149,7 @@ pub async fn create(db: AsCaller<'_>, task: &NewTask) -> sqlx::Result<Task> {
         .bind(&task.on_question)
         .bind(task.lease_seconds)
         .bind(task.untrusted.unwrap_or(false))
+        .bind(task.last_turn)
         .fetch_one(db.connection)
         .await
 }
@@ -280,10 +284,11 @@ pub async fn delete(db: &mut PgConnection, id: Uuid) -> sqlx::Result<()> {
 }
 
 /// Cancels a task that is not finished.
-pub async fn cancel(db: &mut PgConnection, id: Uuid, reason: Option<&str>) -> sqlx::Result<Task> {
+pub async fn cancel(db: &mut PgConnection, id: Uuid, it: &TaskCancellation) -> sqlx::Result<Task> {
     sqlx::query_as(CANCEL)
         .bind(id)
-        .bind(reason)
+        .bind(&it.reason)
+        .bind(it.descendants.unwrap_or(false))
         .fetch_one(db)
         .await
 }

@@ -71,6 +71,8 @@ pub struct Task {
     /// What an AWAITING_APPROVAL or WAITING task waits for: `people`, `money`, `event`, `time`,
     /// `children` or `question`.
     pub waits_for: Option<String>,
+    /// For a turn: whether an edit or a regeneration has replaced it.
+    pub is_replaced: Option<bool>,
 }
 
 /// A task to create.
@@ -132,6 +134,9 @@ pub struct NewTask {
     /// An earlier turn of the conversation. This turn replaces it and those after it, and cancels
     /// the unfinished ones.
     pub replaces: Option<Uuid>,
+    /// With `replaces`: the last turn that the customer has seen. If the conversation has a later
+    /// one, the request gets 409.
+    pub last_turn: Option<Uuid>,
     /// If an earlier turn has an open question: `wait` for its answer (the default), or `decline`
     /// it. Requires `conversation`.
     pub on_question: Option<String>,
@@ -241,6 +246,18 @@ pub struct TaskQuery {
     #[param(minimum = 0, maximum = 30, default = 0)]
     pub wait_seconds: Option<u64>,
 }
+
+/// Why and how a task is cancelled.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TaskCancellation {
+    #[schema(max_length = 10000)]
+    pub reason: Option<String>,
+    /// Also cancel its unfinished descendants.
+    pub descendants: Option<bool>,
+}
+
+impl Validate for TaskCancellation {}
 
 /// Why an untrusted task can be trusted.
 #[derive(Debug, Deserialize, ToSchema)]

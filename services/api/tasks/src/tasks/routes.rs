@@ -13,7 +13,6 @@ use devart_api_base::http::change::Change;
 use devart_api_base::http::reply::Reply;
 use devart_api_base::http::url::{Id, UrlQuery};
 use devart_api_base::intake::body::NoBody;
-use devart_api_base::model::task::Cancellation;
 use devart_api_base::openapi::Problems;
 use devart_api_base::routes;
 use devart_api_base::state::AppState;
@@ -23,7 +22,8 @@ use utoipa_axum::router::OpenApiRouter;
 use super::data;
 use super::history::{HistoryQuery, TaskHistory};
 use super::model::{
-    NewTask, OutsideActs, Task, TaskChanges, TaskFilter, TaskQuery, TrustReason, UnflagReason,
+    NewTask, OutsideActs, Task, TaskCancellation, TaskChanges, TaskFilter, TaskQuery, TrustReason,
+    UnflagReason,
 };
 use super::trace_context::Traceparent;
 use crate::outputs;
@@ -178,19 +178,20 @@ async fn delete(Id(id): Id, change: Change<NoBody>) -> ApiResult<Response> {
 /// Cancel a task
 ///
 /// Works on any unfinished task. Further requests from its agent are refused. Accepts the task's
-/// access token, which cannot give a reason and gets 204.
+/// access token, which cannot give a reason, always cancels the descendants too, and gets 204.
 #[utoipa::path(
     post, path = "/api/tasks/{id}/cancel", tag = "tasks", params(("id" = Uuid, Path)),
-    request_body = Cancellation, responses((status = 200, body = Task), (status = 204), Problems),
+    request_body = TaskCancellation,
+    responses((status = 200, body = Task), (status = 204), Problems),
 )]
-async fn cancel(Id(id): Id, change: TaskChange<Cancellation>) -> ApiResult<Response> {
+async fn cancel(Id(id): Id, change: TaskChange<TaskCancellation>) -> ApiResult<Response> {
     change
         .run(async |db, body, token| {
             if let Some(token) = token {
                 outputs::data::cancel(db, id, &token).await?;
                 return Ok(Reply::no_content());
             }
-            Reply::ok(&data::cancel(db, id, body.reason.as_deref()).await?)
+            Reply::ok(&data::cancel(db, id, &body).await?)
         })
         .await
 }

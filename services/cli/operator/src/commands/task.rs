@@ -75,6 +75,9 @@ pub enum Task {
         /// Reason stored in the task's history
         #[arg(long)]
         reason: Option<String>,
+        /// Also cancel its unfinished descendants
+        #[arg(long)]
+        descendants: bool,
     },
     /// Retry a failed task
     Retry {
@@ -212,7 +215,17 @@ pub async fn run(command: Task) -> Result<()> {
             show(&remote.get(&format!("/api/tasks/{id}")).await?, format);
             Ok(())
         }
-        Task::Cancel { id, reason } => change(&id, "cancel", json!({"reason": reason})).await,
+        Task::Cancel {
+            id,
+            reason,
+            descendants,
+        } => {
+            let mut body = json!({"reason": reason});
+            if descendants {
+                body["descendants"] = json!(true);
+            }
+            change(&id, "cancel", body).await
+        }
         Task::Retry { id } => change(&id, "retry", json!({})).await,
         Task::Logs(it) => logs::run(&it).await,
         Task::Files(it) => files::list(&it).await,
