@@ -96,7 +96,8 @@ export class Agent {
         throw new TypeError(`tool ${name} must take its arguments as one object`);
       }
       const decision: unknown = typeof asks === "function" ? await asks(args[0]) : asks;
-      const call = { ...settings, tool: name, approval: Boolean(decision) };
+      const question = decision ? await options.question?.(args[0]) : undefined;
+      const call = { ...settings, tool: name, approval: Boolean(decision), question };
       const lease = given ?? currentContext()?.lease;
       if (lease) {
         const recorded = new ToolCall(lease, call, args, this.#volatile);

@@ -5,7 +5,8 @@ import { sha256 } from "./json.js";
 import type { TaskHandle } from "./task-handle.js";
 
 /** The options of each new turn, and whose conversation it is. */
-export interface ChatRouteOptions extends Omit<CreateOptions, "files" | "key" | "replaces" | "description"> {
+export interface ChatRouteOptions
+  extends Omit<CreateOptions, "files" | "key" | "replaces" | "last_turn" | "description"> {
   /** From your own sign-in. devart does not know who is at the browser. */
   customer: string;
   conversation: string;
@@ -20,6 +21,7 @@ export interface ChatMessage {
   id: string;
   text: string;
   replaces?: string;
+  lastTurn?: string;
 }
 
 export async function serveChat(devart: Devart, request: Request, options: ChatRouteOptions): Promise<Response> {
@@ -29,7 +31,7 @@ export async function serveChat(devart: Devart, request: Request, options: ChatR
     response.headers.set("Cache-Control", "no-store");
     return response;
   } catch (error) {
-    if (hasStatus(error, 400, 404, 409, 413, 422)) return new Response(error.message, { status: error.status });
+    if (hasStatus(error, 400, 404, 409, 413, 422)) return new Response(error.detail, { status: error.status });
     throw error;
   }
 }
@@ -62,10 +64,10 @@ async function respond(
   }
   if (request.method !== "POST") return new Response(null, { status: 405, headers: { Allow: "GET, POST" } });
   if (taskId !== null) return Response.json(await (await ownTask()).accessToken());
-  const { id, text, replaces, files } = await readMessage(request);
+  const { id, text, replaces, lastTurn, files } = await readMessage(request);
   // Sending a message again after a lost response returns the same turn.
   const key = await sha256(JSON.stringify([conversation, id, text, replaces, files.map((it) => [it.name, it.size])]));
-  return Response.json((await tasks.create(text, { ...options, files, replaces, key })).id);
+  return Response.json((await tasks.create(text, { ...options, files, replaces, last_turn: lastTurn, key })).id);
 }
 
 /** A forged Host header must not send another person's consent to its sender. */
@@ -82,8 +84,8 @@ async function readMessage(request: Request): Promise<ChatMessage & { files: Fil
   try {
     // eslint-disable-next-line @typescript-eslint/no-deprecated -- the SDK has no dependencies
     const form = await request.formData();
-    const { id, text, replaces } = JSON.parse(form.get("message") as string) as ChatMessage;
-    return { id, text, replaces, files: form.getAll("file").filter((it) => it instanceof File) };
+    const { id, text, replaces, lastTurn } = JSON.parse(form.get("message") as string) as ChatMessage;
+    return { id, text, replaces, lastTurn, files: form.getAll("file").filter((it) => it instanceof File) };
   } catch {
     throw new ApiError("malformed_request", 400, "the request must be a form with the field message");
   }

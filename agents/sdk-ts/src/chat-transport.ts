@@ -19,11 +19,20 @@ type Ids = string | string[] | null | undefined;
 export interface ChatOptions<Message extends UIMessage = UIMessage> extends BrowserOptions {
   /**
    * Has your backend create a task for the new message, and returns the task's id. For an edited or
-   * regenerated message, `replaces` is the id of the task to replace.
+   * regenerated message, `replaces` is the id of the task to replace, and `lastTurn` that of the last
+   * task which the page has seen. Pass them to `tasks.create` as `replaces` and `last_turn`.
    */
   send: (
-    request: SendRequest<Message> & { message: Message; text: string; files: File[]; replaces?: string },
+    request: SendRequest<Message> & {
+      message: Message;
+      text: string;
+      files: File[];
+      replaces?: string;
+      lastTurn?: string;
+    },
   ) => Promise<string>;
+  /** The id of the last task that the page has loaded. */
+  lastTurn?: string;
   /** Returns the ids of the chat's unfinished tasks, oldest first. */
   resume?: (request: ResumeRequest) => Ids | Promise<Ids>;
   /** Downloads the URL of a file part. The default is `fetch`. */
@@ -69,7 +78,9 @@ export class DevartChatTransport<Message extends UIMessage = UIMessage> implemen
     const files = await this.#filesOf(message);
     const texts = message.parts.flatMap((it) => (it.type === "text" ? it.text : []));
     const text = texts.some((it) => it.trim()) ? texts.join("\n") : namesOf(files);
-    const id = await this.options.send({ ...request, message, text, files, replaces });
+    // Ids are ordered by time, and responses need not be.
+    const lastTurn = replaces && [...this.#shown, this.options.lastTurn ?? ""].sort().at(-1);
+    const id = await this.options.send({ ...request, message, text, files, replaces, lastTurn: lastTurn || undefined });
     this.#sent.set(message.id, id);
     return this.#follow([id], request.abortSignal);
   }

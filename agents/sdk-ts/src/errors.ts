@@ -5,11 +5,12 @@ export class ApiError extends Error {
   /**
    * @param code such as `lease_lost`; `no_answer` if no response from devart arrived.
    * @param status the HTTP status; 0 with `no_answer`.
+   * @param detail the message without the code.
    */
   constructor(
     readonly code: string,
     readonly status: number,
-    detail: string,
+    readonly detail: string,
     readonly retryAfterSeconds = 0,
   ) {
     super(`${detail} (${code})`);

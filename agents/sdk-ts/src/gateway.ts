@@ -17,6 +17,7 @@ export interface GatewayRefusal {
 }
 
 const PERMANENT_STATUSES = [400, 401, 403, 404, 413, 422];
+const NOT_CONNECTED = /the request to connect an account at \S+ (was declined|expired)/;
 
 export function gatewayOptions(access: Api["GatewayAccess"]): GatewayOptions {
   const override = variable("DEVART_GATEWAY_URL")?.replace(/(\/v1)?\/*$/, "/v1");
@@ -39,6 +40,17 @@ export function gatewayRefusal(error: unknown): GatewayRefusal | undefined {
 export function isPermanentModelError(error: unknown): boolean {
   if (gatewayRefusal(error)?.code === "provider_not_configured") return true;
   return causes(error).some((it) => PERMANENT_STATUSES.includes(Number(modelStatus(it))));
+}
+
+/**
+ * Returns whether an MCP client reports that the task gets no account at a tool server. A listing's
+ * error has a code. That of a call, or one that a framework has wrapped, has only text.
+ */
+export function lacksAccount(error: unknown): boolean {
+  return causes(error).some((it) => {
+    const { data, message } = it as { data?: { code?: unknown } | null; message?: unknown };
+    return data?.code === "not_connected" || (typeof message === "string" && NOT_CONNECTED.test(message));
+  });
 }
 
 /**

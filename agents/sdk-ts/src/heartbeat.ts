@@ -17,11 +17,15 @@ export class Heartbeat {
   /** The seconds between heartbeats that each lease needs. */
   readonly #leases = new Map<Lease, number>();
 
-  /** @param onStop called when the agent is deactivated, or with the error if its key is revoked. */
+  /**
+   * @param fullAt returns the agent's concurrency while it has no room for another task.
+   * @param onStop called when the agent is deactivated, or with the error if its key is revoked.
+   */
   constructor(
     private readonly api: Transport,
     private readonly intervalSeconds: number,
     private readonly logger: Logger,
+    private readonly fullAt: () => number | undefined,
     private readonly onStop: (error?: Error) => void,
   ) {}
 
@@ -61,7 +65,8 @@ export class Heartbeat {
   async #extend(leases: Lease[]): Promise<boolean> {
     // Naming the leases lets those of a crashed process with the same key expire.
     const lease_tokens = leases.map((lease) => lease.task.lease_token);
-    const body: Api["Heartbeat"] = { detail: { sdk: "devart-typescript", lease_tokens } };
+    const full_at = this.fullAt();
+    const body: Api["Heartbeat"] = { detail: { sdk: "devart-typescript", lease_tokens, ...(full_at && { full_at }) } };
     const path = "/api/agents/heartbeat";
     const response = await this.api.request<Api["HeartbeatAnswer"]>("PUT", path, body, ONE_ATTEMPT);
     for (const lease of leases) {

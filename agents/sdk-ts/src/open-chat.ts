@@ -27,14 +27,26 @@ export async function openChat(
     if (!response.ok) throw new Error((await response.text()) || `status ${response.status} from ${url}`);
     return (await response.json()) as T;
   };
-  const { apiUrl, turns } = await request<{ apiUrl: string; turns: Transcript[] }>(url, "GET");
+  const load = () => request<{ apiUrl: string; turns: Transcript[] }>(url, "GET");
+  const { apiUrl, turns } = await load();
+  const [loaded, sent] = [new Set(turns.map((it) => it.task_id)), new Set<string>()];
+  /** Another tab's turn can precede one that this page has sent. Returns the turn before such a gap. */
+  const lastBeforeGap = async (replaces: string) => {
+    const ids = (await load()).turns.map((it) => it.task_id);
+    const rest = ids.includes(replaces) ? ids.slice(ids.indexOf(replaces)) : [];
+    return rest[rest.findIndex((id) => !loaded.has(id) && !sent.has(id)) - 1];
+  };
   const transport = new DevartChatTransport({
     apiUrl,
-    send({ message, text, files, replaces }) {
+    lastTurn: turns.at(-1)?.task_id,
+    async send({ message, text, files, replaces, lastTurn }) {
+      if (replaces && replaces !== lastTurn && sent.size > 0) lastTurn = (await lastBeforeGap(replaces)) ?? lastTurn;
       const form = new FormData();
-      form.set("message", JSON.stringify({ id: message.id, text, replaces } satisfies ChatMessage));
+      form.set("message", JSON.stringify({ id: message.id, text, replaces, lastTurn } satisfies ChatMessage));
       for (const file of files) form.append("file", file);
-      return request(url, "POST", form);
+      const id = await request<string>(url, "POST", form);
+      sent.add(id);
+      return id;
     },
     token: (task) => request(at({ task }), "POST"),
     resume: () => turns.filter((it) => !hasEnded(it.output)).map((it) => it.task_id),

@@ -10,7 +10,7 @@ import {
   TaskFailed,
   TaskStopped,
 } from "./errors.js";
-import { gatewayRefusal, isPermanentModelError } from "./gateway.js";
+import { gatewayRefusal, isPermanentModelError, lacksAccount } from "./gateway.js";
 import { describe } from "./json.js";
 import type { Lease } from "./lease.js";
 import { backoff, type Logger, sleep } from "./runtime.js";
@@ -45,7 +45,7 @@ export function outcomeOfError(error: unknown, missedHeartbeat = false): Outcome
   if (refusal ? code === "database_unavailable" : missedHeartbeat && causes(error).some(gotNoResponse)) {
     return { action: "decline", body: { error: describe(error), for_now: true } };
   }
-  const isPermanent = hasStatus(error, 400, 404, 413, 414, 422) || isPermanentModelError(error);
+  const isPermanent = hasStatus(error, 400, 404, 413, 414, 422) || isPermanentModelError(error) || lacksAccount(error);
   return failure(error, !isPermanent, refusal?.retryAfterSeconds);
 }
 

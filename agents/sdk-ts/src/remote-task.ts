@@ -46,6 +46,7 @@ export class RemoteTask {
     await this.api.request("POST", `${this.path}/questions/${id}/answer`, { answer });
   }
 
+  /** With a browser's token, this cancels the task's unfinished descendants too. */
   async cancel(): Promise<void> {
     await this.api.request("POST", `${this.path}/cancel`, {});
   }

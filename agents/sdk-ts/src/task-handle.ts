@@ -51,6 +51,11 @@ export class TaskHandle extends RemoteTask {
     return this.record.result;
   }
 
+  /** Cancels the task, and with `descendants` its unfinished descendants too. */
+  override async cancel({ descendants }: { descendants?: boolean } = {}): Promise<void> {
+    await this.api.request("POST", `${this.path}/cancel`, descendants ? { descendants } : {});
+  }
+
   /** Returns a token with which a browser follows this task. It lasts 15 minutes by default. */
   async accessToken({ expiresInSeconds }: { expiresInSeconds?: number } = {}): Promise<string> {
     const [path, body] = [`${this.path}/access-token`, { expires_in_seconds: expiresInSeconds }];

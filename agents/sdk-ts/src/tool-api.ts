@@ -20,7 +20,8 @@ export async function beginCall(
     sendNewest<Api["ToolCallPermit"]>(lease, "tool-calls", body, { context });
   const permit = await begin(request).catch(async (error: unknown) => {
     if (!isUnknownField(error)) throw error;
-    if (request.untrusted) throw needsUpgrade(lease, `the option untrusted of tool ${request.tool}`, "0.8.0");
+    const recent = request.untrusted ? "untrusted" : request.question !== undefined && "question";
+    if (recent) throw needsUpgrade(lease, `the option ${recent} of tool ${request.tool}`, "0.8.0");
     const used = { wait: request.wait, replay: request.replay === false, approver: request.approver };
     const option = Object.entries(used).find(([, value]) => value)?.[0];
     if (option) throw needsUpgrade(lease, `the option ${option} of tool ${request.tool}`);

@@ -36,6 +36,8 @@ export interface ToolOptions<Input = unknown> extends StepOptions {
   approval?: boolean | ((input: Input) => boolean | PromiseLike<boolean>);
   /** `customer` asks the task's customer instead of a supervisor. It needs `approval`. */
   approver?: "customer";
+  /** With `approver`: returns the text that the customer confirms. It is cut at 300 characters. */
+  question?: (input: Input) => string | PromiseLike<string>;
   /** Seconds to wait in place for a decision before the task is suspended. The default is 0. */
   wait?: number;
   /** False runs the tool in every attempt. Use it for tools that only read or set state. */
@@ -48,7 +50,7 @@ export interface ToolOptions<Input = unknown> extends StepOptions {
   task?: Task;
 }
 
-type Settings = Required<Omit<ToolOptions, "approval" | "approver" | "task">> &
+type Settings = Required<Omit<ToolOptions, "approval" | "approver" | "question" | "task">> &
   Pick<ToolOptions, "approver">;
 
 const MAX_WAIT_SECONDS = 86_400;
@@ -77,6 +79,9 @@ export function toolSettings(options: ToolOptions<never>): Settings {
   if (approver !== undefined && (approver !== "customer" || !options.approval)) {
     throw new TypeError('approver must be "customer", together with the option approval');
   }
+  if (options.question !== undefined && (typeof options.question !== "function" || !approver)) {
+    throw new TypeError("question must be a function, together with the option approver");
+  }
   return { effect, wait: Math.ceil(wait), replay, untrusted, classes, approver };
 }
 
@@ -96,7 +101,7 @@ export class ToolCall {
 
   constructor(
     lease: Lease,
-    { classes, ...call }: Settings & { tool: string; approval: boolean },
+    { classes, ...call }: Settings & { tool: string; approval: boolean; question?: string },
     [input, context]: unknown[],
     volatile: ReadonlySet<string>,
   ) {

@@ -23,11 +23,17 @@ export interface RunOptions {
   waitSeconds?: number;
   /** The longest time between heartbeats. The default is 15. */
   heartbeatSeconds?: number;
+  /**
+   * How long a handler that has lost its lease, as after a timeout, counts toward `concurrency`. After
+   * that the agent claims another task, while it runs on. The default is 30.
+   */
+  abandonSeconds?: number;
   /** False leaves SIGINT and SIGTERM to the application, which then calls `stop`. */
   handleSignals?: boolean;
 }
 
 const MAX_CLAIM = 100;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 // About 20 seconds. After a longer outage, the leases of a lost response are about to expire.
 const ATTEMPTS_PER_CLAIM = 8;
 const STALE_KEY =
@@ -41,6 +47,8 @@ export class Worker<Payload> {
   readonly #completions: Completions;
   readonly #streams: StreamSender;
   readonly #running = new Set<Lease>();
+  /** The timers after which handlers that have lost their lease are abandoned. */
+  readonly #overdue = new Map<Lease, ReturnType<typeof setTimeout>>();
   readonly #releases: Promise<void>[] = [];
   readonly #stopping = new AbortController();
   #claimed = 0;
@@ -59,11 +67,14 @@ export class Worker<Payload> {
       maxTasks: positive("maxTasks", options.maxTasks) ?? Infinity,
       waitSeconds: positive("waitSeconds", options.waitSeconds) ?? 5,
       heartbeatSeconds: positive("heartbeatSeconds", options.heartbeatSeconds) ?? 15,
+      abandonSeconds: positive("abandonSeconds", options.abandonSeconds) ?? 30,
       handleSignals: options.handleSignals ?? true,
     };
     this.#completions = new Completions(api);
     this.#streams = new StreamSender(api);
-    this.#heartbeat = new Heartbeat(api, this.#options.heartbeatSeconds, logger, (error) => {
+    const { concurrency, heartbeatSeconds } = this.#options;
+    const fullAt = () => (this.#running.size >= concurrency ? concurrency : undefined);
+    this.#heartbeat = new Heartbeat(api, heartbeatSeconds, logger, fullAt, (error) => {
       if (!error && !this.#isStopping()) logger.warn("this agent was deactivated, stopping");
       this.#failure ??= error;
       this.stop();
@@ -159,6 +170,7 @@ export class Worker<Payload> {
     this.#claimed++;
     this.#running.add(lease);
     this.#heartbeat.add(lease);
+    lease.signal.addEventListener("abort", () => this.#abandonLater(lease));
     try {
       const outcome = await this.#handle(lease);
       const wouldWarn = lease.signal.reason instanceof ApiError || outcome?.action === "report-failure";
@@ -206,7 +218,20 @@ export class Worker<Payload> {
     });
   }
 
+  #abandonLater(lease: Lease): void {
+    const abandon = () => {
+      this.logger.warn(
+        `abandoned the handler of task ${lease.task.task_id}, which still runs after its lease ended. ` +
+          "Pass task.signal to the calls that it waits for",
+      );
+      this.#forget(lease);
+    };
+    this.#overdue.set(lease, setTimeout(abandon, Math.min(this.#options.abandonSeconds * 1000, MAX_TIMER_MS)));
+  }
+
   #forget(lease: Lease): void {
+    clearTimeout(this.#overdue.get(lease));
+    this.#overdue.delete(lease);
     this.#running.delete(lease);
     this.#onTaskEnd();
   }

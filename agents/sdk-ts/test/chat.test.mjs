@@ -141,6 +141,50 @@ describe("chats", { concurrency: true, timeout: 120_000 }, () => {
     assert.deepEqual([texts(chat), texts(await load())], [["c", "c"], ["c", "c"]]);
   });
 
+  it("refuses to replace a message from another tab that the page has not seen", async (t) => {
+    const { run, load } = await setUp(t);
+    const send = (chat, text) => Promise.all([chat.sendMessage({ text }), run(() => text.toUpperCase())]);
+    const first = await load();
+    await send(first, "a");
+    const [stale, busy] = [await load(), await load()];
+    await send(first, "b");
+    await stale.regenerate();
+    await send(busy, "c");
+    await busy.sendMessage({ text: "x", messageId: busy.messages[0].id });
+    for (const { error } of [stale, busy]) {
+      assert.equal(error.message, "The conversation has a newer message. Load it again.");
+    }
+    const fresh = await load();
+    assert.deepEqual(texts(fresh), [..."aAbBcC"]);
+    await Promise.all([fresh.regenerate({ messageId: fresh.messages[1].id }), run(() => "new")]);
+    assert.deepEqual(texts(await load()), ["a", "new"]);
+  });
+
+  it("goes on working when a handler never settles, and is named while it is full", async (t) => {
+    const { run, backend, warnings, capability } = await setUp(t);
+    const stuck = await app.tasks.create("stuck", backend.options);
+    const handler = (task) => (task.id === stuck.id ? new Promise(() => {}) : "done");
+    const running = run(handler, { maxTasks: 2, heartbeatSeconds: 1, abandonSeconds: 1 });
+    const next = await app.tasks.create("next", { capability });
+    await eventually(async () => (await admin("GET", `/tasks/${next.id}/why`)).why.includes(`full: ${capability} runs 1 of 1`));
+    const child = await app.tasks.create("child", { capability: randomUUID(), parent_task_id: stuck.id });
+    await stuck.cancel({ descendants: true });
+    assert.deepEqual([await running, await next.result(), (await child.output()).status], [2, "done", "CANCELLED"]);
+    assert.match(warnings.join(), /abandoned the handler/);
+  });
+
+  it("does not retry a turn whose customer declined to connect an account", async (t) => {
+    const { run, backend } = await setUp(t);
+    for (const cause of [
+      Object.assign(new Error("cannot be listed"), { data: { code: "not_connected" } }),
+      new Error("the request to connect an account at notes was declined."),
+    ]) {
+      const task = await app.tasks.create("a", backend.options);
+      await run(() => Promise.reject(new Error("no tools", { cause })));
+      assert.equal((await task.output()).status, "FAILED");
+    }
+  });
+
   it("follows all unfinished turns after a reload, also past a failed one", async (t) => {
     const { run, load, backend } = await setUp(t);
     for (const text of ["a", "b", "c"]) await app.tasks.create(text, backend.options);

@@ -20,6 +20,7 @@ from devart import (
     AsyncDevart,
     Client,
     Conflict,
+    Devart,
     InvalidArgument,
     NoResult,
     Question,
@@ -132,6 +133,35 @@ def test_an_approver_without_an_approval_is_refused() -> None:
         Rehearsal().sdk.tool(approver="customer")
     with pytest.raises(ValueError, match="approver must be"):
         Rehearsal().sdk.tool(approval=True, approver="user")
+
+
+def test_a_tool_words_its_confirmation(create: Create, client: Client) -> None:
+    @client.tool(approval=True, approver="customer", question=lambda order: f"Refund {order}?")
+    def refund(order: str, reason: str) -> None: ...
+
+    task = create("Refund it")
+    client.run(lambda _: refund("A-1", "broken"), max_tasks=1)
+    question = task.question()
+    assert question is not None
+    assert question.text == "Refund A-1?"
+    task.cancel()
+    with pytest.raises(TypeError, match="needs approver"):
+        client.tool(approval=True, question=str)
+
+
+def test_an_unseen_turn_is_kept_and_descendants_are_cancelled(
+    admin: Admin, application_key: str, create: Create, client: Client
+) -> None:
+    chat = str(uuid.uuid4())
+    seen, unseen = create("Seen", conversation=chat), create("Unseen", conversation=chat)
+    with pytest.raises(Conflict, match="newer message"):
+        create("Edit", conversation=chat, replaces=seen.id, last_turn=seen.id)
+    unseen.cancel()
+    [task] = client.claim(wait_seconds=30)
+    child = client.create_task("Child", parent=task, required_capabilities=[chat])
+    seen.cancel(descendants=True)
+    with Devart(admin.api_url, application_key) as app:
+        assert app.tasks.get(child.id).record.status == "CANCELLED"
 
 
 def test_history_has_the_finished_turns_and_their_files(create: Create, client: Client) -> None:

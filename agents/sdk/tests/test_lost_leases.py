@@ -6,6 +6,7 @@ import asyncio
 import copy
 import logging
 import pickle
+import threading
 import time
 from collections.abc import Callable, Iterator
 from datetime import datetime, timezone
@@ -119,3 +120,38 @@ def test_copies_share_the_flag_and_pickles_tell_it(client: Client) -> None:
     assert pickle.loads(pickle.dumps(task)).lease_lost.is_set()
     with pytest.raises(TypeError, match="cannot be pickled"):
         pickle.dumps(client)
+
+
+def test_a_blocked_handler_loses_its_slot(api: StandIn, client: Client) -> None:
+    stuck, following = api.offer(), api.offer()
+    released = threading.Event()
+    seen: list[str] = []
+
+    def handle(task: Task) -> None:
+        if task.id == stuck:
+            while not any(it["detail"].get("full_at") == 1 for it in api.asked("heartbeat")):
+                time.sleep(0.05)
+            api.lost.add(stuck)
+            released.wait(60)
+        seen.append(task.id)
+
+    client.run(handle, max_tasks=2, heartbeat_seconds=0.1, abandon_seconds=0.1)
+    assert seen == [following]
+    released.set()
+
+
+def test_a_handler_that_blocks_the_event_loop_ends_the_run(
+    api: StandIn, client: Client, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("devart._worker.handler._MAX_STANDSTILL_SECONDS", 0.1)
+    token, _ = api.offer(), api.offer()
+    released = threading.Event()
+
+    async def handle(_: Task) -> None:
+        api.lost.add(token)
+        released.wait(60)
+
+    with pytest.raises(RuntimeError, match="blocks the event loop"):
+        client.run(handle, heartbeat_seconds=0.1, abandon_seconds=0.1)
+    assert len(api.asked("claim")) == 1
+    released.set()

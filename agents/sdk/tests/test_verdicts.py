@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
+from types import SimpleNamespace
 
 import pytest
 from flaky_server import Answer, flaky_server, problem
@@ -186,3 +187,19 @@ def test_nonsense_of_devarts_own_is_a_server_error() -> None:
         pytest.raises(ServerError),
     ):
         client.claim()
+
+
+def test_a_declined_account_fails_its_task_without_a_retry(api: StandIn) -> None:
+    listing = RuntimeError("cannot be listed")
+    listing.error = SimpleNamespace(data={"code": "not_connected"})  # type: ignore[attr-defined]
+    call = RuntimeError("the request to connect an account at notes was declined.")
+    causes = [listing, call, RuntimeError("the server notes is unavailable")]
+
+    def handle(_: Task) -> None:
+        raise RuntimeError("no tools") from causes.pop(0)
+
+    for _ in causes:
+        api.offer()
+    with Client(api.url, "dva_key") as client:
+        client.run(handle, max_tasks=3)
+    assert [it["retryable"] for it in api.asked("report-failure")] == [False, False, True]

@@ -84,6 +84,7 @@ class AgentSDK(Client):
         wait_seconds: int = 5,
         heartbeat_seconds: float = 15.0,
         read_payload: Callable[[Any], PayloadT] | None = None,
+        abandon_seconds: float = 30.0,
     ) -> int:
         """Claim tasks and run `handler` on each until stopped. Return how many were claimed.
 
@@ -99,18 +100,26 @@ class AgentSDK(Client):
             heartbeat_seconds: the interval between heartbeats.
             read_payload: converts the JSON payload, for example to a dataclass. If it raises, the
                 task fails permanently.
+            abandon_seconds: how long a handler that has lost its lease, as after a timeout, counts
+                toward `prefetch`. After that the agent claims another task, while it runs on.
 
         Raises:
             Forbidden: the agent is deactivated.
             RuntimeError: this client is already running or closed, or this thread runs an event
-                loop (use `AsyncAgentSDK`).
+                loop (use `AsyncAgentSDK`), or abandoned handlers keep the agent from working.
             TypeError, ValueError: an argument is invalid.
             Unauthorized: the key is not accepted.
         """
         refuse_in_event_loop()
         return self._work(
             self._consumer_for(
-                handler, prefetch, max_tasks, wait_seconds, heartbeat_seconds, read_payload
+                handler,
+                prefetch,
+                max_tasks,
+                wait_seconds,
+                heartbeat_seconds,
+                read_payload,
+                abandon_seconds,
             )
         )
 
@@ -122,12 +131,20 @@ class AgentSDK(Client):
         wait_seconds: int,
         heartbeat_seconds: float,
         read_payload: Callable[[Any], Any] | None,
+        abandon_seconds: float,
         loop: asyncio.AbstractEventLoop | None = None,
     ) -> Worker:
         arguments.whole("prefetch", prefetch, 1)
         source = self._source(prefetch, wait_seconds)
         return self._worker_for(
-            handler, source, max_tasks, prefetch, heartbeat_seconds, read_payload, loop
+            handler,
+            source,
+            max_tasks,
+            prefetch,
+            heartbeat_seconds,
+            read_payload,
+            abandon_seconds,
+            loop,
         )
 
     def _source(self, prefetch: int, wait_seconds: int) -> TaskSource:

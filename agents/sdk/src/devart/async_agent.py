@@ -143,6 +143,7 @@ class AsyncAgentSDK(Tools):
         heartbeat_seconds: float = 15.0,
         read_payload: Callable[[Any], PayloadT] | None = None,
         signals: bool = False,
+        abandon_seconds: float = 30.0,
     ) -> int:
         """Claim tasks and run `handler` on each until stopped. Return how many were claimed.
 
@@ -159,6 +160,7 @@ class AsyncAgentSDK(Tools):
             read_payload: converts the JSON payload.
             signals: whether to handle SIGINT and SIGTERM. Leave it off under a server such as
                 uvicorn, and call `stop` at shutdown.
+            abandon_seconds: how long a handler that has lost its lease counts toward `prefetch`.
 
         Raises:
             RuntimeError: `signals` is set outside the main thread.
@@ -170,7 +172,14 @@ class AsyncAgentSDK(Tools):
                 "signals=True works only in the main thread: omit it and call stop()"
             )
         worker = self.sdk._consumer_for(
-            handler, prefetch, max_tasks, wait_seconds, heartbeat_seconds, read_payload, loop
+            handler,
+            prefetch,
+            max_tasks,
+            wait_seconds,
+            heartbeat_seconds,
+            read_payload,
+            abandon_seconds,
+            loop,
         )
         with worker.listening() if signals else nullcontext():
             working = loop.run_in_executor(self._executor(), self.sdk._work, worker)

@@ -588,6 +588,7 @@ class Client(
         wait_seconds: int = 5,
         heartbeat_seconds: float = 15.0,
         read_payload: Callable[[Any], PayloadT] | None = None,
+        abandon_seconds: float = 30.0,
     ) -> int:
         """Long-poll for tasks, run `handler` on each until stopped, and return their number.
 
@@ -597,7 +598,13 @@ class Client(
         source = Pull(self, wait_seconds)
         return self._work(
             self._worker_for(
-                handler, source, max_tasks, concurrency, heartbeat_seconds, read_payload
+                handler,
+                source,
+                max_tasks,
+                concurrency,
+                heartbeat_seconds,
+                read_payload,
+                abandon_seconds,
             )
         )
 
@@ -625,6 +632,7 @@ class Client(
         concurrency: int,
         heartbeat_seconds: float,
         read_payload: Callable[[Any], Any] | None,
+        abandon_seconds: float,
         loop: asyncio.AbstractEventLoop | None = None,
     ) -> Worker:
         """Make the worker that `stop` stops from now on; `_work` it next."""
@@ -637,6 +645,7 @@ class Client(
             heartbeat_seconds=heartbeat_seconds,
             read_payload=read_payload,
             loop=loop,
+            abandon_seconds=abandon_seconds,
             _gathering=self._own_completions().gathering,
         )
         # Looked for and noted in one: two threads may come at the same time.

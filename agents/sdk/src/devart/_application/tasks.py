@@ -78,9 +78,11 @@ class TaskHandle:
         which = segment("question", question.id if isinstance(question, Question) else question)
         self._api.post(f"{self._path}/questions/{which}/answer", {"answer": answer}, bool)
 
-    def cancel(self, reason: str | None = None) -> None:
-        """Cancel the task. Raises `Conflict` if it has ended."""
-        body = {"reason": reason}
+    def cancel(self, reason: str | None = None, *, descendants: bool = False) -> None:
+        """Cancel the task, and with `descendants` those too. Raises `Conflict` if it has ended."""
+        body: dict[str, object] = {"reason": reason}
+        if arguments.flag("descendants", descendants):
+            body["descendants"] = True
         self.record = self._api.post(f"{self._path}/cancel", body, TaskRecord.from_json)
 
     def access_token(self, expires_in: float = 900) -> str:
@@ -142,6 +144,7 @@ class Tasks:
         on_question: str | None = None,
         lease_seconds: int | None = None,
         untrusted: bool = False,
+        last_turn: str | None = None,
     ) -> TaskHandle:
         """Create a task. It continues the current OpenTelemetry trace.
 
@@ -169,6 +172,8 @@ class Tasks:
             lease_seconds: a shorter lease for this turn, so that a crash is noticed sooner.
             untrusted: whether its content is untrusted input, such as an incoming email. Its `once`
                 calls then need approval.
+            last_turn: with `replaces`, the id of the last turn that the customer has seen. A later
+                one raises `Conflict`.
 
         Raises:
             Conflict: the key was used with other arguments, or a turn cannot be replaced now.
@@ -193,6 +198,7 @@ class Tasks:
             "concurrency_key": concurrency_key,
             "concurrency_limit": concurrency_limit,
             "replaces": replaces,
+            "last_turn": last_turn,
             "on_question": on_question,
             "lease_seconds": lease_seconds,
             "untrusted": arguments.flag("untrusted", untrusted) or None,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import re
 from collections.abc import Mapping
 from typing import Any
 
@@ -35,8 +36,8 @@ class Permit:
     Args:
         client: the agent's client.
         task: the task that makes the call.
-        request: the call's `tool`, `arguments`, `effect`, `approval`, and perhaps `approver` and
-            `untrusted`.
+        request: the call's `tool`, `arguments`, `effect`, `approval`, and perhaps `approver`,
+            `question` and `untrusted`.
         wait: seconds to wait in place for an approval.
         replay: whether a later attempt replays the call.
 
@@ -168,9 +169,11 @@ class Permit:
             try:
                 return self._client._call("POST", path, body)
             except InvalidArgument as refusal:
-                if "unknown field `untrusted`" not in refusal.detail:
+                unknown = re.search("unknown field `(untrusted|question)`", refusal.detail)
+                if unknown is None:
                     raise
-                problem = f"tool {self.tool} has untrusted=True, which needs devart 0.8.0 or later"
+                option = "untrusted=True" if unknown[1] == "untrusted" else "question="
+                problem = f"tool {self.tool} has {option}, which needs devart 0.8.0 or later"
                 raise self._attempt.interrupt(StepRefused(problem)) from refusal
             except Unavailable as error:
                 _log.warning("could not record a call of tool %s, retrying: %s", self.tool, error)

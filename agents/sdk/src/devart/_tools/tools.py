@@ -41,6 +41,7 @@ class Tools:
         replay: bool = ...,
         approver: str | None = ...,
         untrusted: bool = ...,
+        question: Callable[..., str] | None = ...,
     ) -> _F: ...
 
     @overload
@@ -56,6 +57,7 @@ class Tools:
         replay: bool = ...,
         approver: str | None = ...,
         untrusted: bool = ...,
+        question: Callable[..., str] | None = ...,
     ) -> Callable[[_F], _F]: ...
 
     def tool(  # noqa: PLR0913 - keyword options
@@ -71,6 +73,7 @@ class Tools:
         replay: bool = True,
         approver: str | None = None,
         untrusted: bool = False,
+        question: Callable[..., str] | None = None,
     ) -> Any:
         """Wrap a tool so that its calls are recorded, and replayed in later attempts.
 
@@ -98,6 +101,8 @@ class Tools:
             approver: `customer` asks the task's customer for the approval; None asks a supervisor.
             untrusted: whether its results are untrusted input, such as web pages or email. After
                 one, the task's `once` calls need approval.
+            question: with `approver`, a plain function that takes some of the tool's arguments by
+                name and returns the text that the customer confirms. It is cut at 300 characters.
 
         Raises:
             TypeError, ValueError: an argument is invalid.
@@ -116,6 +121,8 @@ class Tools:
             raise ValueError('approver must be "customer" or None')
         if approver and not approval:
             raise ValueError("approver needs approval=True, or a function as approval")
+        if (question is not None and not (approver and callable(question))) or _is_async(question):
+            raise TypeError("question must be a plain function, and needs approver")
         arguments.flag("untrusted", untrusted)
         if function is None:
             return functools.partial(
@@ -129,6 +136,7 @@ class Tools:
                 replay=replay,
                 approver=approver,
                 untrusted=untrusted,
+                question=question,
             )
         effect = "once" if approval else effect
         return _Tool(
@@ -143,6 +151,7 @@ class Tools:
             replay=replay,
             approver=approver,
             untrusted=untrusted,
+            question=question,
         ).wrapper()
 
 
@@ -161,6 +170,7 @@ class _Tool:
         replay: bool,
         approver: str | None,
         untrusted: bool,
+        question: Callable[..., str] | None,
     ) -> None:
         if not callable(function):
             raise TypeError(
@@ -180,6 +190,7 @@ class _Tool:
         self._approval = approval
         self._approver = approver
         self._untrusted = untrusted
+        self._question = question
         self._task = task
         self._raises = raises
         self._permit = functools.partial(Permit, client, wait=wait, replay=replay)
@@ -212,6 +223,9 @@ class _Tool:
             }
             if asks and self._approver:
                 request["approver"] = self._approver
+            if asks and self._question:
+                question = self._with_arguments(self._question, args, kwargs)
+                request["question"] = arguments.text("the tool's question", question)
             if self._untrusted:
                 request["untrusted"] = True
             permit = self._permit(task, request)
@@ -232,11 +246,17 @@ class _Tool:
     def _needs_approval(self, args: tuple[Any, ...], kwargs: Mapping[str, Any]) -> bool:
         if not callable(self._approval):
             return self._approval
+        return bool(self._with_arguments(self._approval, args, kwargs))
+
+    def _with_arguments(
+        self, function: Callable[..., object], args: tuple[Any, ...], kwargs: Mapping[str, Any]
+    ) -> object:
+        """Call a function with those of the tool's arguments that it takes."""
         named = self._values.by_name(args, kwargs)
-        wanted = inspect.signature(self._approval).parameters
+        wanted = inspect.signature(function).parameters
         if any(parameter.kind is parameter.VAR_KEYWORD for parameter in wanted.values()):
-            return bool(self._approval(**named))
-        return bool(self._approval(**{name: named[name] for name in wanted if name in named}))
+            return function(**named)
+        return function(**{name: named[name] for name in wanted if name in named})
 
 
 def _is_async(function: object) -> bool:

@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+import re
+
 from devart._core.errors import BudgetRefused, InvalidArgument, NotFound, Unavailable
+from devart._core.text import text_of
 from devart._money.provider_errors import causes, gateway_refusal, is_permanent
 
 _PERMANENT_REFUSALS = frozenset({"price_unknown", "no_estimate"})
+_NOT_CONNECTED = re.compile(r"the request to connect an account at \S+ (was declined|expired)")
 
 
 def is_outage(error: BaseException, *, missed_heartbeat: bool) -> bool:
@@ -37,4 +41,14 @@ def is_retryable(error: BaseException) -> bool:
     refusal = gateway_refusal(error)
     if refusal is not None and refusal.code == "provider_not_configured":
         return False
-    return not is_permanent(error)
+    return not (is_permanent(error) or any(map(_lacks_account, causes(error))))
+
+
+def _lacks_account(error: BaseException) -> bool:
+    """Return whether an MCP client reports that the task gets no account at a tool server.
+
+    A listing's error has a code. That of a call, or one that a framework has wrapped, has only text.
+    """
+    data = getattr(getattr(error, "error", error), "data", None)
+    has_code = isinstance(data, dict) and data.get("code") == "not_connected"
+    return has_code or _NOT_CONNECTED.search(text_of(error)) is not None

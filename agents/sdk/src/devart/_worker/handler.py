@@ -60,6 +60,17 @@ class HandlerRunner:
         still_seconds = time.monotonic() - self._ran_at
         return self._loop.is_closed() or still_seconds > _MAX_STANDSTILL_SECONDS
 
+    def is_blocked(self) -> bool:
+        """Whether the loop of async handlers does not respond within ten seconds."""
+        if self._loop is None:
+            return False
+        responded = threading.Event()
+        try:
+            self._loop.call_soon_threadsafe(responded.set)
+        except RuntimeError:  # it is closed
+            return False
+        return not responded.wait(_MAX_STANDSTILL_SECONDS)
+
     def run(self, task: Task) -> object:
         """Call the handler and wait for its result. Raises what the handler raises."""
         result = self._handler(task)

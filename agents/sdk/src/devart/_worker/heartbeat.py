@@ -57,8 +57,10 @@ class Heartbeat:
         detail: Mapping[str, Any] | None = None,
         on_stop: Callable[[], None] | None = None,
         on_answer: Callable[[HeartbeatAnswer], None] | None = None,
+        _full_at: Callable[[], int | None] = lambda: None,
     ) -> None:
         self._client = client
+        self._full_at = _full_at
         self._interval_seconds = arguments.seconds(
             "interval_seconds", interval_seconds, least=_MIN_INTERVAL_SECONDS
         )
@@ -172,7 +174,7 @@ class Heartbeat:
     def _beat(self) -> None:
         tasks = [task for task in self.held() if not (task.lease_lost.is_set() or task.reported)]
         try:
-            answer = self._client.heartbeat(self._detail, tasks)
+            answer = self._client.heartbeat(self._current_detail(), tasks)
         except Unauthorized as error:
             _log.error("the API no longer accepts this agent's key: %s", error)
             self.refused = error
@@ -189,6 +191,10 @@ class Heartbeat:
             if answer.stop:
                 _log.info("the API asked this agent (%s) to stop", answer.status)
                 self._ask_to_stop()
+
+    def _current_detail(self) -> dict[str, Any]:
+        full_at = self._full_at()
+        return self._detail if full_at is None else {**self._detail, "full_at": full_at}
 
     def _note_stops(self, stops: tuple[Stop, ...]) -> None:
         """Tell the tasks in hand which of them people have stopped, and which may go on again."""
@@ -212,7 +218,8 @@ class Heartbeat:
             group = [task for task in tasks[start : start + _SEARCH_GROUP] if not task.reported]
             if group and len(tasks) > _SEARCH_GROUP:
                 with contextlib.suppress(DevartError):
-                    if self._client.heartbeat(self._detail, group).leases_extended == len(group):
+                    answer = self._client.heartbeat(self._current_detail(), group)
+                    if answer.leases_extended == len(group):
                         continue
             yield from (task for task in group if not task.reported)
 

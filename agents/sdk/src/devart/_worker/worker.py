@@ -41,6 +41,7 @@ from devart._worker.failures import is_outage, is_retryable
 from devart._worker.handler import Handler, HandlerRunner, describe_error
 from devart._worker.heartbeat import Heartbeat
 from devart._worker.outcome import Outcome
+from devart._worker.running import Running
 from devart._worker.signals import end_with_main_thread, forward_signals
 from devart._worker.source import TaskSource
 from devart._worker.spare_threads import SpareThreads
@@ -55,6 +56,7 @@ _LEAVING_SECONDS = 10.0
 _TICK_SECONDS = 0.5
 _MAX_DELIVERY_PAUSE_SECONDS = 15.0
 _MAX_CLAIM = 100
+_MAX_ABANDONED = 100
 _STALE_KEY = (
     "the model client has the gateway key of an earlier task or attempt. Create it outside the "
     "handler with sdk.gateway(), or in each attempt with sdk.gateway(task)"
@@ -73,7 +75,9 @@ class Worker:
     - A task that goes over budget, in `spend` or at the gateway, waits without using a retry.
     - While the API is down, a result is retried until it is delivered or the lease is lost.
     - When a lease is lost, `task.lease_lost` is set, an async handler is cancelled, and the result
-      is dropped.
+      is dropped. A handler that still runs `abandon_seconds` later loses its slot to the next task.
+      If that leaves the event loop blocked, or 100 more such handlers than there are slots, the
+      running tasks are requeued and `RuntimeError` is raised.
     - The first SIGINT or SIGTERM, or `stop()`, lets the running tasks finish. A second signal
       requeues them without using a retry and returns; the process does not wait for their handlers
       at exit.
@@ -91,6 +95,7 @@ class Worker:
         heartbeat_seconds: float,
         read_payload: Callable[[Any], Any] | None = None,
         loop: asyncio.AbstractEventLoop | None = None,
+        abandon_seconds: float = 30.0,
         _gathering: Callable[[], AbstractContextManager[object]] = nullcontext,
     ) -> None:
         arguments.function("handler", handler)
@@ -106,8 +111,13 @@ class Worker:
         self._read_payload = read_payload
         self._source = source
         self._gathering = _gathering
+        self._running = Running(concurrency, arguments.seconds("abandon_seconds", abandon_seconds))
         self._heartbeat = Heartbeat(
-            client, interval_seconds=heartbeat_seconds, on_stop=self.stop, on_answer=source.notice
+            client,
+            interval_seconds=heartbeat_seconds,
+            on_stop=self.stop,
+            on_answer=source.notice,
+            _full_at=self._running.full_at,
         )
         self._max_tasks = max_tasks
         self._concurrency = concurrency
@@ -119,6 +129,7 @@ class Worker:
         self._stopping = threading.Event()
         self._leaving = threading.Event()
         self._taken = 0
+        self._is_stuck = False
         self._failure: BaseException | None = None
 
     def run(self) -> int:
@@ -211,6 +222,30 @@ class Worker:
                 if self._runner.abandoned:
                     _log.warning("the event loop ended while the agent was running")
                     return _LEAVE
+                if self._abandon_overdue():
+                    return _LEAVE
+
+    def _abandon_overdue(self) -> bool:
+        """Free the slots of handlers that outlive their lease. Return whether to give up."""
+        overdue = self._running.abandon_overdue()
+        for task in overdue:
+            _log.warning(
+                "abandoned the handler of task %s, which still runs after its lease was lost. "
+                "Give its blocking calls a timeout, or check task.lease_lost",
+                task.id,
+            )
+        if overdue and self._runner.is_blocked():
+            self._fail("a handler that has lost its lease blocks the event loop")
+        elif overdue and len(self._running.abandoned) >= self._concurrency + _MAX_ABANDONED:
+            self._fail("too many handlers that have lost their lease do not return")
+        for task in overdue:
+            self._free_slot(task)
+        return self._is_stuck
+
+    def _fail(self, cause: str) -> None:
+        _log.error("stopping, because %s", cause)
+        self._failure, self._is_stuck = RuntimeError(f"{cause}: restart the agent"), True
+        self.stop()
 
     def _give_all_back(self) -> None:
         self._leaving.set()
@@ -340,6 +375,7 @@ class Worker:
 
     def _work(self, task: Task) -> None:
         task.attempt_state.is_draining = self._stopping.is_set
+        self._running.add(task)
         try:
             with self._heartbeat.hold(task):
                 outcome = None if self._leaving.is_set() else self._handle(task)
@@ -352,10 +388,14 @@ class Worker:
                 "could not report the outcome of task %s, its lease will expire", task.id
             )
         finally:
-            try:
-                self._source.settle(task)
-            finally:
-                self._release_slots(1)
+            if self._running.remove(task):
+                self._free_slot(task)
+
+    def _free_slot(self, task: Task) -> None:
+        try:
+            self._source.settle(task)
+        finally:
+            self._release_slots(1)
 
     def _handle(self, task: Task) -> Outcome | None:
         """Run the handler, and return what came of it; None when the task goes back as it was."""
