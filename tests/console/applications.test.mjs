@@ -180,6 +180,26 @@ test("a conversation's turns are shown together, oldest first", async () => {
   await check("conversation");
 });
 
+test("replaced turns are marked and folded, below the customer", async () => {
+  const back = page.url();
+  let last;
+  for (const [title, isEdit] of [["Hello"], ["Is it blue?"], ["Is it blue?", true], ["Is it green?", true]]) {
+    last = await post("tasks", asApp, { title, customer: "c_6", conversation: "colour", replaces: isEdit && last.id });
+    claim().complete("Yes");
+  }
+  await page.goto(`tasks?open=task:${last.id}`);
+  const turns = page.getByRole("list", { name: "Conversation" });
+  const folded = turns.getByText("2 turns were replaced");
+  await folded.waitFor();
+  assert.deepEqual(await turns.getByRole("paragraph").allInnerTexts(), ["Hello", "Yes", "Is it green?", "Yes"]);
+  assert.ok((await page.getByRole("link", { name: "c_6" }).boundingBox()).y < (await turns.boundingBox()).y);
+  await check("folded");
+  await folded.click();
+  await turns.getByText("Replaced", { exact: true }).nth(1).waitFor();
+  await check("replaced");
+  await page.goto(back);
+});
+
 test("the top search finds a wrong answer, which opens as Markdown with the word marked", async () => {
   await post("tasks", asApp, { title: "Can I wash it?", customer: "c_9", conversation: "care" });
   claim().complete("It is **dishwasher safe**: ![label](https://example.org/label.png)");

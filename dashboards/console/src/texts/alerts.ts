@@ -109,6 +109,11 @@ const words: Record<string, (it: Payload) => Told> = {
     more: [text(it.service), text(it.error)].filter(Boolean).join(": "),
     ...about("call", it.call_id),
   }),
+  connection_failing: (it) => ({
+    state: "failed",
+    title: `Customers cannot connect their ${text(it.server)} accounts`,
+    more: text(it.message),
+  }),
   usage_unpriced: (it) => ({
     state: "person",
     title: `${text(it.service)} has no price for ${unitWords(text(it.unit))}`,

@@ -235,7 +235,15 @@ export const texts = {
   },
   files: { title: "Files", input: "Input", output: "Output", download: (name: string) => `Download ${name}` },
   question: { title: "Question", asked: "Asked", answer: "Answer", by: "Answered by", expired: "None, the question expired" },
-  turns: { earlier: "Show earlier turns", newer: "Show new turns", current: "This task", calls: "Model and tool calls" },
+  turns: {
+    earlier: "Show earlier turns",
+    newer: "Show new turns",
+    current: "This task",
+    calls: "Model and tool calls",
+    replaced: "Replaced",
+    folded: (turns: number) =>
+      `${formatCount(turns)} ${turns === 1 ? "turn was" : "turns were"} replaced by an edit or a regeneration`,
+  },
   thread: {
     label: "Messages and tool calls",
     none: "This task has made no model or tool calls through devart.",

@@ -3,7 +3,7 @@ import { apiQuery, useQuery } from "@/api";
 import { EntityLink, useSearch } from "@/app";
 import { useList } from "@/live";
 import { texts } from "@/texts/tasks";
-import { Button, cx, ErrorState, Json, Mark, Money, Skeleton, Time } from "@/ui";
+import { Badge, Button, cx, ErrorState, Json, Mark, Money, Skeleton, Time } from "@/ui";
 import { LongText } from "@/ui/message-list";
 import { waitWord } from "@/ui/waits";
 import { type Task, taskMark, taskWord } from "./task";
@@ -33,9 +33,13 @@ export function Conversation({ conversation, taskId }: { conversation: string; t
         </Button>
       )}
       <ol aria-label={texts.conversation} className="flex flex-col gap-3">
-        {[...turns.rows].reverse().map((turn) => (
-          <Turn key={turn.id} turn={turn} isCurrent={turn.id === taskId} />
-        ))}
+        {groupsOf(turns.rows).map(({ first, all }) =>
+          first.is_replaced ? (
+            <Replaced key={first.id} turns={all} taskId={taskId} />
+          ) : (
+            <Turn key={first.id} turn={first} isCurrent={first.id === taskId} />
+          ),
+        )}
       </ol>
       {turns.news > 0 && (
         <Button size="sm" onClick={turns.showNews}>
@@ -43,6 +47,36 @@ export function Conversation({ conversation, taskId }: { conversation: string; t
         </Button>
       )}
     </div>
+  );
+}
+
+/** The turns, oldest first, with each run of replaced ones as one group. */
+function groupsOf(newestFirst: readonly Task[]): { first: Task; all: Task[] }[] {
+  const groups: { first: Task; all: Task[] }[] = [];
+  for (const turn of [...newestFirst].reverse()) {
+    const last = groups.at(-1);
+    if (turn.is_replaced && last?.first.is_replaced) last.all.push(turn);
+    else groups.push({ first: turn, all: [turn] });
+  }
+  return groups;
+}
+
+/** Turns that the customer no longer sees. They are folded unless this task is one of them. */
+function Replaced({ turns, taskId }: { turns: readonly Task[]; taskId: string }) {
+  const [isOpen, setIsOpen] = useState(turns.some(({ id }) => id === taskId));
+  return (
+    <li className="rounded border border-dashed px-3 py-2">
+      <details open={isOpen} onToggle={(event) => setIsOpen(event.currentTarget.open)}>
+        <summary className="cursor-pointer text-xs text-muted">{words.folded(turns.length)}</summary>
+        {isOpen && (
+          <ol className="mt-2 flex flex-col gap-3">
+            {turns.map((turn) => (
+              <Turn key={turn.id} turn={turn} isCurrent={turn.id === taskId} />
+            ))}
+          </ol>
+        )}
+      </details>
+    </li>
   );
 }
 
@@ -61,6 +95,7 @@ function Turn({ turn, isCurrent }: { turn: Task; isCurrent: boolean }) {
     >
       <div className="flex flex-wrap items-center gap-x-3 text-xs text-muted">
         <Mark state={taskMark(turn.status)} label={waitWord(turn) ?? taskWord(turn.status)} />
+        {turn.is_replaced && <Badge>{words.replaced}</Badge>}
         <Time at={turn.created_at} className="mr-auto" />
         {!!costs?.total_usd && <Money usd={costs.total_usd} />}
         <Button kind="quiet" size="sm" pressed={showsCalls} onClick={() => setShowsCalls(!showsCalls)}>

@@ -35,7 +35,13 @@ export default function TaskDetails({ id }: DetailsProps) {
           <ShortId id={found.id} />
           <PriorityBadge task={found} />
           <TaskMarks task={found} />
+          {found.is_replaced && <Badge>{texts.turns.replaced}</Badge>}
           <Time at={found.created_at} />
+          {found.conversation && found.customer && (
+            <span>
+              {texts.customer} <CustomerLink customer={found.customer} />
+            </span>
+          )}
         </>
       )}
       actions={(found) => <TaskActions task={found} />}
@@ -133,7 +139,7 @@ function Facts({ task }: { task: Task }) {
   return (
     <KeyValues
       items={[
-        task.customer && [texts.customer, <CustomerLink key="" customer={task.customer} />],
+        !task.conversation && task.customer && [texts.customer, <CustomerLink key="" customer={task.customer} />],
         task.conversation && [texts.conversation, task.conversation],
         task.agent_id && [texts.agent, <EntityLink key="" kind="agent" id={task.agent_id} />],
         task.service_id && [texts.service, <EntityLink key="" kind="service" id={task.service_id} />],
