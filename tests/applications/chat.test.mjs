@@ -193,7 +193,7 @@ test("the example needs no message store", async (t) => {
     await button("Regenerate").nth(1).waitFor();
     await page.reload();
     await button("Regenerate").first().click();
-    await page.getByText(/An earlier message already led to a call with .*A-4/).waitFor();
+    await page.getByText(/An earlier message already led to such an action. You confirmed: .*A-4/).waitFor();
     await shows("Refund A-4", "refund: In progress");
 
     await button("Edit").click();
@@ -303,6 +303,7 @@ test("the guide's code runs", async (t) => {
       const { page, button } = await visit(t, site);
       await page.getByLabel("Message").fill('call refund {"order": "A-1"}');
       await page.keyboard.press("Enter");
+      await page.getByText("Refund order A-1?").waitFor();
       await button("Confirm").click();
       await page.getByText("The tool returned: Order A-1 is refunded.").waitFor();
       await eventually(async () => (await api(`/tasks?customer=${file}`)).items[0].status === "DONE");

@@ -8,5 +8,6 @@ mod frameworks;
 mod gateway;
 mod llama;
 mod mcp;
+mod nextjs;
 mod phoenix;
 mod rabbitmq;

@@ -15,7 +15,7 @@ const PROMPT = "You are a shop's support agent. Be brief. Use ask_customer for a
 
 const agent = new Agent();
 const model = wrapLanguageModel({
-  model: createOpenAI(await agent.gateway()).chat(MODEL),
+  model: createOpenAI(await agent.gateway()).responses(MODEL),
   middleware: MODEL === "mock" ? mockScript : [],
 });
 
@@ -46,7 +46,11 @@ function toolsFor(task: Task) {
     refund: tool({
       description: "Refund an order. The customer is asked to confirm.",
       inputSchema: z.object({ order: z.string(), reason: z.string() }),
-      execute: agent.tool("refund", refund, { approval: true, approver: "customer" }),
+      execute: agent.tool("refund", refund, {
+        approval: true,
+        approver: "customer",
+        question: ({ order }) => `Do you want a refund for order ${order}?`,
+      }),
     }),
   };
 }
