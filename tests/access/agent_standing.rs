@@ -28,6 +28,7 @@ const ACTS: &[&str] = &[
     "select devart.ask_question('{own}', '{token}', 'Which?')",
     "select devart.conversation_history('{own}', '{token}')",
     "select devart.earlier_transcripts('{own}', '{token}')",
+    "select devart.model_history('{own}', '{token}')",
     "select devart.upload_file('a', 'x', null, '{own}', '{token}')",
     "select devart.upload_file('a', 'x')",
     "select devart.write_streams('[]')",

@@ -69,6 +69,7 @@ const UNDER_A_LEASE: &[&str] = &[
     "select devart.ask_question('{own}', '{token}', 'Which?')",
     "select devart.conversation_history('{own}', '{token}')",
     "select devart.earlier_transcripts('{own}', '{token}')",
+    "select devart.model_history('{own}', '{token}')",
     "select devart.upload_file('a', 'x', null, '{own}', '{token}')",
     "select devart.append_task_logs('{own}', '{token}', array['line'])",
     "select devart.begin_tool_call('{own}', '{token}', 't')",

@@ -62,6 +62,7 @@ fn the_document_describes_every_endpoint_of_this_version() {
         ("/api/tasks/{id}/access-token", "post"),
         ("/api/tasks/{id}/history", "post"),
         ("/api/tasks/{id}/transcripts", "post"),
+        ("/api/tasks/{id}/model-history", "post"),
         ("/api/transcripts", "get"),
         ("/api/tasks/{id}/questions", "post"),
         ("/api/tasks/{id}/questions/{question_id}/answer", "post"),

@@ -5,6 +5,7 @@ mod confirmations;
 mod conversations;
 mod descendants;
 mod files;
+mod model_history;
 mod prompt_role;
 mod questions;
 mod reader;

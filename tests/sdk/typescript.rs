@@ -63,7 +63,7 @@ async fn the_typescript_sdk_passes_its_tests() -> Result<()> {
         .args(["--test", "test/sdk.test.mjs", "test/workflow.test.mjs"])
         .args(["test/tools.test.mjs", "test/batches.test.mjs"])
         .args(["test/replay.test.mjs", "test/application.test.mjs"])
-        .arg("test/chat.test.mjs")
+        .args(["test/chat.test.mjs", "test/history.test.mjs"])
         .env("DEVART_API_URL", &api.url)
         .env("DEVART_ADMIN_TOKEN", admin)
         .env("DEVART_TOKEN", supervisor)

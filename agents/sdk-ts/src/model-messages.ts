@@ -1,129 +1,118 @@
 // Turns a task's conversation into the messages of `streamText`.
-import {
-  convertToModelMessages,
-  type DynamicToolUIPart,
-  getToolName,
-  isToolUIPart,
-  type ModelMessage,
-  type ToolSet,
-  type ToolUIPart,
-  type UIMessage,
-  type UserContent,
-} from "ai";
-import type { TaskFile } from "./files.js";
-import { storable } from "./json.js";
+import type { AssistantContent, JSONValue, ModelMessage, Tool, ToolResultPart, ToolSet } from "ai";
 import { OUTCOMES } from "./message-chunks.js";
 import type { Api } from "./schema.js";
-import type { Task } from "./task.js";
-import type { Transcript } from "./transcripts.js";
-import { answerOf } from "./ui-messages.js";
+import { cutText } from "./short-chunks.js";
+import { leaseOf, type Task } from "./task.js";
+import { userMessage } from "./user-message.js";
+import { wholeHistory } from "./whole-history.js";
 
 export interface ModelMessagesOptions {
-  /** How many earlier turns to include. The default is 50. */
+  /**
+   * How many earlier turns to include, if they fit. The default is up to 50, dropped in blocks so
+   * that the provider can cache the prompt.
+   */
   limit?: number;
+  /** The size limit of the earlier turns' text, from 10,000 to 16 MiB. The default is 256 KiB. */
+  maxBytes?: number;
+  /** The size limit of the prompt's images and PDFs; the task's own come first. The default is 16 MiB. */
+  maxMediaBytes?: number;
+  /** Whether every step of the assistant has reasoning. By default, if the model has sent it as plain text. */
+  reasoning?: boolean;
   /** Needed only for tools with `toModelOutput`. */
   tools?: ToolSet;
 }
 
-type UserPart = Exclude<UserContent, string>[number];
-type Call = { toolName: string; input: unknown } &
-  ({ state: "output-available"; output: unknown } | { state: "output-error"; errorText: string });
+type Output = ToolResultPart["output"];
 
-// A file that a provider refuses would fail every later turn too.
-const MEDIA = /^(image\/(png|jpeg|gif|webp)|application\/pdf)$/;
-const TEXT = /^(text\/.*|application\/(.*\+)?(json|xml))$/;
-const MAX_BYTES = { media: 16 * 2 ** 20, text: 256 * 1024 };
-const MAX_FAILED_CHARACTERS = 10_000;
+const ALL_TURNS = 2 ** 31 - 1;
+const NO_REASONING = "[Not recorded.]";
+const NO_MEDIA = "[An image or file is not shown.]";
 
 /**
  * Returns the earlier turns with their text, tool calls, results and files, followed by the task's
- * own message. Stopped and failed turns are included, and replaced ones are not.
+ * own message. Stopped and failed turns are included, and replaced ones are not. Large results are
+ * shortened, and old turns are dropped.
  */
-export async function modelMessages(
-  task: Task,
-  { limit, tools }: ModelMessagesOptions = {},
-): Promise<ModelMessage[]> {
-  const [turns, files] = await Promise.all([task.transcripts({ limit }), task.files()]);
-  const room = { ...MAX_BYTES };
-  // Newest first, so that the oldest files are left out.
-  const messages = [await userMessage(task, task.message, files, room)];
-  for (const turn of turns.toReversed()) {
-    const answer = await convertToModelMessages([await stepsOf(turn)], { tools });
-    // The provider may have refused a failed turn's input, and would refuse it again.
-    const question = await (turn.output.status === "FAILED"
-      ? userMessage(task, shortened(turn.message), turn.files, { media: 0, text: 0 })
-      : userMessage(task, turn.message, turn.files, room));
-    messages.unshift(question, ...answer);
+export async function modelMessages(task: Task, options: ModelMessagesOptions = {}): Promise<ModelMessage[]> {
+  const { limit, tools = {} } = options;
+  if (limit !== undefined && !(limit >= 0)) throw new RangeError(`limit must be 0 or more, not ${limit}`);
+  const request: Omit<Api["ModelHistoryRequest"], "lease_token"> = {
+    max_turns: limit && Math.min(Math.floor(limit), ALL_TURNS),
+    max_bytes: options.maxBytes,
+    max_media_bytes: options.maxMediaBytes,
+    whole_results: Object.keys(tools).filter((name) => tools[name]?.toModelOutput),
+  };
+  const reading = leaseOf(task)?.send<Api["ModelHistory"]>("model-history", request);
+  const [history, files] = await Promise.all([reading, task.files()]);
+  if (!history || history.use_transcripts) return wholeHistory(task, files, limit, tools);
+  const messages = history.note ? [await userMessage(task, history.note, [])] : [];
+  let reasons = false;
+  for (const turn of history.turns) {
+    reasons ||= turn.has_plain_reasoning || turn.parts.some((it) => it.type === "reasoning");
+    messages.push(await userMessage(task, turn.message, turn.files));
+    messages.push(...(await stepsOf(turn, tools, options.reasoning ?? reasons)));
   }
+  return [...messages, await userMessage(task, task.message, files)];
+}
+
+/** Returns a turn's answer, with one step for each call. */
+async function stepsOf(turn: Api["ShortTurn"], tools: ToolSet, hasReasoning: boolean): Promise<ModelMessage[]> {
+  const messages: ModelMessage[] = [];
+  let content: Exclude<AssistantContent, string> = [];
+  let thoughts = "";
+  const endStep = () => {
+    if (hasReasoning) content.unshift({ type: "reasoning", text: thoughts || NO_REASONING });
+    messages.push({ role: "assistant", content });
+    [content, thoughts] = [[], ""];
+  };
+  for (const [index, part] of turn.parts.entries()) {
+    const text = part.text ?? "";
+    if (part.type === "reasoning") thoughts += text;
+    if (part.type === "text" && text.trim()) content.push({ type: "text", text });
+    if (part.type !== "call") continue;
+    const name = part.tool ?? "";
+    const toolCallId = `call_${turn.task_id.slice(-12)}_${index}`;
+    const call = { toolCallId, toolName: name.replace(/[^\w-]/g, "_").slice(0, 64) };
+    const input: unknown = JSON.parse(part.arguments ?? "{}");
+    content.push({ type: "tool-call", ...call, input });
+    endStep();
+    const output = await outputOf(turn, part, { toolCallId, input }, tools[name]);
+    messages.push({ role: "tool", content: [{ type: "tool-result", ...call, output }] });
+  }
+  if (turn.note) content.push({ type: "text", text: turn.note });
+  if (content.length > 0) endStep();
   return messages;
 }
 
-function shortened(text: string): string {
-  return text.length > MAX_FAILED_CHARACTERS ? `${storable(text.slice(0, MAX_FAILED_CHARACTERS))} [shortened]` : text;
-}
-
-async function userMessage(task: Task, text: string, files: TaskFile[], room: typeof MAX_BYTES): Promise<ModelMessage> {
-  const content: UserPart[] = [];
-  for (const file of files) content.push(await attachment(task, file, room));
-  return { role: "user", content: [...content, { type: "text", text }] };
-}
-
-async function attachment(task: Task, file: TaskFile, room: typeof MAX_BYTES): Promise<UserPart> {
-  const mediaType = file.content_type.replace(/\s*;.*/s, "").toLowerCase();
-  const kind = MEDIA.test(mediaType) ? "media" : TEXT.test(mediaType) ? "text" : undefined;
-  if (!kind || file.size === 0 || file.size > room[kind]) {
-    const text = `[The file ${file.name} (${mediaType}, ${file.size} bytes) is attached, but not shown.]`;
-    return { type: "text", text };
+async function outputOf(
+  turn: Api["ShortTurn"],
+  { outcome, error, result, number }: Api["TurnPart"],
+  call: { toolCallId: string; input: unknown },
+  tool?: Tool,
+): Promise<Output> {
+  if (outcome !== "succeeded") {
+    return { type: "error-text", value: [OUTCOMES[outcome as keyof typeof OUTCOMES], error].filter(Boolean).join(" ") };
   }
-  room[kind] -= file.size;
-  const content = await task.readFile(file);
-  if (kind === "text") return { type: "text", text: `[File ${file.name}]\n${storable(await content.text())}` };
-  return { type: "file", mediaType, filename: file.name, data: new Uint8Array(await content.arrayBuffer()) };
+  const text = (number && turn.whole_results?.[number]) || (result ?? "null");
+  const output = JSON.parse(text) as JSONValue;
+  if (!tool?.toModelOutput) return typeof output === "string" ? { type: "text", value: output } : { type: "json", value: output };
+  try {
+    return limited(await tool.toModelOutput({ ...call, output }), turn.max_result_bytes);
+  } catch {
+    // It may have got a note in place of an image. An error would fail every later turn too.
+    return { type: "text", value: "[The call succeeded. Its result is not shown.]" };
+  }
 }
 
-/**
- * Returns a turn's text and tool calls, one step for each call. Reasoning and provider metadata are
- * dropped: they refer to items that the provider has not stored, or has deleted since.
- */
-async function stepsOf(turn: Transcript): Promise<UIMessage> {
-  const parts: UIMessage["parts"] = [];
-  const say = (text: string) => text.trim() && parts.push({ type: "text", text: storable(text) });
-  const call = (it: Call) => {
-    const toolCallId = `call_${turn.task_id.slice(-12)}_${parts.length}`;
-    const toolName = it.toolName.replace(/[^\w-]/g, "_").slice(0, 64);
-    parts.push({ ...it, type: "dynamic-tool", toolCallId, toolName }, { type: "step-start" });
-  };
-  const shown = (await answerOf(turn)).parts;
-  const streamed = new Set(shown.filter(isToolUIPart).map((it) => it.toolCallId));
-  const records = turn.tool_calls ?? [];
-  for (const record of records) if (!streamed.has(record.call_id ?? "")) call(recorded(record));
-  for (const part of shown) {
-    if (part.type === "text") say(part.text);
-    if (!isToolUIPart(part) || part.providerExecuted) continue;
-    call(streamedCall(part, records.find((it) => it.call_id === part.toolCallId)));
-  }
-  const { result } = turn.output;
-  if (!shown.some((it) => it.type === "text") && result !== null && result !== undefined) {
-    say(typeof result === "string" ? result : JSON.stringify(result));
-  }
-  say(turn.note ?? "");
-  return { id: turn.task_id, role: "assistant", parts };
-}
-
-function streamedCall(part: ToolUIPart | DynamicToolUIPart, record?: Api["TranscriptCall"]): Call {
-  const call = { toolName: getToolName(part), input: part.input ?? {} };
-  if (part.state === "output-available" && !part.preliminary && (part.output !== null || !record)) {
-    return { ...call, state: part.state, output: part.output };
-  }
-  if (record) return recorded(record);
-  // Providers refuse a call whose arguments are not an object.
-  if (typeof call.input !== "object") call.input = {};
-  return { ...call, state: "output-error", errorText: part.errorText ?? OUTCOMES.unknown };
-}
-
-function recorded({ tool, arguments: text, outcome, result, error }: Api["TranscriptCall"]): Call {
-  const call = { toolName: tool, input: JSON.parse(text) as unknown };
-  if (outcome === "succeeded") return { ...call, state: "output-available", output: JSON.parse(result ?? "null") };
-  const errorText = [OUTCOMES[outcome as keyof typeof OUTCOMES], error].filter(Boolean).join(" ");
-  return { ...call, state: "output-error", errorText };
+/** Applies the history's rules to the result of `toModelOutput`. */
+function limited(output: Output, maxBytes: number): Output {
+  if (output.type === "execution-denied") return output;
+  const whole =
+    output.type === "content"
+      ? output.value.map((it) => (it.type === "text" ? it.text : NO_MEDIA)).join("\n")
+      : typeof output.value === "string" ? output.value : JSON.stringify(output.value ?? null);
+  const value = cutText(whole, maxBytes);
+  if (value === whole && output.type !== "content") return output;
+  return { type: output.type.startsWith("error") ? "error-text" : "text", value };
 }

@@ -1,6 +1,7 @@
 import { ApiError, StepRefused } from "./errors.js";
 import { encode } from "./json.js";
 import type { Lease } from "./lease.js";
+import { shortChunk } from "./short-chunks.js";
 import { StableIds } from "./stable-ids.js";
 import type { StreamSender } from "./stream-sender.js";
 
@@ -32,7 +33,8 @@ export class TaskStream {
     if (value === undefined || value instanceof ReadableStream || ArrayBuffer.isView(value)) {
       throw new TypeError("a chunk must be text or JSON, not undefined, bytes or a stream");
     }
-    const text = encode(value);
+    let text = encode(value);
+    if (encoder.encode(text).length > MAX_CHUNK_BYTES) text = encode(shortChunk(JSON.parse(text)));
     if (encoder.encode(text).length > MAX_CHUNK_BYTES) {
       throw new StepRefused("a chunk is over 256 KiB: split it, or use writeFile");
     }

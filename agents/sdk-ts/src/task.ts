@@ -186,9 +186,11 @@ export class Task<Payload = unknown> {
 
   /**
    * Returns the last `limit` earlier turns with their chunks and tool calls, oldest first, also those
-   * that were stopped or failed. `modelMessages` of `devart/ai-sdk` makes a prompt of them.
+   * that were stopped or failed. They are whole; `modelMessages` of `devart/ai-sdk` makes a prompt.
    */
-  transcripts({ limit = 50 }: { limit?: number } = {}): Promise<Transcript[]> {
+  async transcripts({ limit = 50 }: { limit?: number } = {}): Promise<Transcript[]> {
+    // The server takes a turn that reads its transcripts first for one that began with an older SDK.
+    await this.#lease.send("model-history", { max_turns: 0 });
     return readTranscripts(limit, (cursor) => this.#lease.send("transcripts", { cursor }));
   }
 

@@ -10,9 +10,10 @@ from pathlib import Path
 from typing import Any
 from unittest import mock
 
+import httpx
 import pytest
-from admin import Admin
-from openai import OpenAI
+from admin import Admin, Agent
+from openai import BadRequestError, OpenAI
 
 from devart import AgentSDK, Client, Devart, Task, TaskFailed, TaskHandle, Turn
 from devart.testing import Recording, Rehearsal, offline_environment
@@ -109,6 +110,95 @@ def test_streamed_calls_keep_their_place_and_replaced_turns_are_left_out(
     (tmp_path / "record").write_bytes(admin.record(task.id))
     with mock.patch.dict(os.environ, offline_environment()), AgentSDK.from_env() as sdk:
         assert Recording(tmp_path / "record").run(lambda _: sdk.model_input()) == task.result(0)
+
+
+def test_large_results_and_images_are_shortened(
+    application: Devart, create: Create, client: Client
+) -> None:
+    image = {"type": "image", "data": "A" * 160_000, "mimeType": "image/png"}
+    results = {"search": {"rows": ["é " * 50] * 4000, "total": 4000}, "look": {"content": [image]}}
+
+    def first(_: Task) -> None:
+        for name in results:
+            call = {"toolCallId": name, "toolName": name, "input": {"key": name}}
+            client.stream({"type": "tool-input-available", **call})
+            output = client.tool(lambda key: results[key], name=name)(name)
+            client.stream({"type": "tool-output-available", "toolCallId": name, "output": output})
+
+    chat = str(uuid.uuid4())
+    create("Look", conversation=chat)
+    task = create("Thanks", conversation=chat)
+    client.run(first, max_tasks=1)
+    client.run(lambda _: client.model_input(max_bytes=32_000), max_tasks=1)
+    shown = application.tasks.transcripts(chat)[0]["chunks"][1]["output"]
+    assert shown == {"rows": ["é " * 50] * 256, "total": 4000}
+    _, _, found, _, seen, _ = outline(task.result(0))
+    assert found.endswith(" [shortened from 612023 bytes]")
+    assert 1900 < len(found.encode()) <= 2000
+    assert json.loads(seen)["content"][0]["data"] == "[An image or file is not shown.]"
+
+
+def test_old_images_and_turns_are_dropped_in_blocks(create: Create, client: Client) -> None:
+    chat, prompts = str(uuid.uuid4()), []
+
+    def handle(task: Task) -> str:
+        if task.message == "0":
+            client.step("email", effect="once")(lambda: None)
+        prompts.append(client.model_input(max_bytes=60_000, max_media_bytes=7000))
+        return "Nice"
+
+    for number in range(16):
+        create(str(number), conversation=chat, files={"a.png": b"x" * 1000})
+    client.run(handle, max_tasks=16)
+    changed = [n for n in range(1, 16) if prompts[n][: len(prompts[n - 1])] != prompts[n - 1]]
+    assert changed == [7, 11, 12]
+    assert max(json.dumps(it).count("input_image") for it in prompts) == 7
+    assert prompts[-1][0]["content"].endswith('The step "email" took effect.]')
+
+
+def test_deepseek_gets_its_reasoning_back(admin: Admin, create: Create, client: Client) -> None:
+    name = admin.add_model(upstream="deepseek-v4-pro")["name"]
+    tools: Any = [{"type": "function", "name": "price", "parameters": {"type": "object"}}]
+    price = client.tool(lambda: 49, name="price")
+
+    def respond(items: list[Any]) -> list[Any]:
+        with OpenAI(**client.gateway()) as model:
+            response = model.responses.create(model=name, input=items, tools=tools)
+        return [it.to_dict() for it in response.output]
+
+    def first(_: Task) -> str:
+        respond(client.model_input())
+        return f"It costs {price()}."
+
+    def second(_: Task) -> list[Any]:
+        with pytest.raises(BadRequestError, match="must be passed back"):
+            respond(client.model_input(reasoning=False))
+        respond(items := client.model_input())
+        return items
+
+    chat = str(uuid.uuid4())
+    create("call price {}", conversation=chat)
+    task = create("Thanks", conversation=chat)
+    client.run(first, max_tasks=1)
+    client.run(second, max_tasks=1)
+    assert task.result(0)[1]["content"][0]["text"] == "The mock is thinking."
+
+
+def test_a_turn_that_began_with_an_older_sdk_keeps_its_whole_history(
+    admin: Admin, agent: Agent, create: Create, client: Client
+) -> None:
+    def second(task: Task) -> list[Any]:
+        url = f"{admin.api_url}/api/tasks/{task.id}/transcripts"
+        headers = {"X-Agent-Key": agent.api_key}
+        httpx.post(url, json={"lease_token": task.lease_token}, headers=headers).raise_for_status()
+        return client.model_input()
+
+    chat = str(uuid.uuid4())
+    create("Look", conversation=chat)
+    task = create("Thanks", conversation=chat)
+    client.run(lambda _: len(client.tool(lambda: "x" * 50_000, name="look")()), max_tasks=1)
+    client.run(second, max_tasks=1)
+    assert outline(task.result(0)) == ["Look", ("look", "{}"), "x" * 50_000, "50000", "Thanks"]
 
 
 def test_a_declined_question_has_no_answer(create: Create, client: Client) -> None:

@@ -45,8 +45,10 @@ declare
     v_file devart_private.files;
     v_original uuid;
 begin
-    insert into devart_private.conversation_turns (task_id, key_id, turn, is_copy, history_at)
-    select p_to, c.key_id, c.turn, true, coalesce(c.history_at, clock_timestamp())
+    insert into devart_private.conversation_turns (
+        task_id, key_id, turn, is_copy, history_at, has_read_transcripts, history_windows)
+    select p_to, c.key_id, c.turn, true, coalesce(c.history_at, clock_timestamp()),
+        c.has_read_transcripts, c.history_windows
     from devart_private.conversation_turns c where c.task_id = p_from;
     for v_file in
         select f.* from devart_private.files f

@@ -95,17 +95,35 @@ $$;
 
 -- The last outcome of each tool call of a task that has ended, oldest first. call_id: the id under
 -- which the task streamed the same tool and arguments. A call inside another tool is left out
--- unless it has the effect once.
-create or replace function devart_private.calls_of_turn(p_task_id uuid, p_chunks text[])
-returns table (call_id text, tool text, arguments text, outcome text, result text, error text)
+-- unless it has the effect once. is_superseded, only with p_marks_superseded: the last attempt did
+-- not make, stream or build on the call, and it is not a `once` call that ran.
+create or replace function devart_private.matched_calls(
+    p_task_id uuid, p_chunks text[], p_marks_superseded boolean
+)
+returns table (
+    call_id text, tool text, arguments text, outcome text, result text, error text, effect text,
+    asked_by uuid, is_superseded boolean
+)
 language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_attempt constant int := (
+        select t.attempt from devart.tasks t where t.id = p_task_id and p_marks_superseded);
+    v_resumed constant uuid[] := case when v_attempt > 1
+        then devart_private.resumed_responses(p_task_id, v_attempt) end;
 begin
     return query
     with calls as materialized (
         select distinct on (c.digest, c.occurrence)
-            c.tool, c.occurrence, c.outcome, c.result, c.error, c.replay_of,
+            c.tool, c.occurrence, c.outcome, c.result, c.error, c.replay_of, c.effect, c.asked_by,
+            bool_or(v_attempt is null or c.attempt = v_attempt or c.asked_by = any (v_resumed)
+                or c.effect = 'once' and c.outcome not in ('waiting', 'rejected', 'refused')
+                or exists (
+                    select from devart.task_steps s
+                    where s.task_id = p_task_id and s.key = any (c.nested_in) and s.status = 'DONE'
+                      and s.attempt = c.attempt)
+            ) over (partition by c.digest, c.occurrence) is true as is_current,
             max(c.arguments collate "C") over (partition by c.digest) as arguments,
             min(c.created_at) over (partition by c.digest, c.occurrence) as first_at
         from devart.tool_calls c
@@ -135,14 +153,26 @@ begin
         case when c.outcome = 'running' then 'unknown'
             when c.outcome in ('waiting', 'rejected', 'refused') then 'not_run' else c.outcome end,
         coalesce(c.result, (select o.result from devart.tool_calls o where o.id = c.replay_of)),
-        c.error
+        c.error, c.effect::text, c.asked_by, c.id is null and not c.is_current
     from (
-        select m.*, row_number() over (partition by m.tool, m.id order by m.first_at) as place,
-            count(*) over (partition by m.tool, m.id) as total
-        from matched m) c
+        select m.*, row_number() over (alike order by m.first_at) as place,
+            count(*) over alike as total
+        from matched m window alike as (partition by m.tool, m.id, m.is_current)) c
     -- A tool can forward other arguments than the model supplied. Such calls are paired in order.
-    left join others s on c.id is null and (s.tool, s.place, s.total) = (c.tool, c.place, c.total)
+    left join others s on c.id is null and c.is_current
+        and (s.tool, s.place, s.total) = (c.tool, c.place, c.total)
     order by c.first_at;
+end
+$$;
+
+-- The calls of all attempts.
+create or replace function devart_private.calls_of_turn(p_task_id uuid, p_chunks text[])
+returns table (call_id text, tool text, arguments text, outcome text, result text, error text)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return query select c.call_id, c.tool, c.arguments, c.outcome, c.result, c.error
+    from devart_private.matched_calls(p_task_id, p_chunks, false) c;
 end
 $$;
 

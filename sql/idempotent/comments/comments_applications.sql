@@ -24,6 +24,9 @@ comment on function devart.earlier_transcripts is
     'includes failed and cancelled turns, but not replaced ones.';
 comment on function devart.is_replaced is
     'Returns whether an edit or a regeneration has replaced a turn, and null for any other task.';
+comment on function devart.model_history is
+    'Returns the turns before a running task for a prompt, oldest first, shortened to max_bytes of '
+    'text and max_media_bytes of images. Every attempt gets the same for the same options.';
 comment on function devart.upload_file is
     'Stores a file of up to 25 MiB: an output of a running task, or without task_id an input for '
     'create_task. With more, it returns an upload_id to pass with the next part.';

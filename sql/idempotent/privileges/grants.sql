@@ -400,6 +400,7 @@ grant execute on function devart.write_streams, devart.ask_question, devart.conv
     to devart_agent;
 grant execute on function devart.conversation_transcripts to authenticated;
 grant execute on function devart.earlier_transcripts to devart_agent;
+grant execute on function devart.model_history to devart_agent;
 grant execute on function
     devart_private.poll_streams, devart_private.has_streamed, devart_private.check_access_token,
     devart_private.output_by_token, devart_private.read_file_by_token,

@@ -152,6 +152,7 @@ begin
             select to_jsonb(e) - 'turn' from devart_private.earlier_turns(v_task.id, null, null) e),
         'transcripts', devart_private.transcript_page(
             devart_private.turns_before(v_task.id, null, 1001), 1000, true),
+        'model_histories', devart_private.histories_read(v_task.id),
         'files', devart_private.files_of(v_task.id, 'input'),
         'model_calls', v_calls,
         'tool_calls', array(

@@ -393,6 +393,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("devart_agent", "select devart.upload_file('a', 'x', null, '{message}', '{token}'), devart.conversation_history('{message}', '{token}')"),
     ("authenticator", "select devart_private.has_streamed('{message}', 's'), devart_private.poll_streams('{{message}}', '{0}', '{0}', '{a}')"),
     ("devart_agent", "select devart.earlier_transcripts('{message}', '{token}')"),
+    ("devart_agent", "select devart.model_history('{message}', '{token}')"),
     ("authenticated", "select devart.conversation_transcripts('c')"),
     ("authenticated", "select devart.task_output('{message}'), devart.task_files('{message}'), devart.check_content_access('{message}')"),
     ("devart_owner", "select devart.read_task_file(f.task_id, f.id), devart_private.read_file_by_token(f.task_id, f.id, 0, a.token),

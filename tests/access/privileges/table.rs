@@ -72,6 +72,10 @@ pub const MAY: &[(&str, &str)] = &[
         "select devart.earlier_transcripts('{own}', '{token}')",
         "----+--+---",
     ),
+    (
+        "select devart.model_history('{own}', '{token}')",
+        "----+--+---",
+    ),
     ("select devart.conversation_transcripts('c')", "-+++----++-"),
     ("select devart.task_output('{own}')", "-++++--+++-"),
     ("select devart.task_files('{own}')", "-++++--+++-"),

@@ -27,6 +27,12 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
         r#"{"lease_token": "{token}"}"#,
         "----+--+---",
     ),
+    (
+        "POST",
+        "/api/tasks/{own}/model-history",
+        r#"{"lease_token": "{token}"}"#,
+        "----+--+---",
+    ),
     ("POST", "/api/tasks/{own}/access-token", "{}", "--++----++-"),
     ("POST", "/api/files?name=a", "", "--+++--+++-"),
     ("POST", "/api/streams", r#"{"writes": []}"#, "----++-+---"),

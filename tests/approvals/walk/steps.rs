@@ -297,6 +297,7 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
             "create_access_token",
             "earlier_transcripts",
             "equip_new_task",
+            "model_history",
             "upload_file",
             "write_streams",
             "append_task_logs",

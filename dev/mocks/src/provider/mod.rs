@@ -1,6 +1,7 @@
 //! A mock model provider: OpenAI's, Anthropic's and Gemini's routes, streamed and not. It obeys the
 //! output cap and counts what it serves. A request can script its reply (`script.rs`).
 
+mod deepseek;
 mod gemini;
 mod gpt;
 mod quota;
@@ -171,6 +172,7 @@ async fn respond(State(log): State<Shared>, uri: Uri, headers: HeaderMap, body: 
         .then(|| strict::refusal(&path, &headers, &request, input_tokens))
         .flatten()
         .or_else(|| gpt::refusal(&path, &request))
+        .or_else(|| deepseek::refusal(&path, &request))
         .or_else(|| match script.thinks {
             true => reasoning::refusal(&path, &headers, &request),
             false => None,

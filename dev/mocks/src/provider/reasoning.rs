@@ -90,7 +90,7 @@ fn item_events(item: &Value) -> Vec<Value> {
         event[name] = value;
         event
     };
-    vec![
+    let mut events = vec![
         json!({"type": "response.output_item.added", "output_index": 0, "item": empty}),
         of_summary(
             "part.added",
@@ -101,7 +101,11 @@ fn item_events(item: &Value) -> Vec<Value> {
         of_summary("text.done", "text", json!(THOUGHT)),
         of_summary("part.done", "part", item["summary"][0].clone()),
         json!({"type": "response.output_item.done", "output_index": 0, "item": item}),
-    ]
+    ];
+    if item["summary"][0].is_null() {
+        events.drain(1..5);
+    }
+    events
 }
 
 /// The response to a request whose reasoning a real provider would refuse.

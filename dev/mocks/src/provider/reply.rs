@@ -6,9 +6,9 @@ use devart_common::random;
 use serde_json::{Value, json};
 
 use super::reasoning::Reasoning;
-use super::reword;
 use super::script::{Script, last_message};
 use super::tool_plan::{self, Turn};
+use super::{deepseek, reword};
 
 const DEFAULT_TEXT: &str = "This is a mock reply. Add a real model with: devart model add";
 
@@ -81,6 +81,8 @@ impl Reply {
                 Format::Responses => Some(Reasoning::item(request, &reply.id("rs"))),
                 Format::Messages => Some(Reasoning::block(request)),
             };
+        } else if format == Format::Responses && deepseek::thinks(&reply.model) {
+            reply.reasoning = Some(Reasoning::Item(deepseek::item(&reply.id("rs"))));
         }
         reply
     }
@@ -131,7 +133,7 @@ impl Reply {
 
     /// The message, output item or content block with this text or these arguments.
     fn item(&self, text: &str) -> Value {
-        match (self.format, &self.tool) {
+        let mut item = match (self.format, &self.tool) {
             (Format::Chat, None) => json!({"role": "assistant", "content": text}),
             (Format::Chat, Some(name)) => {
                 json!({"role": "assistant", "content": null, "tool_calls": [
@@ -157,7 +159,11 @@ impl Reply {
                 "type": "tool_use", "id": self.id("toolu"), "name": name,
                 "input": text.parse().unwrap_or(json!({})),
             }),
+        };
+        if self.format == Format::Chat && deepseek::thinks(&self.model) {
+            item["reasoning_content"] = deepseek::THOUGHT.into();
         }
+        item
     }
 
     fn id(&self, prefix: &str) -> String {

@@ -6,12 +6,11 @@ import os
 from typing import Any
 from weakref import WeakValueDictionary
 
-from devart._core import exact_json
 from devart._core.errors import LeaseLost, TaskWaits
-from devart._core.json_form import marked
 from devart._core.models import Task
 from devart._steps.durable import _given_or_in_hand
 from devart._streams.sender import Output, Sender, lease_lost
+from devart._streams.short_chunks import short_chunk, size_of
 from devart._transport.calls import Calls
 from devart._transport.transport import Patience
 
@@ -40,7 +39,8 @@ class Streams(Calls):
 
         Args:
             chunk: up to 256 KiB; see `json_form`. NUL and lone surrogates are escaped. A surrogate
-                pair that is split between two texts or deltas is joined.
+                pair that is split between two texts or deltas is joined. A larger tool chunk of the
+                AI SDK is shortened.
             task: None for the running handler's task.
 
         Raises:
@@ -59,8 +59,12 @@ class Streams(Calls):
 
     def _write(self, task: Task[Any], output: Output, chunk: object) -> None:
         form = self.json_form(chunk, "chunk", escape=True)
-        if (size := len(exact_json.encode(marked(form)))) > _MAX_CHUNK_BYTES:
-            raise ValueError(f"chunk is {size} bytes, over the limit of 256 KiB: use write_file")
+        if (size := size_of(form)) > _MAX_CHUNK_BYTES:
+            form = short_chunk(form)
+            if size_of(form) > _MAX_CHUNK_BYTES:
+                raise ValueError(
+                    f"chunk is {size} bytes, over the limit of 256 KiB: use write_file"
+                )
         keys = [work.key for work in task.attempt_state.enclosing()]
         self._queue(output, {"chunk": output.ids.stable(form, keys), **_within(task)})
 

@@ -28,14 +28,45 @@ _OUTCOMES = {
 
 
 class ModelInput:
-    """Builds the items of one prompt, whose files share a size limit."""
+    """Builds the items of one prompt."""
 
     def __init__(self, download: Callable[[TaskFile], bytes]) -> None:
         self._download = download
         self._room = dict(_MAX_BYTES)
 
-    def of(self, turns: Sequence[_Json], message: str, files: Sequence[TaskFile]) -> list[Any]:
-        """Return the items of `turns`, which are newest first, and then the new message."""
+    def of(
+        self, history: _Json, message: str, files: Sequence[TaskFile], reasoning: bool | None
+    ) -> list[Any]:
+        """Return the items of a shortened history, and then the new message."""
+        items: list[_Json] = []
+        if history["note"]:
+            items.append({"role": "user", "content": history["note"]})
+        reasons = False
+        for turn in history["turns"]:
+            # Only the recorded responses count: OpenAI refuses reasoning as plain text.
+            reasons = reasons or turn["has_plain_reasoning"]
+            items.append(self._earlier_message(turn))
+            items += _steps(turn, has_reasoning=reasons if reasoning is None else reasoning)
+        self._room = dict(_MAX_BYTES)
+        return [*items, self._user_message(message, files, only_names=False)]
+
+    def _earlier_message(self, turn: _Json) -> _Json:
+        self._room = dict(_MAX_BYTES)
+        text = turn["message"]
+        parts = [
+            (self._attachment if it["is_shown"] else _mention)(TaskFile.from_json(it))
+            for it in turn["files"]
+        ]
+        return {"role": "user", "content": [*parts, _input_text(text)] if parts else text}
+
+    def of_transcripts(
+        self, turns: Sequence[_Json], message: str, files: Sequence[TaskFile]
+    ) -> list[Any]:
+        """Return the items of whole `turns`, which are newest first, and then the new message.
+
+        This is the prompt of the SDK of 0.7. Any change would keep the calls of a turn that began
+        with it from being replayed.
+        """
         # Newest first, so that the oldest files are left out.
         items = [self._user_message(message, files, only_names=False)]
         for turn in turns:
@@ -76,6 +107,35 @@ def _input_text(text: str) -> _Json:
     return {"type": "input_text", "text": storable(text)}
 
 
+def _steps(turn: _Json, *, has_reasoning: bool) -> Iterator[_Json]:
+    """Yield a short turn's answer, with one step for each call."""
+    parts = [*turn["parts"], {"type": "text", "text": turn["note"] or ""}]
+    step: list[_Json] = []
+    thoughts = ""
+    for number, part in enumerate(parts):
+        if part["type"] == "reasoning":
+            thoughts += part["text"]
+        elif part["type"] == "call":
+            step += _call_items(turn, number, part)
+        elif part["text"].strip():
+            step.append({"role": "assistant", "content": part["text"]})
+        if step and (part["type"] == "call" or part is parts[-1]):
+            if has_reasoning:
+                content = [{"type": "reasoning_text", "text": thoughts or "[Not recorded.]"}]
+                item_id = f"rs_{turn['task_id'][-12:]}_{number}"
+                yield {"type": "reasoning", "id": item_id, "summary": [], "content": content}
+            yield from step
+            step, thoughts = [], ""
+
+
+def _call_items(turn: _Json, number: int, call: _Json) -> Iterator[_Json]:
+    call_id = f"call_{turn['task_id'][-12:]}_{number}"
+    name = re.sub(r"[^\w-]", "_", call["tool"], flags=re.ASCII)[:64]
+    arguments = call["arguments"]
+    yield {"type": "function_call", "call_id": call_id, "name": name, "arguments": arguments}
+    yield {"type": "function_call_output", "call_id": call_id, "output": _output(call)}
+
+
 def _answer(turn: _Json) -> Iterator[_Json]:
     """Yield a turn's calls and text. Calls that it did not stream come first."""
     shown = _shown(turn["chunks"])
@@ -91,11 +151,7 @@ def _answer(turn: _Json) -> Iterator[_Json]:
                 yield {"role": "assistant", "content": storable(part)}
             continue
         call = part if part["outcome"] == "succeeded" else records.get(part["call_id"], part)
-        call_id = f"call_{turn['task_id'][-12:]}_{number}"
-        name = re.sub(r"[^\w-]", "_", call["tool"], flags=re.ASCII)[:64]
-        arguments = call["arguments"]
-        yield {"type": "function_call", "call_id": call_id, "name": name, "arguments": arguments}
-        yield {"type": "function_call_output", "call_id": call_id, "output": _output(call)}
+        yield from _call_items(turn, number, call)
 
 
 def _shown(chunks: Sequence[Any]) -> list[Any]:
@@ -131,7 +187,7 @@ def _shown(chunks: Sequence[Any]) -> list[Any]:
 def _output(call: _Json) -> str:
     if call["outcome"] != "succeeded":
         return storable(f"{_OUTCOMES[call['outcome']]} {call.get('error') or ''}".strip())
-    result: str = call["result"] or "null"
+    result: str = call.get("result") or "null"
     return storable(json.loads(result)) if result.startswith('"') else result
 
 

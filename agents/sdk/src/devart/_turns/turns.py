@@ -6,7 +6,7 @@ import hashlib
 import json
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, Literal
 
 from devart._core import arguments
 from devart._core.errors import StepRefused
@@ -17,6 +17,8 @@ from devart._transport.pages import read_pages
 from devart._transport.transport import Patience
 from devart._turns.files import Content, Files, TaskFile
 from devart._turns.model_input import ModelInput
+
+_ALL_TURNS = 2**31 - 1
 
 
 @dataclass(frozen=True)
@@ -109,21 +111,48 @@ class Turns(Durable):
         turns = read_pages(lambda at: self._call("POST", path, body | at), Turn.from_json, limit)
         return turns[::-1]
 
-    def model_input(self, limit: int | None = 50, *, task: Task[Any] | None = None) -> list[Any]:
+    def model_input(
+        self,
+        limit: int | Literal["auto"] | None = "auto",
+        *,
+        max_bytes: int | None = None,
+        max_media_bytes: int | None = None,
+        reasoning: bool | None = None,
+        task: Task[Any] | None = None,
+    ) -> list[Any]:
         """Return the conversation as the `input` of the Responses API, ending with this message.
 
         Earlier turns have their text, tool calls, results and files. Those that were stopped or
-        failed are included, and replaced ones are not.
+        failed are included, and replaced ones are not. Large results are shortened, and old turns
+        are dropped.
 
         Args:
-            limit: how many of the latest earlier turns to include; None for all.
+            limit: how many of the latest earlier turns to include, if they fit; None for all. The
+                default is up to 50, dropped in blocks so that the provider can cache the prompt.
+            max_bytes: the size limit of the earlier turns' text, from 10,000 to 16 MiB; None for
+                256 KiB.
+            max_media_bytes: the size limit of the prompt's images and PDFs, of which the task's
+                own come first; None for 16 MiB.
+            reasoning: whether every step of the assistant has reasoning; None if the model has
+                sent it as plain text.
             task: None for the running handler's task.
         """
         task = _given_or_in_hand(task)
-        path, body = f"/api/tasks/{task.id}/transcripts", {"lease_token": task.lease_token}
-        turns = read_pages(lambda at: self._call("POST", path, body | at), dict, limit)
-        builder = ModelInput(self._file_routes().download)
-        return builder.of(turns, task.message, self.files(task=task))
+        path, body = f"/api/tasks/{task.id}", {"lease_token": task.lease_token}
+        limits = {"max_turns": None, "max_bytes": max_bytes, "max_media_bytes": max_media_bytes}
+        if limit != "auto":
+            turns = _ALL_TURNS if limit is None else arguments.whole("limit", limit, 0)
+            limits["max_turns"] = min(turns, _ALL_TURNS)
+        history = self._call("POST", f"{path}/model-history", {**body, **limits})
+        builder, files = ModelInput(self._file_routes().download), self.files(task=task)
+        if not history["use_transcripts"]:
+            return builder.of(history, task.message, files, reasoning)
+        whole = read_pages(
+            lambda at: self._call("POST", f"{path}/transcripts", body | at),
+            dict,
+            50 if limit == "auto" else limit,
+        )
+        return builder.of_transcripts(whole, task.message, files)
 
     def customer(self, *, task: Task[Any] | None = None) -> str | None:
         """Return the application's id of the task's customer, if it has one."""

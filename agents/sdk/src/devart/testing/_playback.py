@@ -74,6 +74,7 @@ class Playback:
         self._task = record["task"]
         transcripts = (record["transcripts"] or {}).get("items")
         self._turn = RehearsedTurn((record["history"] or [])[::-1], input_files, transcripts)
+        self._histories = record.get("model_histories")
         self.unused = list(_entries(record))
         self.failure: Exception | None = None
         self._comparison = comparison
@@ -90,6 +91,8 @@ class Playback:
             if self.failure is not None:
                 raise RecordMismatch(str(self.failure))
             try:
+                if self._histories and path.endswith("/model-history"):
+                    return _encoded(self._history(exact_json.decode(content)))
                 if ROUTES.fullmatch(path):
                     return _encoded(self._turn.respond(path, {"archive": content}))
                 path, body = urlsplit(path).path, exact_json.decode(content or b"{}")
@@ -103,6 +106,13 @@ class Playback:
             except Exception as error:
                 self.failure = error
                 raise
+
+    def _history(self, body: _Json) -> Any:
+        limits = (body[it] for it in ("max_turns", "max_bytes", "max_media_bytes"))
+        options = "/".join("" if it is None else str(it) for it in limits)
+        if options not in self._histories:
+            raise RecordMismatch("the handler's limits for model_input differ from the record's")
+        return self._histories[options]
 
     def _api(self, path: str, body: _Json) -> Any:
         for pattern, respond in _ROUTES.items():

@@ -12,7 +12,7 @@ from devart._core.errors import error_from_problem
 from devart._core.json_form import json_form
 from devart._turns.files import guessed_type
 
-ROUTES = re.compile(r"/api/(files\?.*|tasks/[^/]+/(history|transcripts|files.*))")
+ROUTES = re.compile(r"/api/(files\?.*|tasks/[^/]+/(history|model-history|transcripts|files.*))")
 
 
 class RehearsedStream:
@@ -58,6 +58,8 @@ class RehearsedTurn:
         match url.path.split("/")[4:]:
             case ["history"]:
                 return {"items": self._history[::-1]}
+            case ["model-history"]:
+                return {"use_transcripts": True}
             case ["transcripts"]:
                 turns = json_form(self._transcripts, escape=True)
                 return {"items": turns or [_transcript(it) for it in self._history[::-1]]}

@@ -4,7 +4,7 @@ use sqlx::PgConnection;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use super::model::{TranscriptFilter, Transcripts, Turn, Turns};
+use super::model::{ModelHistory, ModelHistoryRequest, TranscriptFilter, Transcripts, Turn, Turns};
 
 const PAGE: usize = 50;
 
@@ -53,4 +53,21 @@ pub async fn earlier_transcripts(
         .fetch_one(db)
         .await?;
     Ok(page)
+}
+
+pub async fn model_history(
+    db: &mut PgConnection,
+    task_id: Uuid,
+    request: &ModelHistoryRequest,
+) -> sqlx::Result<ModelHistory> {
+    let Json(history) = sqlx::query_scalar("select devart.model_history($1, $2, $3, $4, $5, $6)")
+        .bind(task_id)
+        .bind(request.lease_token)
+        .bind(request.max_turns)
+        .bind(request.max_bytes)
+        .bind(request.max_media_bytes)
+        .bind(&request.whole_results)
+        .fetch_one(db)
+        .await?;
+    Ok(history)
 }

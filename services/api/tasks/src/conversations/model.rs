@@ -1,5 +1,7 @@
 //! The history of a conversation.
 
+use std::collections::BTreeMap;
+
 use devart_api_base::model::Validate;
 use devart_api_base::model::file::TaskFile;
 use devart_api_base::model::output::TaskOutput;
@@ -95,4 +97,78 @@ pub struct TranscriptCall {
 pub struct Transcripts {
     pub items: Vec<Transcript>,
     pub next_cursor: Option<String>,
+}
+
+/// The limits of a history for a prompt.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ModelHistoryRequest {
+    pub lease_token: Uuid,
+    /// Exactly this many turns, if they fit. By default up to 50, dropped in blocks.
+    pub max_turns: Option<i32>,
+    /// For all text, from 10,000 to 16 MiB. The default is 256 KiB.
+    pub max_bytes: Option<i32>,
+    /// For images and PDFs, including the task's own. The default is 16 MiB.
+    pub max_media_bytes: Option<i32>,
+    /// The tools whose shortened results are also returned whole.
+    pub whole_results: Option<Vec<String>>,
+}
+
+impl Validate for ModelHistoryRequest {}
+
+/// The earlier turns of a conversation, for a prompt.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct ModelHistory {
+    /// If true, `turns` is empty: the task read its transcripts before any such history, and must
+    /// keep building its prompt from them.
+    pub use_transcripts: bool,
+    /// Lists the `once` calls and steps of dropped turns.
+    pub note: Option<String>,
+    /// Oldest first.
+    pub turns: Vec<ShortTurn>,
+}
+
+/// An earlier turn, shortened.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct ShortTurn {
+    pub task_id: Uuid,
+    pub message: String,
+    pub files: Vec<ShortTurnFile>,
+    /// Its answer.
+    pub parts: Vec<TurnPart>,
+    /// Says how it ended, what is left out, and what its child tasks did.
+    pub note: Option<String>,
+    /// Whether its model responded with `reasoning_content` or `reasoning_text`.
+    pub has_plain_reasoning: bool,
+    /// The length to which its results were cut.
+    pub max_result_bytes: i32,
+    /// JSON texts by the `number` of their part, for the tools in the request's `whole_results`.
+    pub whole_results: Option<BTreeMap<String, Option<String>>>,
+}
+
+/// An input file of an earlier turn.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct ShortTurnFile {
+    #[serde(flatten)]
+    pub file: TaskFile,
+    /// Whether the prompt has room for its content.
+    pub is_shown: bool,
+}
+
+/// A text, reasoning or tool call of an earlier turn.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct TurnPart {
+    /// `text`, `reasoning` or `call`.
+    pub r#type: String,
+    pub text: Option<String>,
+    pub tool: Option<String>,
+    /// JSON text.
+    pub arguments: Option<String>,
+    /// `succeeded`, `failed`, `unknown` or `not_run`.
+    pub outcome: Option<String>,
+    /// JSON text, with notes in place of base64 images and files.
+    pub result: Option<String>,
+    pub error: Option<String>,
+    /// Set if `result` was cut to a string: the call's number in its turn.
+    pub number: Option<i64>,
 }

@@ -13,10 +13,17 @@ use devart_api_base::state::AppState;
 use utoipa_axum::router::OpenApiRouter;
 
 use super::data;
-use super::model::{TranscriptFilter, Transcripts, Turns, TurnsRequest};
+use super::model::{
+    ModelHistory, ModelHistoryRequest, TranscriptFilter, Transcripts, Turns, TurnsRequest,
+};
 
 pub fn router() -> OpenApiRouter<AppState> {
-    routes![conversation_history, list_transcripts, earlier_transcripts]
+    routes![
+        conversation_history,
+        list_transcripts,
+        earlier_transcripts,
+        model_history
+    ]
 }
 
 /// Read a conversation's history
@@ -67,6 +74,21 @@ async fn earlier_transcripts(Id(id): Id, change: Change<TurnsRequest>) -> ApiRes
             let before = turn_of(request.cursor.as_deref())?;
             Reply::ok(&data::earlier_transcripts(db, id, request.lease_token, before).await?)
         })
+        .await
+}
+
+/// Read the history for a prompt
+///
+/// The turns before this task, oldest first, shortened to a size limit. Old turns are dropped in
+/// blocks, and every attempt gets the same history for the same options. If a turn has untrusted
+/// input, the task becomes untrusted too.
+#[utoipa::path(
+    post, path = "/api/tasks/{id}/model-history", tag = "agent work", params(("id" = Uuid, Path)),
+    request_body = ModelHistoryRequest, responses((status = 200, body = ModelHistory), Problems),
+)]
+async fn model_history(Id(id): Id, change: Change<ModelHistoryRequest>) -> ApiResult<Response> {
+    change
+        .run(async |db, request| Reply::ok(&data::model_history(db, id, &request).await?))
         .await
 }
 
