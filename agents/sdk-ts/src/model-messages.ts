@@ -49,7 +49,8 @@ export async function modelMessages(task: Task, options: ModelMessagesOptions = 
   const messages = history.note ? [await userMessage(task, history.note, [])] : [];
   let reasons = false;
   for (const turn of history.turns) {
-    reasons ||= turn.has_plain_reasoning || turn.parts.some((it) => it.type === "reasoning");
+    // A turn that was stopped while it reasoned has no signature yet, so reasoning alone proves nothing.
+    reasons ||= turn.has_plain_reasoning || ["reasoning", "call"].every((type) => turn.parts.some((it) => it.type === type));
     messages.push(await userMessage(task, turn.message, turn.files));
     messages.push(...(await stepsOf(turn, tools, options.reasoning ?? reasons)));
   }

@@ -1,8 +1,8 @@
 -- The history that a turn gives its model: a window of short turns within a size limit. A turn
 -- starts from the window of the turn before it, and stores its own for its later attempts.
 
--- A sentence for each `once` call and step of a turn's descendants and, with p_with_own, of the turn
--- itself, as of p_at, newest first. An untrusted child's arguments would taint a trusted turn.
+-- A sentence for each `once` call and step of a turn's descendants and, with p_with_own, of the
+-- turn itself, as of p_at, newest first. An untrusted child's arguments would taint a trusted turn.
 create or replace function devart_private.effects_of_turn(
     p_turn devart.tasks, p_at timestamptz, p_with_own boolean
 )
@@ -198,7 +198,8 @@ begin
             'task_id', v_task.id, 'message', v_form.message, 'parts', v_form.parts,
             'files', array(
                 select f - 'is_media' || case
-                    when f -> 'is_media' = 'true' and v_turn.turn < (p_window -> 'media_from')::bigint
+                    when f -> 'is_media' = 'true'
+                        and v_turn.turn < (p_window -> 'media_from')::bigint
                     then '{"is_shown": false}' else '{}' end::jsonb
                 from jsonb_array_elements(v_form.files) f),
             'note', nullif(concat_ws(' ', v_form.note,
