@@ -123,7 +123,7 @@ class AgentSDK(Client):
             )
         )
 
-    def _consumer_for(
+    def _consumer_for(  # noqa: PLR0913, PLR0917 - the options of `start_consuming`
         self,
         handler: Handler,
         prefetch: int,

@@ -133,7 +133,7 @@ class AsyncAgentSDK(Tools):
         """
         return self.sdk.stop()
 
-    async def start_consuming(
+    async def start_consuming(  # noqa: PLR0913 - keyword options
         self,
         handler: Callable[[Task[PayloadT]], Any],
         prefetch: int = 1,

@@ -624,7 +624,7 @@ class Client(
     def _running_worker(self) -> Worker | None:
         return self._workers.get(os.getpid())
 
-    def _worker_for(
+    def _worker_for(  # noqa: PLR0913, PLR0917 - the options of `run`
         self,
         handler: Handler,
         source: TaskSource,

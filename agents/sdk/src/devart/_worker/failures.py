@@ -47,7 +47,7 @@ def is_retryable(error: BaseException) -> bool:
 def _lacks_account(error: BaseException) -> bool:
     """Return whether an MCP client reports that the task gets no account at a tool server.
 
-    A listing's error has a code. That of a call, or one that a framework has wrapped, has only text.
+    A listing's error has a code. That of a call, or a wrapped one, has only text.
     """
     data = getattr(getattr(error, "error", error), "data", None)
     has_code = isinstance(data, dict) and data.get("code") == "not_connected"
