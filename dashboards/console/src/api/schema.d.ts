@@ -6906,7 +6906,7 @@ export interface paths {
             };
             requestBody?: {
                 content: {
-                    "application/json": components["schemas"]["Cancellation"];
+                    "application/json": components["schemas"]["TaskCancellation"];
                 };
             };
             responses: {
@@ -7461,6 +7461,47 @@ export interface paths {
         };
         put?: never;
         post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tasks/{id}/model-history": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Read the history for a prompt */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["ModelHistoryRequest"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["ModelHistory"];
+                    };
+                };
+            };
+        };
         delete?: never;
         options?: never;
         head?: never;
@@ -13569,6 +13610,40 @@ export interface components {
          * @enum {string}
          */
         ModelHealth: "ok" | "untested" | "failing" | "no_provider" | "no_gateway";
+        /** @description The earlier turns of a conversation, for a prompt. */
+        ModelHistory: {
+            /** @description Lists the `once` calls and steps of dropped turns. */
+            note: string | null;
+            /** @description Oldest first. */
+            turns: components["schemas"]["ShortTurn"][];
+            /**
+             * @description If true, `turns` is empty: the task read its transcripts before any such history, and must
+             *     keep building its prompt from them.
+             */
+            use_transcripts: boolean;
+        };
+        /** @description The limits of a history for a prompt. */
+        ModelHistoryRequest: {
+            /** Format: uuid */
+            lease_token: string;
+            /**
+             * Format: int32
+             * @description For all text, from 10,000 to 16 MiB. The default is 256 KiB.
+             */
+            max_bytes?: number | null;
+            /**
+             * Format: int32
+             * @description For images and PDFs, including the task's own. The default is 16 MiB.
+             */
+            max_media_bytes?: number | null;
+            /**
+             * Format: int32
+             * @description Exactly this many turns, if they fit. By default up to 50, dropped in blocks.
+             */
+            max_turns?: number | null;
+            /** @description The tools whose shortened results are also returned whole. */
+            whole_results?: string[] | null;
+        };
         /** @description The result of one small call. */
         ModelTest: {
             /**
@@ -14079,6 +14154,12 @@ export interface components {
             /** @description Input files: ids from `POST /api/files`. */
             files?: string[] | null;
             /**
+             * Format: uuid
+             * @description With `replaces`: the last turn that the customer has seen. If the conversation has a later
+             *     one, the request gets 409.
+             */
+            last_turn?: string | null;
+            /**
              * Format: int32
              * @description Shortens the lease, so that a crashed agent is noticed sooner. Requires `conversation`.
              */
@@ -14175,6 +14256,8 @@ export interface components {
              * @description The call's number among this attempt's calls with the same tool and arguments.
              */
             occurrence: number;
+            /** @description With `approver`: the text that the customer confirms. It is cut at 300 characters. */
+            question?: string | null;
             /** @description With false, the tool runs in every attempt. */
             replay?: boolean | null;
             /** @description The keys of the steps that this attempt has replayed. */
@@ -15614,6 +15697,8 @@ export interface components {
                 id: string;
                 /** @description Whether the task is flagged for costing far more than others of its kind. */
                 is_flagged: boolean;
+                /** @description For a turn: whether an edit or a regeneration has replaced it. */
+                is_replaced: boolean | null;
                 last_error: string | null;
                 lease_expires_at: components["schemas"]["Timestamp"] | null;
                 /** Format: int32 */
@@ -17107,6 +17192,33 @@ export interface components {
         ShortIdMatches: {
             items: components["schemas"]["ShortIdMatch"][];
         };
+        /** @description An earlier turn, shortened. */
+        ShortTurn: {
+            files: components["schemas"]["ShortTurnFile"][];
+            /** @description Whether its model responded with `reasoning_content` or `reasoning_text`. */
+            has_plain_reasoning: boolean;
+            /**
+             * Format: int32
+             * @description The length to which its results were cut.
+             */
+            max_result_bytes: number;
+            message: string;
+            /** @description Says how it ended, what is left out, and what its child tasks did. */
+            note: string | null;
+            /** @description Its answer. */
+            parts: components["schemas"]["TurnPart"][];
+            /** Format: uuid */
+            task_id: string;
+            /** @description JSON texts by the `number` of their part, for the tools in the request's `whole_results`. */
+            whole_results: {
+                [key: string]: string | null;
+            } | null;
+        };
+        /** @description An input file of an earlier turn. */
+        ShortTurnFile: components["schemas"]["TaskFile"] & {
+            /** @description Whether the prompt has room for its content. */
+            is_shown: boolean;
+        };
         /**
          * @description The credentials: `email` and `password`, or `refresh_token`, or `auth_code` and `code_verifier`,
          *     or `device_code`.
@@ -17450,6 +17562,8 @@ export interface components {
             id: string;
             /** @description Whether the task is flagged for costing far more than others of its kind. */
             is_flagged: boolean;
+            /** @description For a turn: whether an edit or a regeneration has replaced it. */
+            is_replaced: boolean | null;
             last_error: string | null;
             lease_expires_at: components["schemas"]["Timestamp"] | null;
             /** Format: int32 */
@@ -17500,6 +17614,12 @@ export interface components {
             /** Format: uuid */
             task_id: string;
             token: string;
+        };
+        /** @description Why and how a task is cancelled. */
+        TaskCancellation: {
+            /** @description Also cancel its unfinished descendants. */
+            descendants?: boolean | null;
+            reason?: string | null;
         };
         /** @description Changes to a task. Omitted fields are unchanged; null clears. */
         TaskChanges: {
@@ -18140,6 +18260,25 @@ export interface components {
             /** Format: uuid */
             task_id: string;
             title: string;
+        };
+        /** @description A text, reasoning or tool call of an earlier turn. */
+        TurnPart: {
+            /** @description JSON text. */
+            arguments: string | null;
+            error: string | null;
+            /**
+             * Format: int64
+             * @description Set if `result` was cut to a string: the call's number in its turn.
+             */
+            number: number | null;
+            /** @description `succeeded`, `failed`, `unknown` or `not_run`. */
+            outcome: string | null;
+            /** @description JSON text, with notes in place of base64 images and files. */
+            result: string | null;
+            text: string | null;
+            tool: string | null;
+            /** @description `text`, `reasoning` or `call`. */
+            type: string;
         };
         /** @description A page of turns, newest first. */
         Turns: {
