@@ -111,7 +111,7 @@ function limited(output: Output, maxBytes: number): Output {
   if (output.type === "execution-denied") return output;
   const whole =
     output.type === "content"
-      ? output.value.map((it) => (it.type === "text" ? it.text : NO_MEDIA)).join("\n")
+      ? output.value.map((it) => ("text" in it ? it.text : NO_MEDIA)).join("\n")
       : typeof output.value === "string" ? output.value : JSON.stringify(output.value ?? null);
   const value = cutText(whole, maxBytes);
   if (value === whole && output.type !== "content") return output;

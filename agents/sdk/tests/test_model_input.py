@@ -159,7 +159,10 @@ def test_old_images_and_turns_are_dropped_in_blocks(create: Create, client: Clie
 def test_deepseek_gets_its_reasoning_back(admin: Admin, create: Create, client: Client) -> None:
     name = admin.add_model(upstream="deepseek-v4-pro")["name"]
     tools: Any = [{"type": "function", "name": "price", "parameters": {"type": "object"}}]
-    price = client.tool(lambda: 49, name="price")
+
+    @client.tool
+    def price() -> int:
+        return 49
 
     def respond(items: list[Any]) -> list[Any]:
         with OpenAI(**client.gateway()) as model:

@@ -74,7 +74,7 @@ class Playback:
         self._task = record["task"]
         transcripts = (record["transcripts"] or {}).get("items")
         self._turn = RehearsedTurn((record["history"] or [])[::-1], input_files, transcripts)
-        self._histories = record.get("model_histories")
+        self._histories = record.get("model_histories") or {}
         self.unused = list(_entries(record))
         self.failure: Exception | None = None
         self._comparison = comparison
