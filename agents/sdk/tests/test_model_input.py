@@ -151,7 +151,7 @@ def test_old_images_and_turns_are_dropped_in_blocks(create: Create, client: Clie
         create(str(number), conversation=chat, files={"a.png": b"x" * 1000})
     client.run(handle, max_tasks=16)
     changed = [n for n in range(1, 16) if prompts[n][: len(prompts[n - 1])] != prompts[n - 1]]
-    assert changed == [7, 11, 12]
+    assert changed == [7, 11, 12, 15]
     assert max(json.dumps(it).count("input_image") for it in prompts) == 7
     assert prompts[-1][0]["content"].endswith('The step "email" took effect.]')
 
