@@ -7,6 +7,7 @@ use anyhow::{Context, Result, ensure};
 use devart_stack::ports;
 use serde_json::json;
 use tokio::process::Command;
+use tokio::sync::OnceCell;
 
 use super::agents;
 use crate::support::api::Api;
@@ -41,9 +42,28 @@ async fn succeeds(what: &str, command: &mut Command) -> Result<()> {
 
 #[tokio::test]
 async fn the_typescript_sdk_passes_its_tests() -> Result<()> {
-    // `make check` checks the types.
-    let compile = ["node_modules/typescript/bin/tsc", "--noCheck"];
-    succeeds("the SDK compiles", node()?.args(compile)).await?;
+    passes("sdk workflow tools batches replay application chat", &[]).await
+}
+
+#[tokio::test]
+async fn a_conversations_history_is_bounded() -> Result<()> {
+    passes("history", &[]).await
+}
+
+#[tokio::test]
+async fn a_conversations_history_is_bounded_at_full_size() -> Result<()> {
+    passes("history", &[("DEVART_TEST_TURNS", "200")]).await
+}
+
+/// Runs the test files with these names.
+async fn passes(names: &str, settings: &[(&str, &str)]) -> Result<()> {
+    // Once, so that no test reads a file that is being written. `make check` checks the types.
+    static COMPILED: OnceCell<()> = OnceCell::const_new();
+    let compile = async || {
+        let arguments = ["node_modules/typescript/bin/tsc", "--noCheck"];
+        succeeds("the SDK compiles", node()?.args(arguments)).await
+    };
+    COMPILED.get_or_try_init(compile).await?;
 
     let db = Database::create().await?;
     db.set("max_held_percent", json!(100)).await?;
@@ -60,10 +80,9 @@ async fn the_typescript_sdk_passes_its_tests() -> Result<()> {
     let python = agents().join("../.devart/venv/bin/python");
     let mut tests = node()?;
     tests
-        .args(["--test", "test/sdk.test.mjs", "test/workflow.test.mjs"])
-        .args(["test/tools.test.mjs", "test/batches.test.mjs"])
-        .args(["test/replay.test.mjs", "test/application.test.mjs"])
-        .args(["test/chat.test.mjs", "test/history.test.mjs"])
+        .arg("--test")
+        .args(names.split(' ').map(|it| format!("test/{it}.test.mjs")))
+        .envs(settings.iter().copied())
         .env("DEVART_API_URL", &api.url)
         .env("DEVART_ADMIN_TOKEN", admin)
         .env("DEVART_TOKEN", supervisor)

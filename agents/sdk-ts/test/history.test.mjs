@@ -12,6 +12,7 @@ import { admin, register } from "./support.mjs";
 const account = { name: `ts-${randomUUID()}`, role: "supervisor", scopes: ["tasks"] };
 const app = new Devart({ apiKey: (await admin("POST", "/service-accounts", account)).api_key });
 
+const TURNS = Number(process.env.DEVART_TEST_TURNS ?? 60);
 const inputSchema = jsonSchema({ type: "object", properties: {} });
 const png = (bytes) => Buffer.concat([Buffer.from("89504e470d0a1a0a0000", "hex"), randomBytes(bytes)]);
 const rows = (count) => Array.from({ length: count }, (_, id) => ({ id, text: "é word ".repeat(11) }));
@@ -114,9 +115,9 @@ describe("the history", { concurrency: true, timeout: 280_000 }, () => {
     assert.deepEqual(messages[1].content.map((it) => it.type), ["text"]);
   });
 
-  it("keeps 200 turns with large results and images within one budget, and their prefix", async () => {
+  it(`keeps ${TURNS} turns with large results and images within one budget, and their prefix`, async () => {
     const { agent, turn } = await setUp();
-    const { name } = await addModel({ budget_usd: 30 });
+    const { name } = await addModel({ budget_usd: TURNS / 10 });
     const model = createOpenAI(await agent.gateway()).responses(name);
     const tools = {
       refund: { inputSchema, execute: agent.tool("refund", () => "Refunded", { effect: "once" }) },
@@ -126,7 +127,7 @@ describe("the history", { concurrency: true, timeout: 280_000 }, () => {
     const history = { maxBytes: 100_000, maxMediaBytes: 40_000 };
     const texts = { 1: 'call search {"for":"kettles"}', 6: "call screenshot {}" };
     let [previous, continued, largest] = [undefined, 0, 0];
-    for (let number = 0; number < 200; number++) {
+    for (let number = 0; number < TURNS; number++) {
       const text = number === 0 ? 'call refund {"order":"A-1"}' : (texts[number % 10] ?? `Message ${number}`);
       const files = number % 5 === 3 ? [new File([png(6000)], "photo.png")] : [];
       const body = await turn(text, (task) => answer(task, { model, tools, history }), files);
@@ -134,9 +135,9 @@ describe("the history", { concurrency: true, timeout: 280_000 }, () => {
       if (prompt.startsWith(previous)) continued++;
       [previous, largest] = [prompt, Math.max(largest, prompt.length)];
     }
-    assert.ok(continued >= 170, `${continued} prompts begin with the one before`);
+    assert.ok(continued >= 0.85 * TURNS, `${continued} prompts begin with the one before`);
     assert.ok(largest < history.maxBytes + (history.maxMediaBytes * 4) / 3, `${largest} characters`);
     assert.match(previous, /Earlier turns are not shown.*The call refund \{\\"order\\":\\"A-1\\"\} succeeded/);
-    assert.match(previous, /input_image.*Message 198/);
+    assert.match(previous, new RegExp(`input_image.*Message ${TURNS - 2}`));
   });
 });
