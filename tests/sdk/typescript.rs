@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use devart_stack::ports;
+use devart_tests::in_two_sizes;
 use serde_json::json;
 use tokio::process::Command;
 use tokio::sync::OnceCell;
@@ -45,14 +46,10 @@ async fn the_typescript_sdk_passes_its_tests() -> Result<()> {
     passes("sdk workflow tools batches replay application chat", &[]).await
 }
 
-#[tokio::test]
-async fn a_conversations_history_is_bounded() -> Result<()> {
-    passes("history", &[]).await
-}
+in_two_sizes!(a_long_conversation_has_a_bounded_history, "60", "200");
 
-#[tokio::test]
-async fn a_conversations_history_is_bounded_at_full_size() -> Result<()> {
-    passes("history", &[("DEVART_TEST_TURNS", "200")]).await
+async fn a_long_conversation_has_a_bounded_history(turns: &str) -> Result<()> {
+    passes("history", &[("DEVART_TEST_TURNS", turns)]).await
 }
 
 /// Runs the test files with these names.

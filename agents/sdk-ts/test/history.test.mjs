@@ -7,6 +7,7 @@ import { createOpenAI } from "@ai-sdk/openai";
 import { jsonSchema, stepCountIs, streamText } from "ai";
 import { Devart } from "devart";
 import { modelMessages, uiMessages } from "devart/ai-sdk";
+import { leaseOf } from "../dist/task.js";
 import { admin, register } from "./support.mjs";
 
 const account = { name: `ts-${randomUUID()}`, role: "supervisor", scopes: ["tasks"] };
@@ -91,6 +92,16 @@ describe("the history", { concurrency: true, timeout: 280_000 }, () => {
     assert.ok(plain[1].value.startsWith(result.slice(0, 10_000)) && Buffer.byteLength(plain[1].value) <= 16_384);
     assert.ok(plain[1].value.endsWith(` [shortened from ${Buffer.byteLength(result)} bytes]`));
     assert.deepEqual(converted.map((it) => it.value), ["The page\n[An image or file is not shown.]", 6000]);
+  });
+
+  it("stays whole for a turn that began with an older SDK", async () => {
+    const { agent, turn } = await setUp();
+    await turn("Look", () => agent.tool("look", () => "x".repeat(50_000))().then(() => "Seen"));
+    const messages = await turn("Thanks", async (task) => {
+      await leaseOf(task).send("transcripts", {});
+      return modelMessages(task);
+    });
+    assert.deepEqual(outputs(messages), [{ type: "text", value: "x".repeat(50_000) }]);
   });
 
   for (const sendReasoning of [true, false]) {

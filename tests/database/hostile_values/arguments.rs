@@ -293,6 +293,7 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("idempotency_key", "null"),
     ("traceparent", "null"),
     ("before", "null"),
+    ("model_history.max_bytes", "10000"),
     ("after", "null"),
 ];
 
