@@ -18,15 +18,15 @@ export class Heartbeat {
   readonly #leases = new Map<Lease, number>();
 
   /**
-   * @param fullAt returns the agent's concurrency while it has no room for another task.
    * @param onStop called when the agent is deactivated, or with the error if its key is revoked.
+   * @param fullAt returns the agent's concurrency while it has no room for another task.
    */
   constructor(
     private readonly api: Transport,
     private readonly intervalSeconds: number,
     private readonly logger: Logger,
-    private readonly fullAt: () => number | undefined,
     private readonly onStop: (error?: Error) => void,
+    private readonly fullAt: () => number | undefined = () => undefined,
   ) {}
 
   add(lease: Lease): void {

@@ -74,11 +74,12 @@ export class Worker<Payload> {
     this.#streams = new StreamSender(api);
     const { concurrency, heartbeatSeconds } = this.#options;
     const fullAt = () => (this.#running.size >= concurrency ? concurrency : undefined);
-    this.#heartbeat = new Heartbeat(api, heartbeatSeconds, logger, fullAt, (error) => {
+    const onStop = (error?: Error) => {
       if (!error && !this.#isStopping()) logger.warn("this agent was deactivated, stopping");
       this.#failure ??= error;
       this.stop();
-    });
+    };
+    this.#heartbeat = new Heartbeat(api, heartbeatSeconds, logger, onStop, fullAt);
   }
 
   async run(): Promise<number> {

@@ -38,8 +38,9 @@ export default function TaskDetails({ id }: DetailsProps) {
           {found.is_replaced && <Badge>{texts.turns.replaced}</Badge>}
           <Time at={found.created_at} />
           {found.conversation && found.customer && (
-            <span>
-              {texts.customer} <CustomerLink customer={found.customer} />
+            <span className="flex gap-1">
+              <span>{texts.customer}</span>
+              <CustomerLink customer={found.customer} />
             </span>
           )}
         </>
