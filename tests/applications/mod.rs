@@ -3,7 +3,9 @@
 mod chat;
 mod confirmations;
 mod conversations;
+mod descendants;
 mod files;
+mod model_history;
 mod prompt_role;
 mod questions;
 mod reader;

@@ -36,6 +36,8 @@ export interface ToolOptions<Input = unknown> extends StepOptions {
   approval?: boolean | ((input: Input) => boolean | PromiseLike<boolean>);
   /** `customer` asks the task's customer instead of a supervisor. It needs `approval`. */
   approver?: "customer";
+  /** With `approver`: returns the text that the customer confirms. It is cut at 300 characters. */
+  question?: (input: Input) => string | PromiseLike<string>;
   /** Seconds to wait in place for a decision before the task is suspended. The default is 0. */
   wait?: number;
   /** False runs the tool in every attempt. Use it for tools that only read or set state. */
@@ -50,7 +52,7 @@ export interface ToolOptions<Input = unknown> extends StepOptions {
   task?: Task;
 }
 
-type Settings = Required<Omit<ToolOptions, "approval" | "approver" | "task">> &
+type Settings = Required<Omit<ToolOptions, "approval" | "approver" | "question" | "task">> &
   Pick<ToolOptions, "approver">;
 
 const MAX_WAIT_SECONDS = 86_400;
@@ -79,6 +81,9 @@ export function toolSettings(options: ToolOptions<never>, shared: readonly Class
   if (approver !== undefined && (approver !== "customer" || !options.approval)) {
     throw new TypeError('approver must be "customer", together with the option approval');
   }
+  if (options.question !== undefined && (typeof options.question !== "function" || !approver)) {
+    throw new TypeError("question must be a function, together with the option approver");
+  }
   const noEffectErrors = [...errorClasses(options.noEffectErrors), ...shared];
   return { effect, wait: Math.ceil(wait), replay, untrusted, classes, noEffectErrors, approver };
 }
@@ -100,7 +105,11 @@ export class ToolCall {
 
   constructor(
     lease: Lease,
-    { classes, noEffectErrors, ...call }: Settings & { tool: string; approval: boolean },
+    {
+      classes,
+      noEffectErrors,
+      ...call
+    }: Settings & { tool: string; approval: boolean; question?: string },
     [input, context]: unknown[],
     volatile: ReadonlySet<string>,
   ) {

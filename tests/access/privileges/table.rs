@@ -72,6 +72,10 @@ pub const MAY: &[(&str, &str)] = &[
         "select devart.earlier_transcripts('{own}', '{token}')",
         "----+--+---",
     ),
+    (
+        "select devart.model_history('{own}', '{token}')",
+        "----+--+---",
+    ),
     ("select devart.conversation_transcripts('c')", "-+++----++-"),
     ("select devart.task_output('{own}')", "-++++--+++-"),
     ("select devart.task_files('{own}')", "-++++--+++-"),
@@ -300,6 +304,7 @@ pub const MAY: &[(&str, &str)] = &[
     ),
     ("read: select from devart.task_counts()", "-+++----++-"),
     ("select devart.waits_for('{own}')", "-+++++++++-"),
+    ("select devart.is_replaced('{own}')", "-+++++++++-"),
     (
         "read: select from devart.task_phases('{own}')",
         "-++++--+++-",

@@ -591,6 +591,7 @@ class Client(
         wait_seconds: int = 5,
         heartbeat_seconds: float = 15.0,
         read_payload: Callable[[Any], PayloadT] | None = None,
+        abandon_seconds: float = 30.0,
     ) -> int:
         """Long-poll for tasks, run `handler` on each until stopped, and return their number.
 
@@ -600,7 +601,13 @@ class Client(
         source = Pull(self, wait_seconds)
         return self._work(
             self._worker_for(
-                handler, source, max_tasks, concurrency, heartbeat_seconds, read_payload
+                handler,
+                source,
+                max_tasks,
+                concurrency,
+                heartbeat_seconds,
+                read_payload,
+                abandon_seconds,
             )
         )
 
@@ -620,7 +627,7 @@ class Client(
     def _running_worker(self) -> Worker | None:
         return self._workers.get(os.getpid())
 
-    def _worker_for(
+    def _worker_for(  # noqa: PLR0913, PLR0917 - the options of `run`
         self,
         handler: Handler,
         source: TaskSource,
@@ -628,6 +635,7 @@ class Client(
         concurrency: int,
         heartbeat_seconds: float,
         read_payload: Callable[[Any], Any] | None,
+        abandon_seconds: float,
         loop: asyncio.AbstractEventLoop | None = None,
     ) -> Worker:
         """Make the worker that `stop` stops from now on; `_work` it next."""
@@ -640,6 +648,7 @@ class Client(
             heartbeat_seconds=heartbeat_seconds,
             read_payload=read_payload,
             loop=loop,
+            abandon_seconds=abandon_seconds,
             _gathering=self._own_completions().gathering,
         )
         # Looked for and noted in one: two threads may come at the same time.

@@ -42,6 +42,7 @@ class Tools:
         approver: str | None = ...,
         untrusted: bool = ...,
         no_effect_errors: Iterable[type[Exception]] = ...,
+        question: Callable[..., str] | None = ...,
     ) -> _F: ...
 
     @overload
@@ -58,6 +59,7 @@ class Tools:
         approver: str | None = ...,
         untrusted: bool = ...,
         no_effect_errors: Iterable[type[Exception]] = ...,
+        question: Callable[..., str] | None = ...,
     ) -> Callable[[_F], _F]: ...
 
     def tool(  # noqa: PLR0913 - keyword options
@@ -74,6 +76,7 @@ class Tools:
         approver: str | None = None,
         untrusted: bool = False,
         no_effect_errors: Iterable[type[Exception]] = (),
+        question: Callable[..., str] | None = None,
     ) -> Any:
         """Wrap a tool so that its calls are recorded, and replayed in later attempts.
 
@@ -104,6 +107,8 @@ class Tools:
             no_effect_errors: classes of error that mean that the tool did nothing, as `NoEffect`
                 does, so that a `once` tool can be called again without asking a user. Subclasses
                 count, and so does the client's list.
+            question: with `approver`, a plain function that takes some of the tool's arguments by
+                name and returns the text that the customer confirms. It is cut at 300 characters.
 
         Raises:
             TypeError, ValueError: an argument is invalid.
@@ -122,6 +127,8 @@ class Tools:
             raise ValueError('approver must be "customer" or None')
         if approver and not approval:
             raise ValueError("approver needs approval=True, or a function as approval")
+        if (question is not None and not (approver and callable(question))) or _is_async(question):
+            raise TypeError("question must be a plain function, and needs approver")
         arguments.flag("untrusted", untrusted)
         no_effect_errors = arguments.error_classes("no_effect_errors", no_effect_errors)
         if function is None:
@@ -137,6 +144,7 @@ class Tools:
                 approver=approver,
                 untrusted=untrusted,
                 no_effect_errors=no_effect_errors,
+                question=question,
             )
         effect = "once" if approval else effect
         return _Tool(
@@ -152,6 +160,7 @@ class Tools:
             approver=approver,
             untrusted=untrusted,
             no_effect_errors=no_effect_errors,
+            question=question,
         ).wrapper()
 
 
@@ -171,6 +180,7 @@ class _Tool:
         approver: str | None,
         untrusted: bool,
         no_effect_errors: tuple[type[Exception], ...],
+        question: Callable[..., str] | None,
     ) -> None:
         if not callable(function):
             raise TypeError(
@@ -190,6 +200,7 @@ class _Tool:
         self._approval = approval
         self._approver = approver
         self._untrusted = untrusted
+        self._question = question
         self._task = task
         self._raises = raises
         self._no_effect_errors = no_effect_errors
@@ -223,6 +234,9 @@ class _Tool:
             }
             if asks and self._approver:
                 request["approver"] = self._approver
+            if asks and self._question:
+                question = self._with_arguments(self._question, args, kwargs)
+                request["question"] = arguments.text("the tool's question", question)
             if self._untrusted:
                 request["untrusted"] = True
             return ToolCall(
@@ -248,11 +262,17 @@ class _Tool:
     def _needs_approval(self, args: tuple[Any, ...], kwargs: Mapping[str, Any]) -> bool:
         if not callable(self._approval):
             return self._approval
+        return bool(self._with_arguments(self._approval, args, kwargs))
+
+    def _with_arguments(
+        self, function: Callable[..., object], args: tuple[Any, ...], kwargs: Mapping[str, Any]
+    ) -> object:
+        """Call a function with those of the tool's arguments that it takes."""
         named = self._values.by_name(args, kwargs)
-        wanted = inspect.signature(self._approval).parameters
+        wanted = inspect.signature(function).parameters
         if any(parameter.kind is parameter.VAR_KEYWORD for parameter in wanted.values()):
-            return bool(self._approval(**named))
-        return bool(self._approval(**{name: named[name] for name in wanted if name in named}))
+            return function(**named)
+        return function(**{name: named[name] for name in wanted if name in named})
 
 
 def _is_async(function: object) -> bool:
