@@ -12,3 +12,7 @@ alter table devart.approvals
     drop constraint approvals_decision_check,
     add constraint approvals_decision_check check (
         decision in ('approve', 'substitute', 'reject', 'revise', 'expire', 'stop'));
+
+-- One user decides whether a task does the same work.
+update devart.approvals set quorum = 1
+where status = 'PENDING' and subject = 'command' and detail ? 'changed' and quorum > 1;

@@ -19,8 +19,12 @@ begin
             into v_answers using p_approval;
     end if;
     return v_answers || jsonb_build_object('name', 'stop', 'label', 'Stop the task',
-        'effect', 'The task is cancelled and does nothing more. It can be retried.',
-        'decision', null);
+        'decision', null, 'effect', 'The task is cancelled, and can be retried.' || case
+            when v_answers is not null and exists (
+                select from devart.tasks t
+                where t.parent_task_id = p_approval.subject_id
+                  and t.status <> all (devart_private.finished_statuses()))
+            then ' Its child tasks continue.' else '' end);
 end
 $$;
 
@@ -49,7 +53,7 @@ begin
     execute format('select %s($1, $2)', devart_private.approval_handler('evidence', p_approval))
         into v_question using p_approval, p_shows_prompts;
     return v_question || jsonb_build_object(
-        'advice', 'If you cannot tell, stop the task. That is always safe.',
+        'advice', 'If you cannot tell, stop the task. That is the safe answer.',
         'answers', (
             select jsonb_agg(a || jsonb_build_object('objection',
                 case a ->> 'decision' when 'approve' then p_to_approving else p_to_deciding end))

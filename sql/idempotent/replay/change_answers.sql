@@ -26,8 +26,9 @@ set search_path = pg_catalog, pg_temp as $$
             'label', 'It is the same work',
             'effect', case when p_approval.detail -> 'changed' @> '[{"kind": "unmade"}]'
                 then 'The task ends as done, without the approved call.'
-                else 'The task continues with its earlier decisions, and repeats nothing. An '
-                    'approval that you could not have given is requested again.' end),
+                else 'The task continues with its earlier decisions, and uses an open approval if '
+                    'you could have given it. If this is really other work, that work may never '
+                    'be done.' end),
         jsonb_build_object('name', 'other_work', 'decision', 'approve',
             'label', 'It is other work',
             'effect', 'The agent decides again, and unused approvals no longer count. A user is '

@@ -10,8 +10,8 @@ set search_path = pg_catalog, pg_temp as $$
             'There is a change in %s, and an earlier decision of the agent mentions something that '
             'is no longer there.', p_change ->> 'changes')
         when 'claimed' then
-            'Two different requests to the model fit the same earlier response, and the first has '
-            'received it.'
+            'The agent works in another order than before, and an earlier decision may have been '
+            'applied to the wrong item.'
         when 'field' then format(
             'The field %s, which the tool %s works with, has another value than before.',
             p_change ->> 'field', p_change ->> 'tool')
@@ -89,34 +89,72 @@ returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_first constant jsonb := p_approval.detail #> '{changed,0}';
+    v_kind constant text := v_first ->> 'kind';
     v_passages jsonb;
-    v_lines jsonb := devart_private.evidence_line('What changed', (
+    v_lines jsonb := devart_private.evidence_line('What changed', concat_ws(e'\n', (
         select string_agg(devart_private.change_in_words(c), e'\n')
-        from jsonb_path_query(p_approval.detail, '$.changed[0 to 2]') c));
+        from jsonb_path_query(p_approval.detail, '$.changed[0 to 2]') c
+    ), (
+        select 'The same goes for: ' || string_agg(coalesce(c ->> 'field', c ->> 'tool'), ', ')
+        from jsonb_path_query(p_approval.detail, '$.changed[3 to last]') c
+    ), case v_kind when 'field'
+        then 'Its values are not stored. A change in the prompt may have another cause.' end));
 begin
     if not p_shows_prompts then
         v_lines := v_lines || devart_private.evidence_line(
             'Not shown', 'Only users who may read this project''s prompts see the changed text.');
-    elsif v_first ->> 'kind' = 'message' then
+    elsif v_kind = 'message' then
         v_lines := v_lines || devart_private.messages_as_evidence(p_approval.subject_id, v_first,
             (select c.asked_by from devart.tool_calls c where c.id = (v_first ->> 'call_id')::uuid),
             (v_first ->> 'asked_by')::uuid);
     else
         v_passages := devart_private.passages_of_change(p_approval);
-        v_lines := v_lines || devart_private.evidence_line('Before', (
+        v_lines := v_lines || devart_private.evidence_line(
+            case v_kind when 'request' then 'Before' else 'The prompt before' end, (
             select string_agg(p, e'\n') from jsonb_array_elements_text(v_passages -> 'removed') p
-        )) || devart_private.evidence_line('Now', (
+        )) || devart_private.evidence_line(
+            case v_kind when 'request' then 'Now' else 'The prompt now' end, (
             select string_agg(p, e'\n') from jsonb_array_elements_text(v_passages -> 'added') p));
     end if;
     return jsonb_build_object(
         'kind', 'changed', 'text', 'Is this the same work as before?',
-        'evidence', v_lines || devart_private.evidence_line('Approval that would be used', (
+        'evidence', v_lines || devart_private.evidence_line(
+            case v_kind when 'unmade' then 'Approved call' else 'Approval that would be used' end, (
             select string_agg(concat(
-                coalesce(devart_private.call_in_words(o), o.summary, o.key, o.detail ->> 'step'),
+                left(coalesce(
+                    devart_private.as_text(o.action), o.summary, o.detail ->> 'step'), 200),
                 case when o.detail ? 'approver' then ' (confirmed by the customer)'
                     else ' (approved before this change)' end), e'\n' order by o.id)
             from devart_private.open_approvals(p_approval.subject_id) o
         )) || devart_private.evidence_line('Done so far',
             devart_private.effects_in_words(p_approval.subject_id, p_shows_prompts)));
+end
+$$;
+
+-- Tells approvers what has changed if an answer has voided their approval of the same call. They
+-- would otherwise take the request for a duplicate.
+create or replace function devart_private.after_change(p_request devart.approvals)
+returns devart.approvals language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_question devart.approvals;
+begin
+    select q.* into v_question
+    from devart.approvals a
+    join devart.approvals q on q.subject_id = a.subject_id and q.decided_at = a.voided_at
+    where a.subject_id = p_request.subject_id and a.key = p_request.key and q.detail ? 'changed'
+    order by q.id desc limit 1;
+    if found and not p_request.detail ?| '{approver,repeats}' then
+        select left(format('%s. It was approved before, but the task has changed. %s',
+            rtrim(p_request.summary, '.'), string_agg(case l ->> 'label'
+                when 'What changed' then devart_private.change_in_words(
+                    v_question.detail #> '{changed,0}')
+                else format('%s: "%s"', l ->> 'label', left(l ->> 'text', 100)) end, ' ')), 500)
+        into p_request.summary
+        from jsonb_array_elements(devart_private.approval_evidence_change(
+            v_question, devart_private.shows_prompts(p_request.subject_id)) -> 'evidence') l
+        where l ->> 'label' !~ '^(Not shown|Done|Approv)';
+    end if;
+    return p_request;
 end
 $$;

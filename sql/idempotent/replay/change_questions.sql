@@ -7,14 +7,22 @@
 -- - message: call_id was requested after a different user message
 -- - unmade: the handler returned without making the call that approval_id approved
 
+-- Whether a user has accepted the difference with this key. A field or a message can differ again
+-- in a new way, so the answer does not count while it would lend an approval that its user may not
+-- give.
 create or replace function devart_private.is_same_work(p_task_id uuid, p_key text)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     return exists (
         select from devart.approvals a
-        where a.subject_id = p_task_id and a.decision = 'reject'
-          and a.detail -> 'changed' @> jsonb_build_array(jsonb_build_object('key', p_key)));
+        where a.subject_id = p_task_id and a.decision = 'reject' and case
+            when a.detail -> 'changed' @> jsonb_build_array(jsonb_build_object('key', p_key))
+            then p_key !~ '^(field|call):' or not exists (
+                select from devart.approval_votes v, devart_private.open_approvals(p_task_id) o
+                where v.approval_id = a.id and v.voter <> '00000000-0000-0000-0000-000000000000'
+                  and o.detail -> 'approver' is null
+                  and devart_private.objection_to_vote(o, v.voter, 'approve') is not null) end);
 end
 $$;
 
@@ -115,7 +123,11 @@ set search_path = pg_catalog, pg_temp as $$
     where a.subject_id = p_task.id and a.subject = 'command' and a.status = 'APPROVED'
       and a.consumed_at is null and a.detail ->> 'reason' is distinct from 'restarted'
       and a.created_at > devart_private.other_work_since(p_task.id)
-      and devart_private.has_not_finished_since(p_task.id, a.created_at)
+      and (devart_private.has_not_finished_since(p_task.id, a.created_at) or exists (
+          select from devart.approvals q
+          where q.subject_id = p_task.id and q.decision in ('stop', 'expire')
+            and q.detail -> 'changed'
+                @> jsonb_build_array(jsonb_build_object('approval_id', a.id))))
       and not devart_private.is_same_work(p_task.id, 'approval:' || a.id)
       and exists (
           select from devart.model_calls m

@@ -151,6 +151,8 @@ set search_path = pg_catalog, pg_temp as $$
         lateral (select case a.decision when 'approve' then p_run else shown end) o (call)
     where a.subject_id = p_call.task_id and a.detail -> 'repeats' ? p_run.id::text
       and a.decision in ('approve', 'reject') and a.voided_at is null
+      -- An earlier result says nothing about other work.
+      and (a.decision = 'approve' or a.decided_at > devart_private.other_work_since(p_call.task_id))
 $$;
 
 -- Records the call as succeeded with its own copy of the result, so that a failed run stays failed

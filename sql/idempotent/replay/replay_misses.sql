@@ -114,7 +114,8 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
     )
     select jsonb_agg(jsonb_build_object('tool', u.name, 'explanation', format(
         'The model called the tool %s, which devart does not record. It runs again in every '
-        'attempt, and can then return something else. Wrap it with sdk.tool.', u.name)))
+        'attempt, and can then return something else. Wrap it with sdk.tool, unless it is a '
+        'framework''s own tool, such as a handoff.', u.name)))
     from (
         select n.name from names n
         where not exists (

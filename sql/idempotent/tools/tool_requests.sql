@@ -197,6 +197,7 @@ begin
     p_call.effect := 'once';
     v_request := devart_private.word_confirmation(devart_private.described_tool_request(
         p_call, p_decision - '{policy,effect,question}'::text[]), p_decision ->> 'question');
+    v_request := devart_private.after_change(v_request);
     if p_call.policies is not null and v_is_inside_step then
         v_expires_in := least(v_expires_in, v_until - now());
     end if;

@@ -84,8 +84,8 @@ async fn the_creator_sees_both_invoices_and_no_answer_of_theirs_uses_the_approva
     ] {
         let mut attempt = with_other_invoice(&world, &mut admin).await?;
         let question = admin.question().await?;
-        assert_eq!(evidence(&question, "Before"), "Pay INV-1001.");
-        assert_eq!(evidence(&question, "Now"), "Pay INV-1002.");
+        assert_eq!(evidence(&question, "The prompt before"), "Pay INV-1001.");
+        assert_eq!(evidence(&question, "The prompt now"), "Pay INV-1002.");
         assert!(evidence(&question, "Approval that would be used").starts_with("pay_invoice"));
         let all = json!(["same_work", "other_work", "stop"]);
         assert_eq!(open_answers(&question), all);
@@ -96,10 +96,10 @@ async fn the_creator_sees_both_invoices_and_no_answer_of_theirs_uses_the_approva
         assert_eq!(admin.answer(answer).await?, decision);
         attempt.next().await?;
         assert_eq!(pay(&mut attempt, "INV-1002", "null").await?, "waiting");
-        assert_eq!(
-            attempt.pending().await?["summary"],
-            "Call the tool pay_invoice"
-        );
+        let summary = attempt.pending().await?["summary"].to_string();
+        for part in ["Call the tool pay_invoice. It was approved", "INV-1002"] {
+            assert!(summary.contains(part), "{summary}");
+        }
         attempt.decide("approve").await?;
         assert_eq!(pay(&mut attempt, "INV-1002", "null").await?, "run");
         attempt.value("select devart.cancel_task(TASK)").await?;
@@ -237,10 +237,7 @@ async fn the_command_line_names_the_answers_and_asks_first_at_a_terminal() -> Re
     let mut admin = User::new(&world, "admin").await?;
     let attempt = with_other_invoice(&world, &mut admin).await?;
     let pending = attempt.pending().await?;
-    let (id, url) = (
-        pending["id"].as_str().context("an id")?,
-        world.db.url(),
-    );
+    let (id, url) = (pending["id"].as_str().context("an id")?, world.db.url());
     let shown = cli::devart(&url, &["inbox", id])?.ok().stdout;
     for part in [
         "INV-1001",
@@ -265,5 +262,83 @@ async fn the_command_line_names_the_answers_and_asks_first_at_a_terminal() -> Re
 
     cli::devart(&url, &["decide", id, "other-work"])?.ok();
     assert_eq!(attempt.status().await?, "TODO");
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_creators_answer_does_not_lend_a_later_approval_either() -> Result<()> {
+    let world = start().await?;
+    let mut admin = User::new(&world, "admin").await?;
+    let mut attempt = with_other_invoice(&world, &mut admin).await?;
+    admin.answer("same_work").await?;
+    attempt.next().await?;
+    pay(&mut attempt, "INV-1002", "null").await?;
+    attempt.decide("approve").await?;
+    assert_eq!(pay(&mut attempt, "INV-1003", "null").await?, "waiting");
+    assert_eq!(admin.question().await?["kind"], "changed");
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_earlier_result_is_not_used_for_other_work() -> Result<()> {
+    let world = start().await?;
+    let mut attempt = Attempt::first(&world, false).await?;
+    let pay = async |attempt: &mut Attempt<'_>, system: &str, memo: &str| {
+        let messages = [
+            json!({"role": "system", "content": system}),
+            json!({"role": "user", "content": "Pay it."}),
+        ];
+        let arguments = json!({"usd": 5, "memo": memo});
+        match ask_scripted(attempt, &messages, &["pay"], tool_call("pay", &arguments)).await? {
+            Some(_) => attempt.call("pay", &arguments).await,
+            None => Ok(None),
+        }
+    };
+    pay(&mut attempt, "Pay INV-1001.", "rent INV-1001").await?;
+    attempt.crash().await?;
+    let miss = "select devart_private.match_exactly(TASK, 1)::text";
+    attempt.value(miss).await?;
+    assert_eq!(
+        pay(&mut attempt, "Do pay INV-1001.", "INV-1001").await?,
+        None
+    );
+    attempt.decide("use_earlier").await?;
+    assert_eq!(pay(&mut attempt, "Pay INV-1002.", "INV-1002").await?, None);
+    attempt.decide("other_work").await?;
+    assert_eq!(pay(&mut attempt, "Pay INV-1002.", "INV-1002").await?, None);
+    assert!(attempt.pending().await?["detail"]["repeats"].is_array());
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_approved_call_that_was_not_made_is_asked_about_again_after_a_stop() -> Result<()> {
+    let world = start().await?;
+    let mut attempt = Attempt::first(&world, false).await?;
+    Conversation::new("mock:say=Dear Ada").ask(&attempt).await?;
+    attempt.call("delete_all", &json!({})).await?;
+    attempt.vote("approve").await?;
+    for _ in 0..2 {
+        attempt.next().await?;
+        Conversation::new("mock:say=Dear Ada").ask(&attempt).await?;
+        let complete = "select status from devart.complete_task(TASK, LEASE)";
+        assert_eq!(attempt.value(complete).await?, "AWAITING_APPROVAL");
+        attempt.vote("stop").await?;
+        attempt.value("select devart.retry_task(TASK)").await?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn every_field_that_differs_is_named() -> Result<()> {
+    let world = start().await?;
+    let mut attempt = Attempt::first(&world, false).await?;
+    for value in ["1", "2"] {
+        attempt.context = json!({"a": value, "b": value, "c": value, "invoice": value});
+        if attempt.call("send_email", &json!({})).await?.is_some() {
+            attempt.crash().await?;
+        }
+    }
+    let question = User::new(&world, "admin").await?.question().await?;
+    assert!(evidence(&question, "What changed").contains("invoice"));
     Ok(())
 }
