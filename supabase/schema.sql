@@ -7617,6 +7617,35 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0851_catalog_aliases.sql', 'd6191da77fefc017a20d4b8b55c97593aebb3e010364e55f24a2865130e89240');
 commit;
 
+-- ---- sql/incremental/0860_model_history.sql ----
+
+begin;
+-- The bounded history that a turn gives its model.
+
+set local role devart_owner;
+
+-- The range of earlier turns that the task read, for each set of options.
+alter table devart_private.conversation_turns add column history_windows jsonb;
+
+-- The turn as later turns' models get it, and the attempt, status and size limit that it is for.
+alter table devart_private.turn_transcripts
+    add column short_form json, add column short_form_key text;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0860_model_history.sql', 'd11ecec98a0730d486bdda0b9be04923a0601e553dcf844f371353e290073e6e');
+commit;
+
+-- ---- sql/incremental/0870_connect_errors.sql ----
+
+begin;
+-- Why a tool server's accounts cannot be connected, for devart doctor.
+
+set local role devart_owner;
+
+alter table devart.tool_servers add column connect_error text;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0870_connect_errors.sql', '16c2a9969a7ba38b32c69842eaafa034653f4099766ad95cf4d1babc3d1840b4');
+commit;
+
 -- ---- sql/incremental/0880_named_answers.sql ----
 
 begin;
@@ -7634,8 +7663,12 @@ alter table devart.approvals
     drop constraint approvals_decision_check,
     add constraint approvals_decision_check check (
         decision in ('approve', 'substitute', 'reject', 'revise', 'expire', 'stop'));
+
+-- One user decides whether a task does the same work.
+update devart.approvals set quorum = 1
+where status = 'PENDING' and subject = 'command' and detail ? 'changed' and quorum > 1;
 reset role;
-insert into devart_private.migrations (name, sha256) values ('0880_named_answers.sql', 'a108f1031d8e49af9a03b4f54dc7816c324c2a4d19281583d7e78b511e80d9ff');
+insert into devart_private.migrations (name, sha256) values ('0880_named_answers.sql', '8314436e7c6e983fb9fe9f48824be8bea7158068166ec01f6ef09515473610ec');
 commit;
 
 -- ---- sql/idempotent/projects/current_project.sql ----
@@ -11131,6 +11164,7 @@ set search_path = pg_catalog, pg_temp as $$
         "policy_counts reset": "Reset counts of policy",
         "tool_calls approve": "Approved a call of", "tool_calls reject": "Rejected a call of",
         "tool_calls revise": "Sent back a call of", "tool_calls confirm": "Confirmed a call of",
+        "tool_calls stop": "Stopped the task at a call of",
         "project_retention update": "Changed the retention of project"
     }'::jsonb ->> (p_table || ' ' || p_action), coalesce('{
         "insert": "Added", "update": "Changed", "delete": "Deleted", "request": "Requested",
@@ -14154,19 +14188,22 @@ drop function if exists devart.create_task(
 drop function if exists devart.create_task(
     text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
     boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int);
+drop function if exists devart.create_task(
+    text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int, boolean);
 
 -- Creates one task. Amounts are in US dollars.
 -- - priority: if null, the parent's, or MEDIUM without a parent.
 -- - traceparent: the task's trace, in W3C Trace Context format.
 -- - timeout_seconds: the limit for each attempt, regardless of heartbeats. Null means no limit.
 -- - concurrency_key: at most concurrency_limit tasks with this key run at once, by default one.
--- - replaces, on_question, lease_seconds: for a turn of a conversation (equip_new_turn).
+-- - replaces, on_question, lease_seconds, last_turn: for a turn of a conversation (equip_new_turn).
 -- - untrusted: the task's content is untrusted input, so its trust is external.
 -- - idempotency_key: the same key from the same caller returns the first task, as long as it
 --   exists. A child that an agent created is also returned to another agent in a later attempt of
 --   its parent. With a task token, keys are scoped to the task and prefixed with its id.
 -- Errors: 22023 and 23514 invalid argument, 23503 unknown parent, service or dependency, 23505 the
--- key was used with other arguments (except traceparent, which a retry may change), 42501.
+-- key was used with other arguments (a retry may change traceparent and last_turn), 42501.
 --
 -- Runs with the caller's privileges and without a pinned search_path, which would add a twentieth
 -- to its cost. Every name is qualified instead, including operators.
@@ -14195,7 +14232,8 @@ create or replace function devart.create_task(
     replaces uuid default null,
     on_question text default null,
     lease_seconds int default null,
-    untrusted boolean default false
+    untrusted boolean default false,
+    last_turn uuid default null
 )
 returns devart.tasks language plpgsql as $$
 #variable_conflict use_column
@@ -14320,10 +14358,12 @@ begin
     end if;
     if create_task.budget_usd is not null or create_task.files is not null
        or create_task.replaces is not null or create_task.on_question is not null
-       or create_task.lease_seconds is not null or create_task.untrusted then
+       or create_task.lease_seconds is not null or create_task.untrusted
+       or create_task.last_turn is not null then
         perform devart.equip_new_task(
             (v_created.task).id, create_task.budget_usd, create_task.files, create_task.replaces,
-            create_task.on_question, create_task.lease_seconds, create_task.untrusted);
+            create_task.on_question, create_task.lease_seconds, create_task.untrusted,
+            create_task.last_turn);
         if create_task.untrusted then
             select t as task into v_created from devart.tasks t
             where t.id operator(pg_catalog.=) (v_created.task).id;
@@ -14375,6 +14415,11 @@ begin
         if exists (select from devart.model_calls c where c.task_id = p_parent_task_id) then
             perform from devart.tasks t where t.id = p_parent_task_id for no key update;
             perform devart_private.commit_calls(p_parent_task_id);
+        else
+            -- With this lock, a customer's Stop either finds the child or precedes its creation.
+            perform from devart.tasks t
+            where t.id = p_parent_task_id and coalesce(t.customer, t.conversation) is not null
+            for no key update;
         end if;
         if strpos(p_key, 'devart:child:') > 0 then
             perform devart_private.release_child_key(p_parent_task_id, p_key);
@@ -14607,30 +14652,36 @@ end
 $$;
 
 -- Cancels an unfinished task. If it is running, its lease ends and its worker's calls are refused.
+-- descendants: also cancel its unfinished descendants.
 -- Errors: P0002, 55000 already finished, 22023 reason is longer than 10,000 characters, 42501.
-create or replace function devart.cancel_task(task_id uuid, reason text default null)
+drop function if exists devart.cancel_task(uuid, text);
+create or replace function devart.cancel_task(
+    task_id uuid, reason text default null, descendants boolean default false
+)
 returns devart.tasks language plpgsql security definer
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
     v_task devart.tasks;
+    v_ids uuid[];
 begin
     if char_length(cancel_task.reason) > 10000 then
         perform devart_private.refuse_argument(
             'reason', 'must not be longer than 10,000 characters');
     end if;
     perform devart_private.require_supervisor('tasks');
+    v_ids := devart_private.tasks_in_project(array[cancel_task.task_id]);
     -- Lock the task together with the dependents that will be cancelled, in id order.
-    perform devart_private.lock_with_dependents(
-        devart_private.tasks_in_project(array[cancel_task.task_id]), false);
+    if cancel_task.descendants then
+        v_ids := devart_private.lock_task_trees(v_ids);
+    else
+        perform devart_private.lock_with_dependents(v_ids, false);
+    end if;
     perform devart_private.task_in_state(
         cancel_task.task_id, '{BLOCKED,AWAITING_APPROVAL,SCHEDULED,TODO,IN_PROGRESS,WAITING}',
         'cancelled');
-    update devart.tasks t
-    set status = 'CANCELLED', finished_at = now(), lease_token = null, lease_expires_at = null,
-        last_error = cancel_task.reason
-    where t.id = cancel_task.task_id
-    returning t.* into v_task;
+    perform devart_private.cancel_unfinished(v_ids, cancel_task.reason);
+    select t.* into v_task from devart.tasks t where t.id = cancel_task.task_id;
     return v_task;
 end
 $$;
@@ -17735,6 +17786,23 @@ set search_path = pg_catalog, pg_temp as $$
           and devart_private.offered_again_at(p_task.id, a.id) is null)
 $$;
 
+-- Why a queued task waits if every agent that could claim it is full; otherwise null. The heartbeat
+-- of a full agent has its concurrency in full_at.
+create or replace function devart_private.why_all_full(p_task devart.tasks)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select format(
+        'Queued, but every agent that could claim it is full%s. Raise the concurrency, start '
+        'another agent, or look for a handler that does not return.',
+        case when devart_private.sees_project(p_task.project_id) then ': ' || array_to_string(
+            (array_agg(format('%s runs %s of %2$s', a.name, g.detail -> 'full_at')
+                order by a.name))[:3], ', ')
+            || case when count(*) > 3 then format(', and %s more', count(*) - 3) else '' end end)
+    from devart_private.able_agents(p_task) a join devart.agents g on g.id = a.id
+    where not a.is_paused and devart_private.offered_again_at(p_task.id, a.id) is null
+    having bool_and(jsonb_typeof(g.detail -> 'full_at') is not distinct from 'number')
+$$;
+
 -- Each why_* function explains a task in one status, and returns fields of devart.why's result.
 create or replace function devart_private.why_todo(p_task devart.tasks)
 returns jsonb language plpgsql stable
@@ -17768,8 +17836,8 @@ begin
             when v_again is not null then format(
                 'Queued, but every agent that could claim it has declined it. It will be offered '
                 'again at %s.', devart_private.minute(v_again))
-            when not v_are_paused then
-                'Queued for the next available agent.'
+            when not v_are_paused then coalesce(
+                devart_private.why_all_full(p_task), 'Queued for the next available agent.')
             when p_task.required_capabilities = '{}' then
                 'Queued, but no agent is online.'
             else format(
@@ -37039,8 +37107,12 @@ begin
             into v_answers using p_approval;
     end if;
     return v_answers || jsonb_build_object('name', 'stop', 'label', 'Stop the task',
-        'effect', 'The task is cancelled and does nothing more. It can be retried.',
-        'decision', null);
+        'decision', null, 'effect', 'The task is cancelled, and can be retried.' || case
+            when v_answers is not null and exists (
+                select from devart.tasks t
+                where t.parent_task_id = p_approval.subject_id
+                  and t.status <> all (devart_private.finished_statuses()))
+            then ' Its child tasks continue.' else '' end);
 end
 $$;
 
@@ -37069,7 +37141,7 @@ begin
     execute format('select %s($1, $2)', devart_private.approval_handler('evidence', p_approval))
         into v_question using p_approval, p_shows_prompts;
     return v_question || jsonb_build_object(
-        'advice', 'If you cannot tell, stop the task. That is always safe.',
+        'advice', 'If you cannot tell, stop the task. That is the safe answer.',
         'answers', (
             select jsonb_agg(a || jsonb_build_object('objection',
                 case a ->> 'decision' when 'approve' then p_to_approving else p_to_deciding end))
@@ -37633,8 +37705,7 @@ declare
         p_call.attempt = 1 and devart_private.related_tasks(p_call.task_id) = '{}';
     v_is_guarded boolean := p_call.effect = 'once' and (
         not v_is_first or devart_private.has_run_since(p_call, '-infinity')
-        or exists (
-            select from devart_private.conversation_turns t where t.task_id = p_call.task_id));
+        or (devart_private.turn_of_task(p_call.task_id)).task_id is not null);
     v_approval devart.approvals;
     v_decision jsonb;
 begin
@@ -37873,6 +37944,7 @@ $$;
 -- context: a digest of each field of the tool's context, by name. A value can have a second
 --   digest, after a space, that ignores any current time in the field.
 -- untrusted: the tool's result is untrusted input.
+-- question: the text of the customer's confirmation.
 -- denied says that a policy has just denied the call. The verdict is one of:
 --   run       run it, then call finish_tool_call
 --   replay    an earlier attempt ran it, with this result or error; see also raise_for_code
@@ -37889,12 +37961,14 @@ drop function if exists devart.begin_tool_call(
     uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text);
 drop function if exists devart.begin_tool_call(
     uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb);
+drop function if exists devart.begin_tool_call(
+    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb, boolean);
 create or replace function devart.begin_tool_call(
     task_id uuid, lease_token uuid, tool text, arguments text default '{}',
     occurrence int default 1, effect text default 'idempotent', approval boolean default false,
     wait int default null, replay boolean default true, nested_in text[] default null,
     replayed_steps text[] default null, approver text default null, context jsonb default null,
-    untrusted boolean default false
+    untrusted boolean default false, question text default null
 )
 returns table (
     verdict text, call_id uuid, result text, error text, approval_id uuid, extra text,
@@ -37925,6 +37999,8 @@ begin
     elsif approver <> 'customer' or approver is not null and not approval then
         perform devart_private.refuse_argument(
             'approver', 'must be customer, and requires approval');
+    elsif question is not null and approver is null then
+        perform devart_private.refuse_argument('question', 'requires approver');
     elsif wait not between 0 and 86400 then
         perform devart_private.refuse_argument('wait', 'must be from 0 to 86400 seconds');
     elsif not replay and (approval or effect = 'once') then
@@ -37990,7 +38066,8 @@ begin
     elsif v_decision ->> 'verdict' = 'run' then
         v_decision := devart_private.start_tool_call(v_call, v_decision);
     elsif v_decision ->> 'verdict' in ('ask', 'ask_again') then
-        v_decision := devart_private.ask_about_tool_call(v_call, v_decision, wait);
+        v_decision := devart_private.ask_about_tool_call(
+            v_call, v_decision || jsonb_build_object('question', question), wait);
     elsif v_decision ->> 'verdict' = 'running' then
         -- The response to the first request was lost.
         v_decision := v_decision || '{"verdict": "run"}';
@@ -39868,6 +39945,7 @@ begin
     from devart_private.tool_authorizations a
     join devart_private.tool_connections c on c.id = a.connection_id
     where a.id = p_id for update of c;
+    p_error := devart_private.report_connect_error(v_of, p_error);
     update devart_private.tool_authorizations a
     set stage = case when p_url is null then 'ended' else 'open' end, url = p_url,
         state = coalesce(p_state, a.state), error = left(p_error, 2000),
@@ -40531,6 +40609,8 @@ set search_path = pg_catalog, pg_temp as $$
         lateral (select case a.decision when 'approve' then p_run else shown end) o (call)
     where a.subject_id = p_call.task_id and a.detail -> 'repeats' ? p_run.id::text
       and a.decision in ('approve', 'reject') and a.voided_at is null
+      -- An earlier result says nothing about other work.
+      and (a.decision = 'approve' or a.decided_at > devart_private.other_work_since(p_call.task_id))
 $$;
 
 -- Records the call as succeeded with its own copy of the result, so that a failed run stays failed
@@ -40761,6 +40841,7 @@ begin
             select to_jsonb(e) - 'turn' from devart_private.earlier_turns(v_task.id, null, null) e),
         'transcripts', devart_private.transcript_page(
             devart_private.turns_before(v_task.id, null, 1001), 1000, true),
+        'model_histories', devart_private.histories_read(v_task.id),
         'files', devart_private.files_of(v_task.id, 'input'),
         'model_calls', v_calls,
         'tool_calls', array(
@@ -41209,8 +41290,9 @@ begin
     end if;
     p_call.id := devart.uuid_v7();
     p_call.effect := 'once';
-    v_request := devart_private.described_tool_request(
-        p_call, p_decision - '{policy,effect}'::text[]);
+    v_request := devart_private.word_confirmation(devart_private.described_tool_request(
+        p_call, p_decision - '{policy,effect,question}'::text[]), p_decision ->> 'question');
+    v_request := devart_private.after_change(v_request);
     if p_call.policies is not null and v_is_inside_step then
         v_expires_in := least(v_expires_in, v_until - now());
     end if;
@@ -41274,32 +41356,59 @@ exception when invalid_parameter_value then
 end
 $$;
 
--- Null for other formats. Seconds and the offset are optional, unlike in RFC 3339: browsers' inputs
--- omit them, and Pydantic and Zod can accept that.
-create or replace function devart_private.format_pattern(p_format text)
-returns text language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select '^' || case p_format when 'date' then p.day when 'time' then p.clock
-        when 'date-time' then p.day || '[Tt ]' || p.clock end || '$'
+-- The formats that are checked, each with its pattern and a hint for the customer. Seconds and the
+-- offset are optional, unlike in RFC 3339: browsers' inputs omit them, and Pydantic and Zod can
+-- accept that.
+drop function if exists devart_private.format_pattern(text);
+create or replace function devart_private.answer_formats()
+returns table (name text, pattern text, hint text) language sql immutable
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+    select unnest(f.names), '^(' || f.pattern || ')$', f.hint
     from (select
         '(([0-9]{2}(0[48]|[2468][048]|[13579][26])|([02468][048]|[13579][26])00)-02-29|[0-9]{4}-('
             '(0[1-9]|1[0-2])-(0[1-9]|1[0-9]|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31))',
         '([01][0-9]|2[0-3]):[0-5][0-9](:[0-5][0-9]([.][0-9]+)?)?'
-            '([Zz]|[+-]([01][0-9]|2[0-3]):?[0-5][0-9])?'
-    ) as p (day, clock)
+            '([Zz]|[+-]([01][0-9]|2[0-3]):?[0-5][0-9])?',
+        '[^\s@.,;:<>()"]+', '[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?', '[0-9A-Fa-f]',
+        format('(%1$s[.]){3}%1$s', '(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])'),
+        format('T(%1$sH(%1$sM)?(%2$s)?|%1$sM(%2$s)?|%2$s)', '[0-9]+', '[0-9]+([.,][0-9]+)?S')
+    ) as p (day, clock, word, label, hex, ipv4, hours),
+    lateral (values
+        ('{date}'::text[], p.day, 'date, such as 2027-03-31'),
+        ('{time}', p.clock, 'time, such as 14:30:00Z'),
+        ('{date-time}', p.day || '[Tt ]' || p.clock, 'date and time, such as 2027-03-31T14:30:00Z'),
+        ('{duration}', format(
+            '[+-]?P(%1$sW|(%1$sY(%1$sM)?(%1$sD)?|%1$sM(%1$sD)?|%1$sD)(%2$s)?|%2$s)', '[0-9]+',
+            p.hours), 'duration, such as P1DT12H'),
+        ('{email,idn-email}', format('%1$s([.]%1$s)*@%1$s([.]%1$s)+', p.word),
+            'email address, such as ada@example.com'),
+        ('{uri,iri,url}', '[A-Za-z][A-Za-z0-9+.-]*:(//[^\s/?#]+([/?#].*)?|///.*|/?[^\s/].*)',
+            'URL, such as https://example.com'),
+        ('{hostname}', format('%1$s([.]%1$s)*[.]?', p.label), 'host name, such as example.com'),
+        ('{uuid,uuid1,uuid3,uuid4,uuid5,uuid6,uuid7,uuid8}',
+            format('%1$s{8}(-%1$s{4}){3}-%1$s{12}', p.hex), 'UUID'),
+        ('{ipv4}', p.ipv4, 'IPv4 address, such as 192.0.2.1'),
+        -- The grammar of RFC 3986.
+        ('{ipv6}', format(
+            '((%1$s:){6}|::(%1$s:){5}|(%1$s)?::(%1$s:){4}|((%1$s:)?%1$s)?::(%1$s:){3}'
+            '|((%1$s:){0,2}%1$s)?::(%1$s:){2}|((%1$s:){0,3}%1$s)?::%1$s:|((%1$s:){0,4}%1$s)?::)'
+            '(%1$s:%1$s|%2$s)|((%1$s:){0,5}%1$s)?::%1$s|((%1$s:){0,6}%1$s)?::',
+            p.hex || '{1,4}', p.ipv4), 'IPv6 address, such as 2001:db8::1')
+    ) as f (names, pattern, hint)
 $$;
 
 -- Returns the schema without the patterns that need backtracking. The result accepts every value
 -- that the original does, so a negation or a condition that has such a pattern is dropped as a
--- whole. p_checks_dates adds the formats of dates and times as patterns.
-create or replace function devart_private.applied_answer_schema(
-    p_schema jsonb, p_checks_dates boolean
-)
+-- whole. The formats in p_formats are added as patterns.
+drop function if exists devart_private.applied_answer_schema(jsonb, boolean);
+create or replace function devart_private.applied_answer_schema(p_schema jsonb, p_formats text[])
 returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
 declare
     v_applied jsonb := p_schema;
-    v_format constant text := devart_private.format_pattern(p_schema ->> 'format');
+    -- Zod's pattern for an email address looks ahead only for dots that the format forbids too.
+    v_zod constant text := substring(
+        p_schema ->> 'pattern' from '^\^\(\?!\\\.\)\(\?!\.\*\\\.\\\.\)([^|]*)$');
     v_key text;
     v_value jsonb;
     v_new jsonb;
@@ -41307,7 +41416,7 @@ begin
     if jsonb_typeof(p_schema) = 'array' then
         return (
             select coalesce(jsonb_agg(
-                devart_private.applied_answer_schema(e.value, p_checks_dates) order by e.n), '[]')
+                devart_private.applied_answer_schema(e.value, p_formats) order by e.n), '[]')
             from jsonb_array_elements(p_schema) with ordinality as e (value, n));
     elsif jsonb_typeof(p_schema) <> 'object' then
         return p_schema;
@@ -41320,10 +41429,10 @@ begin
         if v_key in ('properties', 'patternProperties', '$defs', 'definitions', 'dependentSchemas')
            and jsonb_typeof(v_value) = 'object' then
             select coalesce(jsonb_object_agg(
-                e.key, devart_private.applied_answer_schema(e.value, p_checks_dates)), '{}')
+                e.key, devart_private.applied_answer_schema(e.value, p_formats)), '{}')
             into v_new from jsonb_each(v_value) e;
         else
-            v_new := devart_private.applied_answer_schema(v_value, p_checks_dates);
+            v_new := devart_private.applied_answer_schema(v_value, p_formats);
         end if;
         v_applied := v_applied || jsonb_build_object(v_key, v_new);
         if v_key in ('not', 'if', 'oneOf') and jsonb_path_exists(v_new, '$.**."x-skipped"') then
@@ -41342,9 +41451,13 @@ begin
         v_applied := v_applied - '{patternProperties,additionalProperties}'::text[]
             || '{"x-skipped": true}';
     end if;
-    if p_checks_dates and v_format is not null then
+    if p_schema ->> 'format' = any (p_formats) then
         v_applied := v_applied || jsonb_build_object('allOf', coalesce(v_applied -> 'allOf', '[]')
-            || jsonb_build_object('pattern', v_format));
+            || jsonb_build_array(jsonb_strip_nulls(jsonb_build_object('pattern', (
+                select f.pattern from devart_private.answer_formats() f
+                where f.name = p_schema ->> 'format'))))
+            || case when v_zod is null or devart_private.needs_backtracking(v_zod) then '[]'
+                else jsonb_build_object('pattern', '^' || v_zod) end);
     end if;
     return v_applied;
 end
@@ -41363,28 +41476,144 @@ begin
         perform devart_private.refuse_argument('schema', 'has an unknown type');
     end if;
     perform devart_private.check_linear_schema(
-        devart_private.applied_answer_schema(p_schema, false));
+        devart_private.applied_answer_schema(p_schema, '{}'));
 exception when invalid_parameter_value then
     perform devart_private.refuse_argument(
         'schema', regexp_replace(sqlerrm, '^(configuration_)?schema ', ''));
 end
 $$;
 
--- Returns the answer's validation error like misfit(), but also checks date and time formats.
+-- Returns the answer's validation error like misfit(), but also checks formats.
 create or replace function devart_private.answer_misfit(p_schema jsonb, p_answer jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_formats constant text[] := array(
+        select distinct f #>> '{}' from jsonb_path_query(p_schema, '$.**.format') f);
     v_misfit constant jsonb := devart_private.misfit(
-        devart_private.applied_answer_schema(p_schema, true), p_answer);
+        devart_private.applied_answer_schema(p_schema, v_formats), p_answer);
 begin
     if v_misfit is null then
         return null;
     end if;
     return coalesce(
-        devart_private.misfit(devart_private.applied_answer_schema(p_schema, false), p_answer),
-        v_misfit || jsonb_build_object('problem', 'is not a valid date or time: write a date as '
-            '2027-03-31, a time as 14:30:00Z, and both as 2027-03-31T14:30:00Z'));
+        devart_private.misfit(devart_private.applied_answer_schema(p_schema, '{}'), p_answer),
+        (select m.misfit || jsonb_build_object('problem', 'is not a valid ' || f.hint)
+         from (
+             select a.* from devart_private.answer_formats() a where a.name = any (v_formats)
+             offset 0) f,
+             devart_private.misfit(
+                 devart_private.applied_answer_schema(p_schema, array[f.name]), p_answer) m (misfit)
+         where m.misfit is not null limit 1),
+        v_misfit || '{"problem": "has none of the formats that the schema allows"}');
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/applications/descendants.sql ----
+
+begin;
+-- The descendants of a turn. They are cancelled with it, and their effects count as its own.
+
+-- Returns these tasks and all their descendants.
+create or replace function devart_private.task_trees(p_task_ids uuid[])
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off
+set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return array(
+        with recursive tree (id) as (
+            select unnest(p_task_ids)
+            union
+            select t.id from tree p join devart.tasks t on t.parent_task_id = p.id
+        )
+        select t.id from tree t);
+end
+$$;
+
+-- The turn that a task is, or descends from. Null if there is none.
+create or replace function devart_private.turn_of_task(p_task_id uuid)
+returns devart_private.conversation_turns language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off
+set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return (
+        with recursive line (id) as (
+            select p_task_id
+            union
+            select t.parent_task_id from line l join devart.tasks t on t.id = l.id
+        )
+        select c from line l join devart_private.conversation_turns c on c.task_id = l.id limit 1);
+end
+$$;
+
+-- Locks and returns task_trees, with the children that were created while it waited for a lock.
+create or replace function devart_private.lock_task_trees(p_task_ids uuid[])
+returns uuid[] language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_locked uuid[];
+    v_found uuid[] := devart_private.task_trees(p_task_ids);
+begin
+    loop
+        v_locked := v_found;
+        perform devart_private.lock_with_dependents(v_locked, false);
+        v_found := devart_private.task_trees(p_task_ids);
+        exit when not exists (select unnest(v_found) except select unnest(v_locked));
+    end loop;
+    return v_found;
+end
+$$;
+
+-- Cancels those of these tasks that are unfinished. The caller has locked them.
+create or replace function devart_private.cancel_unfinished(p_task_ids uuid[], p_reason text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    update devart.tasks t
+    set status = 'CANCELLED', finished_at = now(), lease_token = null, lease_expires_at = null,
+        last_error = p_reason
+    where t.id = any (p_task_ids) and t.status <> all (devart_private.finished_statuses());
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/applications/connect_errors.sql ----
+
+begin;
+-- The gateway's errors in connecting an account. Only an operator can fix them.
+
+-- Records the outcome of the gateway's step for devart doctor, and alerts about a new error.
+-- Returns the error for the account's owner: a customer is not told about settings and addresses.
+create or replace function devart_private.report_connect_error(
+    p_of devart_private.tool_connections, p_error text
+)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_server constant text := (
+        select s.name from devart.tool_servers s where s.id = p_of.server_id);
+begin
+    update devart.tool_servers s set connect_error = left(p_error, 2000)
+    where s.id = p_of.server_id and s.connect_error is distinct from left(p_error, 2000);
+    if p_error is null or p_of.customer is null then
+        return p_error;
+    end if;
+    if not exists (
+        select from devart.alerts a
+        where a.id > devart_private.first_id_at(now() - interval '1 hour')
+          and a.kind = 'connection_failing' and a.key = v_server
+    ) then
+        perform devart_private.alert('connection_failing', v_server, jsonb_build_object(
+            'server', v_server, 'message', 'A customer could not connect an account. ' || p_error));
+    end if;
+    return format(
+        'Your %s account cannot be connected right now. Please try again later.', v_server);
 end
 $$;
 reset role;
@@ -41402,14 +41631,22 @@ begin;
 -- - message: call_id was requested after a different user message
 -- - unmade: the handler returned without making the call that approval_id approved
 
+-- Whether a user has accepted the difference with this key. A field or a message can differ again
+-- in a new way, so the answer does not count while it would lend an approval that its user may not
+-- give.
 create or replace function devart_private.is_same_work(p_task_id uuid, p_key text)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     return exists (
         select from devart.approvals a
-        where a.subject_id = p_task_id and a.decision = 'reject'
-          and a.detail -> 'changed' @> jsonb_build_array(jsonb_build_object('key', p_key)));
+        where a.subject_id = p_task_id and a.decision = 'reject' and case
+            when a.detail -> 'changed' @> jsonb_build_array(jsonb_build_object('key', p_key))
+            then p_key !~ '^(field|call):' or not exists (
+                select from devart.approval_votes v, devart_private.open_approvals(p_task_id) o
+                where v.approval_id = a.id and v.voter <> '00000000-0000-0000-0000-000000000000'
+                  and o.detail -> 'approver' is null
+                  and devart_private.objection_to_vote(o, v.voter, 'approve') is not null) end);
 end
 $$;
 
@@ -41510,7 +41747,11 @@ set search_path = pg_catalog, pg_temp as $$
     where a.subject_id = p_task.id and a.subject = 'command' and a.status = 'APPROVED'
       and a.consumed_at is null and a.detail ->> 'reason' is distinct from 'restarted'
       and a.created_at > devart_private.other_work_since(p_task.id)
-      and devart_private.has_not_finished_since(p_task.id, a.created_at)
+      and (devart_private.has_not_finished_since(p_task.id, a.created_at) or exists (
+          select from devart.approvals q
+          where q.subject_id = p_task.id and q.decision in ('stop', 'expire')
+            and q.detail -> 'changed'
+                @> jsonb_build_array(jsonb_build_object('approval_id', a.id))))
       and not devart_private.is_same_work(p_task.id, 'approval:' || a.id)
       and exists (
           select from devart.model_calls m
@@ -41623,8 +41864,9 @@ set search_path = pg_catalog, pg_temp as $$
             'label', 'It is the same work',
             'effect', case when p_approval.detail -> 'changed' @> '[{"kind": "unmade"}]'
                 then 'The task ends as done, without the approved call.'
-                else 'The task continues with its earlier decisions, and repeats nothing. An '
-                    'approval that you could not have given is requested again.' end),
+                else 'The task continues with its earlier decisions, and uses an open approval if '
+                    'you could have given it. If this is really other work, that work may never '
+                    'be done.' end),
         jsonb_build_object('name', 'other_work', 'decision', 'approve',
             'label', 'It is other work',
             'effect', 'The agent decides again, and unused approvals no longer count. A user is '
@@ -41789,8 +42031,8 @@ set search_path = pg_catalog, pg_temp as $$
             'There is a change in %s, and an earlier decision of the agent mentions something that '
             'is no longer there.', p_change ->> 'changes')
         when 'claimed' then
-            'Two different requests to the model fit the same earlier response, and the first has '
-            'received it.'
+            'The agent works in another order than before, and an earlier decision may have been '
+            'applied to the wrong item.'
         when 'field' then format(
             'The field %s, which the tool %s works with, has another value than before.',
             p_change ->> 'field', p_change ->> 'tool')
@@ -41868,35 +42110,73 @@ returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_first constant jsonb := p_approval.detail #> '{changed,0}';
+    v_kind constant text := v_first ->> 'kind';
     v_passages jsonb;
-    v_lines jsonb := devart_private.evidence_line('What changed', (
+    v_lines jsonb := devart_private.evidence_line('What changed', concat_ws(e'\n', (
         select string_agg(devart_private.change_in_words(c), e'\n')
-        from jsonb_path_query(p_approval.detail, '$.changed[0 to 2]') c));
+        from jsonb_path_query(p_approval.detail, '$.changed[0 to 2]') c
+    ), (
+        select 'The same goes for: ' || string_agg(coalesce(c ->> 'field', c ->> 'tool'), ', ')
+        from jsonb_path_query(p_approval.detail, '$.changed[3 to last]') c
+    ), case v_kind when 'field'
+        then 'Its values are not stored. A change in the prompt may have another cause.' end));
 begin
     if not p_shows_prompts then
         v_lines := v_lines || devart_private.evidence_line(
             'Not shown', 'Only users who may read this project''s prompts see the changed text.');
-    elsif v_first ->> 'kind' = 'message' then
+    elsif v_kind = 'message' then
         v_lines := v_lines || devart_private.messages_as_evidence(p_approval.subject_id, v_first,
             (select c.asked_by from devart.tool_calls c where c.id = (v_first ->> 'call_id')::uuid),
             (v_first ->> 'asked_by')::uuid);
     else
         v_passages := devart_private.passages_of_change(p_approval);
-        v_lines := v_lines || devart_private.evidence_line('Before', (
+        v_lines := v_lines || devart_private.evidence_line(
+            case v_kind when 'request' then 'Before' else 'The prompt before' end, (
             select string_agg(p, e'\n') from jsonb_array_elements_text(v_passages -> 'removed') p
-        )) || devart_private.evidence_line('Now', (
+        )) || devart_private.evidence_line(
+            case v_kind when 'request' then 'Now' else 'The prompt now' end, (
             select string_agg(p, e'\n') from jsonb_array_elements_text(v_passages -> 'added') p));
     end if;
     return jsonb_build_object(
         'kind', 'changed', 'text', 'Is this the same work as before?',
-        'evidence', v_lines || devart_private.evidence_line('Approval that would be used', (
+        'evidence', v_lines || devart_private.evidence_line(
+            case v_kind when 'unmade' then 'Approved call' else 'Approval that would be used' end, (
             select string_agg(concat(
-                coalesce(devart_private.call_in_words(o), o.summary, o.key, o.detail ->> 'step'),
+                left(coalesce(
+                    devart_private.as_text(o.action), o.summary, o.detail ->> 'step'), 200),
                 case when o.detail ? 'approver' then ' (confirmed by the customer)'
                     else ' (approved before this change)' end), e'\n' order by o.id)
             from devart_private.open_approvals(p_approval.subject_id) o
         )) || devart_private.evidence_line('Done so far',
             devart_private.effects_in_words(p_approval.subject_id, p_shows_prompts)));
+end
+$$;
+
+-- Tells approvers what has changed if an answer has voided their approval of the same call. They
+-- would otherwise take the request for a duplicate.
+create or replace function devart_private.after_change(p_request devart.approvals)
+returns devart.approvals language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_question devart.approvals;
+begin
+    select q.* into v_question
+    from devart.approvals a
+    join devart.approvals q on q.subject_id = a.subject_id and q.decided_at = a.voided_at
+    where a.subject_id = p_request.subject_id and a.key = p_request.key and q.detail ? 'changed'
+    order by q.id desc limit 1;
+    if found and not p_request.detail ?| '{approver,repeats}' then
+        select left(format('%s. It was approved before, but the task has changed. %s',
+            rtrim(p_request.summary, '.'), string_agg(case l ->> 'label'
+                when 'What changed' then devart_private.change_in_words(
+                    v_question.detail #> '{changed,0}')
+                else format('%s: "%s"', l ->> 'label', left(l ->> 'text', 100)) end, ' ')), 500)
+        into p_request.summary
+        from jsonb_array_elements(devart_private.approval_evidence_change(
+            v_question, devart_private.shows_prompts(p_request.subject_id)) -> 'evidence') l
+        where l ->> 'label' !~ '^(Not shown|Done|Approv)';
+    end if;
+    return p_request;
 end
 $$;
 reset role;
@@ -42155,13 +42435,13 @@ end
 $$;
 
 -- Runs of this tool in the conversation's failed and cancelled turns since its last successful one,
--- and in the turns that the model does not see: replaced ones, and later ones after a retry.
+-- and in the turns that the model does not see: replaced ones, and later ones after a retry. A
+-- descendant's calls count as its turn's.
 create or replace function devart_private.runs_of_earlier_turns(p_call devart.tool_calls)
 returns setof uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_own devart_private.conversation_turns := (
-        select t from devart_private.conversation_turns t where t.task_id = p_call.task_id);
+    v_own devart_private.conversation_turns := devart_private.turn_of_task(p_call.task_id);
     v_turn record;
     v_ids uuid[] := array(
         select e.task_id from devart_private.conversation_turns e
@@ -42181,6 +42461,7 @@ begin
         exit when v_turn.status = 'DONE';
         v_ids := v_ids || v_turn.task_id;
     end loop;
+    v_ids := devart_private.task_trees(v_ids);
     return query
     select c.id from devart.tool_calls c
     where c.task_id = any (v_ids) and c.tool = p_call.tool
@@ -42344,7 +42625,8 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
     )
     select jsonb_agg(jsonb_build_object('tool', u.name, 'explanation', format(
         'The model called the tool %s, which devart does not record. It runs again in every '
-        'attempt, and can then return something else. Wrap it with sdk.tool.', u.name)))
+        'attempt, and can then return something else. Wrap it with sdk.tool, unless it is a '
+        'framework''s own tool, such as a handoff.', u.name)))
     from (
         select n.name from names n
         where not exists (
@@ -42380,8 +42662,34 @@ begin
 end
 $$;
 
--- Replaces a turn and those after it, and cancels the unfinished ones. The new turn's number keeps
--- other new turns of the conversation waiting. Errors: 22023, 55000.
+-- Errors: 22023, 55000 another turn is between p_last_turn and the new one.
+create or replace function devart_private.require_last_turn(
+    p_new devart_private.conversation_turns, p_last_turn uuid
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_seen constant bigint := (
+        select c.turn from devart_private.conversation_turns c
+        where c.task_id = p_last_turn and c.key_id = p_new.key_id and not c.is_copy);
+begin
+    if v_seen is null then
+        perform devart_private.refuse_argument(
+            'last_turn', 'must be a turn of the same conversation');
+    elsif exists (
+        select from devart_private.conversation_turns c
+        where c.key_id = p_new.key_id and not c.is_copy and c.turn > v_seen
+          and c.turn < p_new.turn and c.replaced_by is null
+    ) then
+        perform devart_private.refuse_argument(
+            'last_turn', 'The conversation has a newer message. Load it again.', '55000');
+    end if;
+end
+$$;
+
+-- Replaces a turn and those after it, and cancels what is unfinished of them and their descendants.
+-- The new turn's number keeps other new turns of the conversation waiting. Errors: 22023, 55000.
 create or replace function devart_private.replace_turns(
     p_new devart_private.conversation_turns, p_replaces uuid
 )
@@ -42391,6 +42699,7 @@ set max_parallel_workers_per_gather = 0 as $$
 declare
     v_first devart_private.conversation_turns;
     v_ids uuid[];
+    v_trees uuid[];
 begin
     select c.* into v_first from devart_private.conversation_turns c
     where c.task_id = p_replaces and c.key_id = p_new.key_id and not c.is_copy
@@ -42406,20 +42715,29 @@ begin
         select c.task_id from devart_private.conversation_turns c
         where c.key_id = p_new.key_id and not c.is_copy and c.turn >= v_first.turn
           and c.turn < p_new.turn and c.replaced_by is null);
-    perform devart_private.lock_with_dependents(v_ids, false);
-    perform devart_private.require_interruptible(v_ids, 'replaces');
+    v_trees := devart_private.lock_task_trees(v_ids);
+    perform devart_private.require_interruptible(v_trees, 'replaces');
     -- The check for repeated effects covers only tool calls, so such a step would run again.
     perform devart_private.refuse_argument('replaces', 'The turn has taken an action that would '
         'be repeated. Send a new message instead.', '55000')
-    from unnest(v_ids) t (id), devart_private.plain_steps(t.id) s
+    from unnest(v_trees) t (id), devart_private.plain_steps(t.id) s
     where s.effect = 'once' and s.tries > 0;
-    update devart.tasks t
-    set status = 'CANCELLED', finished_at = now(), lease_token = null, lease_expires_at = null,
-        last_error = 'Replaced by a later turn.'
-    where t.id = any (v_ids) and t.status <> all (devart_private.finished_statuses());
+    perform devart_private.cancel_unfinished(v_trees, 'Replaced by a later turn.');
     update devart_private.conversation_turns c set replaced_by = p_new.turn
     where c.task_id = any (v_ids);
     perform devart_private.offer_slots(p_new.key_id);
+end
+$$;
+
+-- Null if the task is not a turn, or if the caller cannot see it.
+create or replace function devart.is_replaced(task_id uuid)
+returns boolean language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select c.replaced_by is not null from devart_private.conversation_turns c
+        where c.task_id = is_replaced.task_id and not c.is_copy
+          and devart_private.may_see_task(is_replaced.task_id));
 end
 $$;
 
@@ -42447,9 +42765,10 @@ begin
 end
 $$;
 
--- Errors: those of replace_turns, 42501.
+-- Errors: those of require_last_turn and replace_turns, 42501.
+drop function if exists devart_private.equip_new_turn(uuid, uuid, text, int);
 create or replace function devart_private.equip_new_turn(
-    p_task_id uuid, p_replaces uuid, p_on_question text, p_lease_seconds int
+    p_task_id uuid, p_replaces uuid, p_on_question text, p_lease_seconds int, p_last_turn uuid
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
@@ -42461,6 +42780,8 @@ begin
         perform devart_private.refuse_argument('on_question', 'must be wait or decline');
     elsif p_lease_seconds not between 5 and 86400 then
         perform devart_private.refuse_argument('lease_seconds', 'must be from 5 to 86400');
+    elsif p_last_turn is not null and p_replaces is null then
+        perform devart_private.refuse_argument('last_turn', 'requires replaces');
     end if;
     update devart_private.conversation_turns c set lease_seconds = p_lease_seconds
     where c.task_id = p_task_id and not c.is_copy returning c.* into v_turn;
@@ -42470,6 +42791,9 @@ begin
             'requires conversation');
     end if;
     perform devart_private.require_supervisor('tasks');
+    if p_last_turn is not null then
+        perform devart_private.require_last_turn(v_turn, p_last_turn);
+    end if;
     if p_replaces is not null then
         perform devart_private.replace_turns(v_turn, p_replaces);
     end if;
@@ -43079,6 +43403,41 @@ begin
     p_request.key := p_request.key || ':customer';
     p_request.quorum := 1;
     p_request.detail := p_request.detail || '{"approver": "customer"}';
+    return p_request;
+end
+$$;
+
+-- Gives a confirmation its tool's own text. A second line warns of the latest earlier call, in the
+-- words in which that was confirmed. Any other request keeps its summary.
+create or replace function devart_private.word_confirmation(
+    p_request devart.approvals, p_question text
+)
+returns devart.approvals language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_text constant text := btrim(regexp_replace(p_question, '[[:space:]]+', ' ', 'g'));
+    v_run devart.tool_calls;
+    v_earlier text;
+begin
+    if coalesce(v_text, '') = '' or not p_request.detail ? 'approver' then
+        return p_request;
+    end if;
+    p_request.summary := case when char_length(v_text) > 300
+        then left(v_text, 297) || '...' else v_text end;
+    p_request.detail := p_request.detail || '{"is_worded": true}';
+    select c.* into v_run from devart.tool_calls c
+    where c.id = (p_request.detail -> 'earlier_calls' ->> -1)::uuid;
+    if found then
+        select 'You confirmed: ' || split_part(a.summary, chr(10), 1) into v_earlier
+        from devart.approvals a
+        where a.subject_id = v_run.task_id and a.status = 'APPROVED' and a.detail ? 'is_worded'
+          and a.key = devart_private.tool_step_key(v_run) || ':customer';
+        p_request.summary := left(p_request.summary || chr(10) || concat_ws(' ',
+            case when v_run.task_id = p_request.subject_id
+                then 'This message already led to such an action.'
+                else 'An earlier message already led to such an action.' end,
+            coalesce(v_earlier, 'Its details: ' || v_run.arguments)), 500);
+    end if;
     return p_request;
 end
 $$;
@@ -43704,21 +44063,23 @@ set search_path = pg_catalog, pg_temp as $$
     select devart_private.record_answer(p_task_id, p_question_id, p_answer, 'customer');
 $$;
 
--- Errors: also 55000 the task has ended, or a cancellation could leave an effect half done.
+-- Cancels the task and its descendants. Errors: also 55000 the task has ended, or a cancellation
+-- could leave an effect half done.
 create or replace function devart_private.cancel_by_token(p_task_id uuid, p_token text)
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_tree uuid[];
 begin
     perform devart_private.check_access_token(p_task_id, p_token);
-    perform devart_private.lock_with_dependents(array[p_task_id], false);
-    perform devart_private.require_interruptible(array[p_task_id], 'task_id');
-    update devart.tasks t
-    set status = 'CANCELLED', finished_at = now(), lease_token = null, lease_expires_at = null,
-        last_error = 'Cancelled by the customer.'
+    v_tree := devart_private.lock_task_trees(array[p_task_id]);
+    perform from devart.tasks t
     where t.id = p_task_id and t.status <> all (devart_private.finished_statuses());
     if not found then
         perform devart_private.refuse_argument('task_id', 'The task has already ended.', '55000');
     end if;
+    perform devart_private.require_interruptible(v_tree, 'task_id');
+    perform devart_private.cancel_unfinished(v_tree, 'Cancelled by the customer.');
 end
 $$;
 reset role;
@@ -43731,10 +44092,12 @@ begin;
 
 -- The part of create_task that needs the owner's rights. Errors: 22023, 55000, 42501.
 drop function if exists devart.equip_new_task(uuid, numeric, uuid[]),
-    devart.equip_new_task(uuid, numeric, uuid[], uuid, text, int);
+    devart.equip_new_task(uuid, numeric, uuid[], uuid, text, int),
+    devart.equip_new_task(uuid, numeric, uuid[], uuid, text, int, boolean);
 create or replace function devart.equip_new_task(
     task_id uuid, budget_usd numeric, files uuid[], replaces uuid default null,
-    on_question text default null, lease_seconds int default null, untrusted boolean default false
+    on_question text default null, lease_seconds int default null, untrusted boolean default false,
+    last_turn uuid default null
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -43750,8 +44113,9 @@ begin
     if untrusted then
         perform devart_private.mark_external(array[task_id], null);
     end if;
-    if num_nonnulls(replaces, on_question, lease_seconds) > 0 then
-        perform devart_private.equip_new_turn(task_id, replaces, on_question, lease_seconds);
+    if num_nonnulls(replaces, on_question, lease_seconds, last_turn) > 0 then
+        perform devart_private.equip_new_turn(
+            task_id, replaces, on_question, lease_seconds, last_turn);
     end if;
     if budget_usd is not null then
         perform devart_private.give_task_budget(task_id, budget_usd);
@@ -43771,8 +44135,10 @@ declare
     v_file devart_private.files;
     v_original uuid;
 begin
-    insert into devart_private.conversation_turns (task_id, key_id, turn, is_copy, history_at)
-    select p_to, c.key_id, c.turn, true, coalesce(c.history_at, clock_timestamp())
+    insert into devart_private.conversation_turns (
+        task_id, key_id, turn, is_copy, history_at, has_read_transcripts, history_windows)
+    select p_to, c.key_id, c.turn, true, coalesce(c.history_at, clock_timestamp()),
+        c.has_read_transcripts, c.history_windows
     from devart_private.conversation_turns c where c.task_id = p_from;
     for v_file in
         select f.* from devart_private.files f
@@ -43902,17 +44268,35 @@ $$;
 
 -- The last outcome of each tool call of a task that has ended, oldest first. call_id: the id under
 -- which the task streamed the same tool and arguments. A call inside another tool is left out
--- unless it has the effect once.
-create or replace function devart_private.calls_of_turn(p_task_id uuid, p_chunks text[])
-returns table (call_id text, tool text, arguments text, outcome text, result text, error text)
+-- unless it has the effect once. is_superseded, only with p_marks_superseded: the last attempt did
+-- not make, stream or build on the call, and it is not a `once` call that ran.
+create or replace function devart_private.matched_calls(
+    p_task_id uuid, p_chunks text[], p_marks_superseded boolean
+)
+returns table (
+    call_id text, tool text, arguments text, outcome text, result text, error text, effect text,
+    asked_by uuid, is_superseded boolean
+)
 language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_attempt constant int := (
+        select t.attempt from devart.tasks t where t.id = p_task_id and p_marks_superseded);
+    v_resumed constant uuid[] := case when v_attempt > 1
+        then devart_private.resumed_responses(p_task_id, v_attempt) end;
 begin
     return query
     with calls as materialized (
         select distinct on (c.digest, c.occurrence)
-            c.tool, c.occurrence, c.outcome, c.result, c.error, c.replay_of,
+            c.tool, c.occurrence, c.outcome, c.result, c.error, c.replay_of, c.effect, c.asked_by,
+            bool_or(v_attempt is null or c.attempt = v_attempt or c.asked_by = any (v_resumed)
+                or c.effect = 'once' and c.outcome not in ('waiting', 'rejected', 'refused')
+                or exists (
+                    select from devart.task_steps s
+                    where s.task_id = p_task_id and s.key = any (c.nested_in) and s.status = 'DONE'
+                      and s.attempt = c.attempt)
+            ) over (partition by c.digest, c.occurrence) is true as is_current,
             max(c.arguments collate "C") over (partition by c.digest) as arguments,
             min(c.created_at) over (partition by c.digest, c.occurrence) as first_at
         from devart.tool_calls c
@@ -43942,14 +44326,26 @@ begin
         case when c.outcome = 'running' then 'unknown'
             when c.outcome in ('waiting', 'rejected', 'refused') then 'not_run' else c.outcome end,
         coalesce(c.result, (select o.result from devart.tool_calls o where o.id = c.replay_of)),
-        c.error
+        c.error, c.effect::text, c.asked_by, c.id is null and not c.is_current
     from (
-        select m.*, row_number() over (partition by m.tool, m.id order by m.first_at) as place,
-            count(*) over (partition by m.tool, m.id) as total
-        from matched m) c
+        select m.*, row_number() over (alike order by m.first_at) as place,
+            count(*) over alike as total
+        from matched m window alike as (partition by m.tool, m.id, m.is_current)) c
     -- A tool can forward other arguments than the model supplied. Such calls are paired in order.
-    left join others s on c.id is null and (s.tool, s.place, s.total) = (c.tool, c.place, c.total)
+    left join others s on c.id is null and c.is_current
+        and (s.tool, s.place, s.total) = (c.tool, c.place, c.total)
     order by c.first_at;
+end
+$$;
+
+-- The calls of all attempts.
+create or replace function devart_private.calls_of_turn(p_task_id uuid, p_chunks text[])
+returns table (call_id text, tool text, arguments text, outcome text, result text, error text)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return query select c.call_id, c.tool, c.arguments, c.outcome, c.result, c.error
+    from devart_private.matched_calls(p_task_id, p_chunks, false) c;
 end
 $$;
 
@@ -44105,6 +44501,659 @@ begin
     return (
         select devart_private.transcript_page(
             devart_private.turns_before(task_id, before, max_rows + 1), max_rows, true));
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/applications/short_turns.sql ----
+
+begin;
+-- The short form of a turn: its message, text and tool calls, cut to a share of the history's size
+-- limit. It does not depend on the turn's age, so it is the same in every later prompt.
+
+-- Rewrites the escapes that Postgres cannot decode (NUL, half a surrogate pair) as visible text.
+create or replace function devart_private.decodable_json(p_text text)
+returns json language plpgsql immutable strict
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if strpos(p_text, e'\\u') > 0 or strpos(p_text, e'\\/') > 0 then
+        -- JSON has no raw control characters, so chr(1) and chr(2) can mark what must stay.
+        p_text := replace(replace(p_text, e'\\\\', chr(1)), e'\\/', '/');
+        p_text := regexp_replace(p_text, e'\\\\u(d[89ab]..)\\\\u(d[c-f]..)',
+            chr(2) || e'\\1' || chr(2) || e'\\2', 'gi');
+        p_text := regexp_replace(p_text, e'\\\\(?=ud[89a-f])', chr(1), 'gi');
+        p_text := replace(p_text, e'\\u0000', chr(1) || 'x00');
+        p_text := replace(replace(p_text, chr(1), e'\\\\'), chr(2), e'\\u');
+    end if;
+    return p_text::json;
+end
+$$;
+
+-- Replaces base64 in JSON text with a note: data URLs, images and PDFs by their first bytes, and
+-- the data of MCP's content blocks.
+create or replace function devart_private.without_media(p_json text)
+returns text language plpgsql immutable strict
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_base64 constant text := '[A-Za-z0-9+/]{40}[A-Za-z0-9+/=]*';
+    v_note constant text := '[An image or file is not shown.]';
+begin
+    p_json := regexp_replace(p_json collate "C",
+        '(?:data:[a-z]+/[a-z0-9.+-]+;base64,|iVBORw0KGgo|/9j/|R0lGOD|UklGR|JVBERi0)' || v_base64,
+        v_note, 'g');
+    if p_json collate "C" ~ '"(?:mime_?[tT]ype|media_?[tT]ype)' then
+        p_json := regexp_replace(p_json collate "C", '"data": ?"' || v_base64 || '"',
+            '"data":"' || v_note || '"', 'g');
+        p_json := regexp_replace(p_json collate "C", '"blob": ?"' || v_base64 || '"',
+            '"blob":"' || v_note || '"', 'g');
+    end if;
+    return p_json;
+end
+$$;
+
+-- The start of a text, within p_bytes including a note if it is cut.
+create or replace function devart_private.cut_text(p_text text, p_bytes int)
+returns text language plpgsql immutable strict
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_note constant text := format(' [shortened from %s bytes]', octet_length(p_text));
+    v_room constant int := greatest(p_bytes - length(v_note), 0);
+begin
+    if octet_length(p_text) <= p_bytes then
+        return p_text;
+    end if;
+    p_text := left(p_text, v_room);
+    while octet_length(p_text) > v_room loop
+        p_text := left(p_text, -((octet_length(p_text) - v_room + 3) / 4));
+    end loop;
+    return p_text || v_note;
+end
+$$;
+
+-- The greatest length to which texts can be cut so that together they fit p_total, but at least 64.
+create or replace function devart_private.common_cap(p_lengths int[], p_total int)
+returns int language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select greatest(max(s.cap), 64) from (
+            select (p_total - sum(l) over shortest + l)
+                / (count(*) over () - row_number() over shortest + 1) as cap
+            from unnest(p_lengths) l where l > 0
+            window shortest as (order by l rows unbounded preceding)) s);
+end
+$$;
+
+-- The reasoning of a model's response, if it is plain text as DeepSeek's is. Otherwise null.
+create or replace function devart_private.plain_reasoning(p_call_id uuid)
+returns text language plpgsql stable strict
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_text constant text := (
+        select devart_private.read_response(b) from devart_private.model_bodies b
+        where b.call_id = p_call_id);
+    v_response jsonb;
+begin
+    if strpos(v_text, '"reasoning_content"') > 0 or strpos(v_text, '"reasoning_text"') > 0 then
+        v_response := devart_private.jsonb_or_null(v_text);
+    end if;
+    return coalesce(v_response #>> '{choices,0,message,reasoning_content}', (
+        select string_agg(t #>> '{}', '') from jsonb_path_query(
+            v_response, '$.output[*].content[*] ? (@.type == "reasoning_text").text') t));
+end
+$$;
+
+-- The texts, reasoning and tool calls in a stream of text or of the AI SDK's chunks, by position.
+-- Reasoning with provider metadata is left out: it is signed, or refers to a stored item.
+create or replace function devart_private.streamed_parts(p_chunks text[])
+returns table (
+    n bigint, kind text, content text, call_id text, tool text, arguments text, outcome text,
+    result text, error text, is_cut boolean
+)
+language plpgsql immutable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+begin
+    return query
+    with chunks as materialized (
+        select k.n, c.*, count(*) filter (where c.type = 'start-step') over (order by k.n) as step
+        from unnest(p_chunks) with ordinality k (chunk, n)
+        cross join json_to_record(devart_private.decodable_json(case left(k.chunk, 1)
+            when '{' then k.chunk when '"' then '{"type":"text-delta","delta":' || k.chunk || '}'
+            else '{}' end)) c (
+                type text, delta text, "toolCallId" text, "toolName" text, input json, output json,
+                "errorText" text, preliminary text, "providerExecuted" text,
+                "providerMetadata" json)
+    ), kept as materialized (
+        select c.*,
+            count(*) filter (where c.type in (
+                'start-step', 'text-start', 'reasoning-start', 'tool-input-start',
+                'tool-input-available')) over (order by c.n) as run,
+            -- Some providers use the same id for several calls.
+            count(*) filter (where c.type = 'tool-input-start'
+                or c.type in ('tool-input-available', 'tool-input-error')
+                   and c.previous is distinct from 'tool-input-start'
+            ) over (partition by c."toolCallId" order by c.n) as use
+        from (
+            select k.*, lag(k.type) over (partition by k."toolCallId" order by k.n) as previous,
+                max(k.n) filter (where k.type = 'reset-step') over (partition by k.step) as reset
+            from chunks k where k.type <> 'tool-input-delta') c
+        where c.n > coalesce(c.reset, 0) and c.preliminary is distinct from 'true'
+    )
+    select min(c.n), split_part(c.type, '-', 1), string_agg(c.delta, '' order by c.n),
+        null, null, null, null, null, null, null::boolean
+    from kept c
+    where c.type = 'text-delta' or c.type = 'reasoning-delta' and not exists (
+        select from kept r where r.type like 'reasoning-%' and r."providerMetadata" is not null)
+    group by c.step, c.run, c.type
+    union all
+    select min(c.n), 'call', null, c."toolCallId", max(c."toolName"),
+        max(c.input::text) filter (where json_typeof(c.input) = 'object'),
+        case when bool_or(c.type = 'tool-output-available') then 'succeeded'
+            when bool_or(c.type like '%-error') then 'failed'
+            when bool_or(c.type = 'tool-output-denied') then 'not_run' else 'unknown' end,
+        max(c.output::text), max(c."errorText"),
+        bool_or(c.type = 'tool-output-available' and c."providerMetadata" -> 'devart' is not null)
+    from kept c where c.type like 'tool-%' and c."toolCallId" is not null
+    group by c."toolCallId", c.use
+    having max(c."toolName") is not null and bool_or(c."providerExecuted" = 'true') is not true;
+end
+$$;
+
+-- A turn's whole answer in order: calls that it did not stream come first. The record supplies
+-- results and reasoning that the stream lacks, and results that were cut for the page. The kind
+-- `superseded` is a call that only an earlier attempt made, and that may have changed something.
+create or replace function devart_private.parts_of_turn(p_task devart.tasks)
+returns table (
+    kind text, content text, tool text, arguments text, outcome text, result text, error text,
+    effect text
+)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_chunks constant text[] := devart_private.shown_chunks(p_task.id);
+begin
+    return query
+    with streamed as materialized (
+        select s.*, row_number() over (partition by s.call_id order by s.n) as use
+        from devart_private.streamed_parts(v_chunks) s
+    ), recorded as materialized (
+        select r.*, row_number() over (partition by r.call_id order by r.ordinality) as use
+        from devart_private.matched_calls(p_task.id, v_chunks, true) with ordinality r
+    ), calls as materialized (
+        select coalesce(s.n, r.ordinality - 1000000000) as n, coalesce(s.tool, r.tool) as tool,
+            coalesce(s.arguments, devart_private.decodable_json(r.arguments)::text) as arguments,
+            case when u.is_streamed then s.outcome else r.outcome end as outcome,
+            case when u.is_streamed then s.result
+                when r.outcome = 'succeeded' then devart_private.decodable_json(r.result)::text
+                end as result,
+            case when u.is_streamed then s.error else r.error end as error, r.effect, r.asked_by
+        from (select k.* from streamed k where k.kind = 'call') s
+        full join (select k.* from recorded k where not k.is_superseded) r
+            on r.call_id = s.call_id and r.use = s.use
+        cross join lateral (values (r.tool is null or (
+            s.outcome = 'succeeded' and s.result is not null and not s.is_cut) is true
+        )) u (is_streamed)
+    ), responses as (
+        select min(c.n) as n, c.asked_by as id from calls c group by c.asked_by
+        union all (
+            select 2000000000, coalesce(m.replay_of, m.id) from devart.model_calls m
+            where m.task_id = p_task.id and m.outcome = 'succeeded' order by m.id desc limit 1)
+    ), parts (n, kind, content, tool, arguments, outcome, result, error, effect) as (
+        select c.n, 'call', null, c.tool, coalesce(c.arguments, '{}'), c.outcome,
+            devart_private.without_media(c.result), c.error, c.effect
+        from calls c
+        union all
+        select s.n, s.kind, s.content, null, null, null, null, null, null
+        from streamed s where s.kind <> 'call' and s.content ~ '[^[:space:]]'
+        union all
+        select min(r.n), 'recorded_reasoning', devart_private.plain_reasoning(r.id),
+            null, null, null, null, null, null
+        from responses r group by r.id
+        union all
+        select 2000000001, 'text', devart.readable_json(p_task.result) #>> '{}',
+            null, null, null, null, null, null
+        where p_task.status = 'DONE' and not exists (select from streamed s where s.kind = 'text')
+        union all
+        select 2000000002, 'superseded', null, r.tool, null, null, null, null, null
+        from recorded r where r.is_superseded and r.effect <> 'pure' and r.outcome <> 'not_run'
+    )
+    select p.kind, p.content, p.tool, p.arguments, p.outcome, p.result, p.error, p.effect
+    from parts p where coalesce(p.content, p.tool) is not null order by p.n, p.kind desc;
+end
+$$;
+
+-- A turn's input files with is_shown, and how much of p_room and of the limit for media they use.
+-- An image or PDF counts as 4 KiB of text, which is about what a model is paid for an image.
+create or replace function devart_private.short_files(
+    p_task devart.tasks, p_room bigint, out files jsonb, out bytes bigint, out media_bytes bigint
+)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_file jsonb;
+    v_size bigint;
+    v_type text;
+    v_is_media boolean;
+    v_cost bigint;
+    v_is_shown boolean;
+begin
+    select '[]'::jsonb, 0, 0 into files, bytes, media_bytes;
+    for v_file in select jsonb_array_elements(devart_private.files_of(p_task.id, 'input')) loop
+        v_size := v_file -> 'size';
+        v_type := lower(trim(split_part(v_file ->> 'content_type', ';', 1)));
+        v_is_media := v_type ~ '^(image/(png|jpeg|gif|webp)|application/pdf)$';
+        v_cost := case when v_is_media and media_bytes + v_size <= 16 << 20 then 4096
+            when v_type ~ '^(text/.*|application/(.*[+])?(json|xml))$' and v_size <= 256 << 10
+            then v_size end;
+        -- The provider may have refused a failed turn's input, and would refuse it again.
+        v_is_shown := (p_task.status <> 'FAILED' and v_size > 0 and bytes + v_cost <= p_room)
+            is true;
+        bytes := bytes + 100 + octet_length(v_file ->> 'name')
+            + case when v_is_shown then v_cost else 0 end;
+        media_bytes := media_bytes + case when v_is_shown and v_is_media then v_size else 0 end;
+        files := files || (v_file || jsonb_build_object(
+            'is_shown', v_is_shown, 'is_media', v_is_media));
+    end loop;
+end
+$$;
+
+-- Of p_max_bytes, a turn's message and text get a half, and its calls and reasoning an eighth, with
+-- a sixteenth for each. Its files fill it up to three quarters. `bytes` counts 150 for each part.
+create or replace function devart_private.short_turn(p_task devart.tasks, p_max_bytes int)
+returns json language plpgsql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_message text := coalesce(nullif(p_task.description, ''), p_task.title);
+    v_turn record;
+    v_files record;
+begin
+    if p_task.status = 'FAILED' and length(v_message) > 10000 then
+        v_message := left(v_message, 10000) || ' [shortened]';
+    end if;
+    with whole as materialized (
+        select p.*, count(*) filter (where p.kind = 'call') over (order by p.ordinality) as number
+        from devart_private.parts_of_turn(p_task) with ordinality p
+    ), kept as materialized (
+        select w.* from whole w
+        where w.kind <> 'superseded' and (w.kind <> 'recorded_reasoning'
+            or not exists (select from whole s where s.kind = 'reasoning'))
+        order by w.effect = 'once' is true desc, w.ordinality desc limit p_max_bytes / 1000
+    ), caps as materialized (
+        select devart_private.common_cap(octet_length(v_message) || array(
+                select octet_length(k.content) from kept k where k.kind = 'text'
+            ), p_max_bytes / 2) as text_bytes,
+            least(p_max_bytes / 16, devart_private.common_cap(array(
+                select octet_length(t)
+                from kept k, unnest(array[k.content, k.arguments, k.result, k.error]) t
+                where k.kind <> 'text'), p_max_bytes / 8)) as call_bytes
+    ), cut as (
+        select k.ordinality, replace(k.kind, 'recorded_', '') as kind,
+            k.tool, k.outcome, devart_private.cut_text(k.error, c.call_bytes) as error,
+            devart_private.cut_text(k.content,
+                case k.kind when 'text' then c.text_bytes else c.call_bytes end) as content,
+            case when octet_length(k.arguments) <= c.call_bytes then k.arguments
+                when k.kind = 'call' then json_build_object(
+                    'shortened', devart_private.cut_text(k.arguments, c.call_bytes))::text
+                end as arguments,
+            case when octet_length(k.result) <= c.call_bytes then k.result
+                else to_json(devart_private.cut_text(k.result::json #>> '{}', c.call_bytes))::text
+                end as result,
+            case when octet_length(k.result) > c.call_bytes then k.number end as number
+        from kept k, caps c
+    )
+    select (select devart_private.cut_text(v_message, c.text_bytes) from caps c) as message,
+        (select c.call_bytes from caps c) as call_bytes,
+        exists (select from whole w where w.kind = 'recorded_reasoning') as has_plain_reasoning,
+        devart_private.cut_text(nullif(concat_ws(' ', devart_private.note_on_turn(p_task), (
+            select '[' || nullif(count(*) - count(k.kind), 0) || ' tool calls are not shown.]'
+            from whole w left join kept k on k.ordinality = w.ordinality where w.kind = 'call'
+        ), (
+            select '[An earlier attempt made other calls of '
+                || string_agg(distinct w.tool, ', ' order by w.tool) || '.]'
+            from whole w where w.kind = 'superseded')), ''), p_max_bytes / 16) as note,
+        coalesce(json_agg(json_strip_nulls(json_build_object(
+            'type', c.kind, 'text', c.content, 'tool', c.tool, 'arguments', c.arguments,
+            'outcome', c.outcome, 'result', c.result, 'error', c.error,
+            'number', c.number
+        )) order by c.ordinality), '[]') as parts,
+        coalesce(sum(150 + octet_length(
+            concat(c.content, c.tool, c.arguments, c.result, c.error))), 0) + 150 as bytes
+    into v_turn from cut c;
+    v_turn.bytes := v_turn.bytes + octet_length(concat(v_turn.message, v_turn.note));
+    v_files := devart_private.short_files(p_task, p_max_bytes / 4 * 3 - v_turn.bytes);
+    return json_build_object(
+        'bytes', v_turn.bytes + v_files.bytes, 'media_bytes', v_files.media_bytes,
+        'message', v_turn.message, 'files', v_files.files, 'parts', v_turn.parts,
+        'note', v_turn.note, 'max_result_bytes', v_turn.call_bytes,
+        'has_plain_reasoning', v_turn.has_plain_reasoning);
+end
+$$;
+
+create or replace function devart_private.short_form_key(p_task devart.tasks, p_max_bytes int)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return concat_ws(' ', p_task.attempt, p_task.status, p_max_bytes);
+end
+$$;
+
+-- Returns the saved short form, or else builds it.
+create or replace function devart_private.short_form(p_task devart.tasks, p_max_bytes int)
+returns json language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return coalesce((
+        select s.short_form from devart_private.turn_transcripts s
+        where s.task_id = p_task.id
+          and s.short_form_key = devart_private.short_form_key(p_task, p_max_bytes)
+    ), devart_private.short_turn(p_task, p_max_bytes));
+end
+$$;
+
+-- Saves the short form of a turn that has ended, so that its large results are read only once.
+create or replace function devart_private.save_short_form(p_task devart.tasks, p_max_bytes int)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_key constant text := devart_private.short_form_key(p_task, p_max_bytes);
+begin
+    perform devart_private.save_transcript(p_task.id);
+    perform from devart_private.turn_transcripts s
+    where s.task_id = p_task.id and s.short_form_key is distinct from v_key
+      and p_task.status = any (devart_private.finished_statuses())
+    for no key update skip locked;
+    if found then
+        update devart_private.turn_transcripts s
+        set short_form = devart_private.short_turn(p_task, p_max_bytes), short_form_key = v_key
+        where s.task_id = p_task.id;
+    end if;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/applications/model_history.sql ----
+
+begin;
+-- The history that a turn gives its model: a window of short turns within a size limit. A turn
+-- starts from the window of the turn before it, and stores its own for its later attempts.
+
+-- A sentence for each `once` call and step of a turn's descendants and, with p_with_own, of the
+-- turn itself, as of p_at, newest first. An untrusted child's arguments would taint a trusted turn.
+create or replace function devart_private.effects_of_turn(
+    p_turn devart.tasks, p_at timestamptz, p_with_own boolean
+)
+returns setof text language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return query
+    select e.sentence from unnest(devart_private.task_trees(array[p_turn.id])) f (id)
+    cross join lateral (
+        select c.created_at, concat_ws(' ', 'The call', c.tool,
+            case when p_turn.trust = 'external'
+                    or (select t.trust from devart.tasks t where t.id = f.id) = 'internal'
+                then devart_private.cut_text(c.arguments, 200) end,
+            case when c.finished_at <= p_at and c.outcome in ('succeeded', 'failed')
+                then c.outcome else 'may have taken effect' end) || '.'
+        from devart.tool_calls c
+        where c.task_id = f.id and c.effect = 'once' and c.replay_of is null
+          and c.outcome in ('running', 'succeeded', 'failed', 'unknown')
+        union all
+        select s.started_at, format('The step "%s" %s.', s.key, case
+            when s.status = 'DONE' and s.finished_at <= p_at then 'took effect'
+            else 'may have taken effect' end)
+        from devart_private.plain_steps(f.id) s where s.effect = 'once' and s.tries > 0
+    ) e (at, sentence)
+    where e.at < p_at and (p_with_own or f.id <> p_turn.id)
+    order by e.at desc, e.sentence;
+end
+$$;
+
+-- Not part of the short form, since a child can outlive its turn.
+create or replace function devart_private.note_on_children(
+    p_turn devart.tasks, p_at timestamptz, p_max_bytes int
+)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    if not exists (select from devart.tasks t where t.parent_task_id = p_turn.id) then
+        return null;
+    end if;
+    return (
+        select '[In child tasks, newest first: '
+            || devart_private.cut_text(string_agg(e, ' '), p_max_bytes / 16) || ']'
+        from devart_private.effects_of_turn(p_turn, p_at, false) e);
+end
+$$;
+
+-- Lists the effects of the 1,000 turns before p_first, and the turns that it quotes. The note is
+-- null if there are no effects and no older turns.
+create or replace function devart_private.note_on_dropped_turns(
+    p_own devart_private.conversation_turns, p_first bigint, p_at timestamptz, p_max_bytes int,
+    out note text, out task_ids uuid[]
+)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_turns constant devart_private.conversation_turns[] :=
+        devart_private.visible_turns(p_own.key_id, p_own.turn, p_first, 1001);
+    v_room constant int := p_max_bytes / 8 - 200;
+    v_id uuid;
+    v_effects text;
+begin
+    for v_id in
+        select c.task_id from unnest(v_turns[:1000]) c
+        where (select true from devart.task_steps s
+               where s.task_id = c.task_id and s.effect = 'once' limit 1)
+           or (select true from devart.tasks t where t.parent_task_id = c.task_id limit 1)
+    loop
+        select string_agg(e, ' ') into v_effects
+        from devart.tasks t, devart_private.effects_of_turn(t, p_at, true) e where t.id = v_id;
+        continue when v_effects is null;
+        note := concat_ws(' ', note, v_effects);
+        task_ids := task_ids || v_id;
+        exit when octet_length(note) > v_room;
+    end loop;
+    note := '[Earlier turns are not shown. ' || nullif(concat_ws(' ',
+        'Their actions, newest first: ' || devart_private.cut_text(note, v_room),
+        case when cardinality(v_turns) > 1000 or octet_length(note) > v_room
+            then 'Older actions are not listed.' end), '') || ']';
+end
+$$;
+
+-- Null if all p_sizes fit p_room. Otherwise the oldest turn to keep, so that the rest fit p_kept.
+-- The newest may use the whole room. The arrays are newest first, and p_own follows them.
+create or replace function devart_private.start_of_block(
+    p_own bigint, p_turns bigint[], p_sizes bigint[], p_room bigint, p_kept bigint
+)
+returns bigint language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select coalesce(min(t.turn) filter (
+            where t.total <= case t.n when 1 then p_room else p_kept end), p_own)
+        from (
+            select u.turn, u.n, sum(u.size) over (order by u.n) as total
+            from unnest(p_turns, p_sizes) with ordinality u (turn, size, n)) t
+        having max(t.total) > p_room);
+end
+$$;
+
+-- Chooses the first turn of the history, and the first whose images are shown. Both stay where
+-- the previous turn had them until a limit is reached, and then move by a block.
+create or replace function devart_private.choose_window(
+    p_own devart_private.conversation_turns, p_options text, p_max_turns int, p_max_bytes int,
+    p_max_media_bytes int
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_at constant timestamptz := clock_timestamp();
+    -- An eighth is for the note on dropped turns.
+    v_room constant int := p_max_bytes / 8 * 7;
+    v_earlier constant devart_private.conversation_turns[] := devart_private.visible_turns(
+        p_own.key_id, p_own.turn, null, least(coalesce(p_max_turns, 51), p_max_bytes / 150));
+    v_previous constant jsonb := (
+        select c.history_windows -> p_options from unnest(v_earlier) c
+        where c.history_windows ? p_options order by c.turn desc limit 1);
+    v_media_from constant bigint := coalesce((v_previous -> 'media_from')::bigint, 0);
+    v_media_room constant bigint := greatest(0, p_max_media_bytes - (
+        select f.media_bytes from devart.tasks t, devart_private.short_files(t, 1 << 30) f
+        where t.id = p_own.task_id));
+    v_turn devart_private.conversation_turns;
+    v_task devart.tasks;
+    v_form record;
+    v_total bigint := 0;
+    v_turns bigint[] := '{}';
+    v_sizes bigint[] := '{}';
+    v_media bigint[] := '{}';
+    v_first bigint;
+begin
+    foreach v_turn in array v_earlier loop
+        exit when v_turn.turn < (v_previous -> 'first')::bigint or v_total > v_room;
+        select t.* into v_task from devart.tasks t where t.id = v_turn.task_id;
+        continue when not found;
+        perform devart_private.save_short_form(v_task, p_max_bytes);
+        select f.media_bytes, f.bytes + coalesce(octet_length(
+            devart_private.note_on_children(v_task, v_at, p_max_bytes)), 0) as bytes
+        into v_form from json_to_record(devart_private.short_form(v_task, p_max_bytes))
+            f (bytes bigint, media_bytes bigint);
+        v_total := v_total + v_form.bytes;
+        v_turns := v_turns || v_turn.turn;
+        v_sizes := v_sizes || v_form.bytes;
+        v_media := v_media
+            || case when v_turn.turn >= v_media_from then v_form.media_bytes else 0 end;
+    end loop;
+    v_first := greatest(coalesce(v_turns[cardinality(v_turns)], p_own.turn),
+        devart_private.start_of_block(p_own.turn, v_turns, v_sizes, v_room, v_room / 2),
+        case when p_max_turns is null and cardinality(v_turns) > 50 then v_turns[40] end);
+    v_turns := array(select t from unnest(v_turns) t where t >= v_first);
+    return jsonb_build_object(
+        'at', v_at, 'max_turns', p_max_turns, 'max_bytes', p_max_bytes, 'first', v_first,
+        'media_from', greatest(v_media_from, devart_private.start_of_block(
+            p_own.turn, v_turns, v_media[:cardinality(v_turns)], v_media_room, v_media_room / 2)));
+end
+$$;
+
+-- Returns a window's turns, oldest first. task_ids: the turns that it has or quotes.
+create or replace function devart_private.history_in_window(
+    p_own devart_private.conversation_turns, p_window jsonb, p_whole_results text[]
+)
+returns json language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_at constant timestamptz := p_window ->> 'at';
+    v_first constant bigint := p_window -> 'first';
+    v_max_bytes constant int := p_window -> 'max_bytes';
+    v_turn record;
+    v_task devart.tasks;
+    v_form record;
+    v_numbers bigint[];
+    v_items json[] := '{}';
+    v_ids uuid[] := '{}';
+    v_dropped record;
+begin
+    for v_turn in
+        select c.task_id, c.turn from unnest(devart_private.visible_turns(
+            p_own.key_id, p_own.turn, null, least(p_own.turn - v_first, v_max_bytes)::int)) c
+        where c.turn >= v_first order by c.turn
+    loop
+        select t.* into v_task from devart.tasks t where t.id = v_turn.task_id;
+        select f.* into v_form from json_to_record(devart_private.short_form(v_task, v_max_bytes))
+            f (message text, files jsonb, parts json, note text, max_result_bytes int,
+               has_plain_reasoning boolean);
+        v_numbers := array(
+            select p.number from json_to_recordset(v_form.parts) p (tool text, number bigint)
+            where p_whole_results <> '{}' and p.tool = any (p_whole_results) and p.number > 0);
+        v_ids := v_ids || v_task.id;
+        v_items := array_append(v_items, json_build_object(
+            'task_id', v_task.id, 'message', v_form.message, 'parts', v_form.parts,
+            'files', array(
+                select f - 'is_media' || case
+                    when f -> 'is_media' = 'true'
+                        and v_turn.turn < (p_window -> 'media_from')::bigint
+                    then '{"is_shown": false}' else '{}' end::jsonb
+                from jsonb_array_elements(v_form.files) f),
+            'note', nullif(concat_ws(' ', v_form.note,
+                devart_private.note_on_children(v_task, v_at, v_max_bytes)), ''),
+            'has_plain_reasoning', v_form.has_plain_reasoning,
+            'max_result_bytes', v_form.max_result_bytes,
+            'whole_results', case when v_numbers <> '{}' then (
+                select json_object_agg(c.number, c.result) from (
+                    select p.result, row_number() over (order by p.ordinality) as number
+                    from devart_private.parts_of_turn(v_task) with ordinality p
+                    where p.kind = 'call') c
+                where c.number = any (v_numbers)) end));
+    end loop;
+    v_dropped := devart_private.note_on_dropped_turns(
+        p_own, case when p_window -> 'max_turns' = '0' then 0 else v_first end, v_at, v_max_bytes);
+    return json_build_object('use_transcripts', false, 'note', v_dropped.note, 'turns', v_items,
+        'task_ids', v_ids || v_dropped.task_ids);
+end
+$$;
+
+-- The histories that a task has read, by their options, for its record. Null if there are none.
+create or replace function devart_private.histories_read(p_task_id uuid)
+returns json language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select json_object_agg(w.key, devart_private.history_in_window(c, w.value, null))
+    from devart_private.conversation_turns c, jsonb_each(c.history_windows) w
+    where c.task_id = p_task_id
+$$;
+
+-- Errors: those of lock_lease, 22023.
+create or replace function devart.model_history(
+    task_id uuid, lease_token uuid, max_turns int default null, max_bytes int default null,
+    max_media_bytes int default null, whole_results text[] default null
+)
+returns json language plpgsql security definer
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+#variable_conflict use_variable
+declare
+    v_options constant text := format('%s/%s/%s', max_turns, max_bytes, max_media_bytes);
+    v_own devart_private.conversation_turns;
+    v_history json;
+begin
+    perform devart_private.lock_lease(task_id, lease_token);
+    if max_turns < 0 then
+        perform devart_private.refuse_argument('max_turns', 'must be 0 or more');
+    elsif max_bytes not between 10000 and 16 << 20 then
+        perform devart_private.refuse_argument('max_bytes', 'must be from 10000 to 16 MiB');
+    elsif max_media_bytes < 0 then
+        perform devart_private.refuse_argument('max_media_bytes', 'must be 0 or more');
+    end if;
+    select c.* into v_own from devart_private.conversation_turns c where c.task_id = task_id;
+    -- A turn that began with an older SDK keeps that SDK's prompt, so that its calls are replayed.
+    if not found or v_own.has_read_transcripts and v_own.history_windows is null then
+        return json_build_object(
+            'use_transcripts', found, 'note', null, 'turns', '[]'::json, 'task_ids', '[]'::json);
+    end if;
+    if v_own.history_windows -> v_options is null then
+        v_own.history_windows := coalesce(v_own.history_windows, '{}') || jsonb_build_object(
+            v_options, devart_private.choose_window(v_own, v_options, max_turns,
+                coalesce(max_bytes, 256 << 10), coalesce(max_media_bytes, 16 << 20)));
+        update devart_private.conversation_turns c
+        set history_windows = v_own.history_windows, has_read_transcripts = true
+        where c.task_id = task_id;
+    end if;
+    v_history := devart_private.history_in_window(
+        v_own, v_own.history_windows -> v_options, whole_results);
+    perform devart_private.mark_external(array[task_id], e.repository)
+    from (
+        select distinct t.repository from devart.tasks t
+        where t.trust = 'external' and t.id = any (array(
+            select i::uuid from json_array_elements_text(v_history -> 'task_ids') i))) e;
+    return v_history;
 end
 $$;
 reset role;
@@ -59143,6 +60192,9 @@ drop function if exists devart_private.create_task_as(
 drop function if exists devart_private.create_task_as(
     text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
     boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int);
+drop function if exists devart_private.create_task_as(
+    text, text, text, text, text, jsonb, uuid, uuid, text[], timestamptz, int, numeric, uuid[],
+    boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int, boolean);
 create or replace function devart_private.create_task_as(
     caller_role text, caller_claims text, title text, description text, priority text,
     payload jsonb, parent_task_id uuid, service_id uuid, required_capabilities text[],
@@ -59152,7 +60204,7 @@ create or replace function devart_private.create_task_as(
     concurrency_key text default null, concurrency_limit int default null,
     customer text default null, conversation text default null, budget_usd numeric default null,
     files uuid[] default null, replaces uuid default null, on_question text default null,
-    lease_seconds int default null, untrusted boolean default false
+    lease_seconds int default null, untrusted boolean default false, last_turn uuid default null
 )
 returns devart.tasks language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -59169,7 +60221,7 @@ begin
         concurrency_key => concurrency_key, concurrency_limit => concurrency_limit,
         customer => customer, conversation => conversation, budget_usd => budget_usd,
         files => files, replaces => replaces, on_question => on_question,
-        lease_seconds => lease_seconds, untrusted => untrusted);
+        lease_seconds => lease_seconds, untrusted => untrusted, last_turn => last_turn);
 end
 $$;
 
@@ -62704,7 +63756,8 @@ comment on function devart.update_task is
     'Edits a task that is neither in progress nor finished. changes maps columns to new values. '
     'Editing approved content requires a new approval.';
 comment on function devart.cancel_task is
-    'Cancels an unfinished task and the tasks that depend on it. Its agent''s lease ends.';
+    'Cancels an unfinished task and the tasks that depend on it. Its agent''s lease ends. With '
+    'descendants, it also cancels its unfinished descendants.';
 comment on function devart.retry_task is
     'Requeues a failed or cancelled task with all its retries. Saved steps are kept.';
 comment on function devart.fork_task is
@@ -63391,6 +64444,8 @@ comment on function devart.confirm_tool_consent is
 comment on function devart.disconnect_tool is
     'Deletes a connection with its tokens. Tasks that wait for it continue without it.';
 
+comment on column devart.tool_servers.connect_error is
+    'Why the gateway could not connect an account at the latest attempt.';
 comment on column devart.tool_servers.account is
     'Whose account calls use: shared, user or customer. Null if the server needs no connection.';
 comment on column devart.tool_calls.connection_id is 'The connection whose account the call used.';
@@ -63797,6 +64852,11 @@ comment on function devart.conversation_transcripts is
 comment on function devart.earlier_transcripts is
     'Returns a page of the turns before a running task, newest first, with their tool calls. It '
     'includes failed and cancelled turns, but not replaced ones.';
+comment on function devart.is_replaced is
+    'Returns whether an edit or a regeneration has replaced a turn, and null for any other task.';
+comment on function devart.model_history is
+    'Returns the turns before a running task for a prompt, oldest first, shortened to max_bytes of '
+    'text and max_media_bytes of images. Every attempt gets the same for the same options.';
 comment on function devart.upload_file is
     'Stores a file of up to 25 MiB: an output of a running task, or without task_id an input for '
     'create_task. With more, it returns an upload_id to pass with the next part.';
@@ -64040,7 +65100,7 @@ grant execute on function
     devart.create_task(
         text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric,
         uuid[], boolean, text, text, int, text, int, text, text, numeric, uuid[], uuid, text, int,
-        boolean),
+        boolean, uuid),
     devart.create_tasks(jsonb),
     devart.task_request_digest(
         text, text, devart.task_priority, jsonb, uuid, uuid, text[], timestamptz, int, numeric,
@@ -64072,7 +65132,7 @@ grant execute on function
     devart.inbox(uuid, int, boolean, text),
     devart.find_budgets(devart.budget_scope, uuid, uuid, int),
     devart.name_of_budget(devart.budget_scope, uuid),
-    devart.update_task(uuid, jsonb), devart.delete_task(uuid), devart.cancel_task(uuid, text),
+    devart.update_task(uuid, jsonb), devart.delete_task(uuid), devart.cancel_task,
     devart.retry_task(uuid), devart.trust_task(uuid, text),
     devart.stuck_tasks(), devart.confirm_step(uuid, text, jsonb),
     devart.service_account_keys(uuid),
@@ -64338,13 +65398,14 @@ grant execute on function devart_private.issue_task_token, devart_private.authen
 -- Applications: streams, questions, conversations, files and access tokens
 grant execute on function
     devart.equip_new_task, devart.task_output, devart.upload_file, devart.task_files,
-    devart.read_task_file, devart.check_content_access
+    devart.read_task_file, devart.check_content_access, devart.is_replaced
     to authenticated, devart_agent;
 grant execute on function devart.create_access_token, devart.answer_question to authenticated;
 grant execute on function devart.write_streams, devart.ask_question, devart.conversation_history
     to devart_agent;
 grant execute on function devart.conversation_transcripts to authenticated;
 grant execute on function devart.earlier_transcripts to devart_agent;
+grant execute on function devart.model_history to devart_agent;
 grant execute on function
     devart_private.poll_streams, devart_private.has_streamed, devart_private.check_access_token,
     devart_private.output_by_token, devart_private.read_file_by_token,
