@@ -122,6 +122,8 @@ async fn an_answer_is_checked_for_the_common_formats() -> Result<()> {
         "format": {"format": "phone"},
     });
     let mut valid = json!({"zod": "o'neil@mail.example", "either": "::1", "format": "any"});
+    properties["fraction"] = json!({"format": "duration"});
+    valid["fraction"] = json!("P0.5DT1.5H");
     let mut invalid = vec![
         ("zod", "nobody", "is not a valid email address"),
         ("zod", "zoë@mail.example", "is not a valid email address"),

@@ -1,5 +1,6 @@
 // Turns a task's conversation into the messages of `streamText`.
 import type { AssistantContent, JSONValue, ModelMessage, Tool, ToolResultPart, ToolSet } from "ai";
+import { ignoreUnknownRoute } from "./errors.js";
 import { OUTCOMES } from "./message-chunks.js";
 import type { Api } from "./schema.js";
 import { cutText } from "./short-chunks.js";
@@ -43,18 +44,25 @@ export async function modelMessages(task: Task, options: ModelMessagesOptions = 
     max_media_bytes: options.maxMediaBytes,
     whole_results: Object.keys(tools).filter((name) => tools[name]?.toModelOutput),
   };
-  const reading = leaseOf(task)?.send<Api["ModelHistory"]>("model-history", request);
+  const reading = leaseOf(task)?.send<Api["ModelHistory"]>("model-history", request).catch(ignoreUnknownRoute);
   const [history, files] = await Promise.all([reading, task.files()]);
   if (!history || history.use_transcripts) return wholeHistory(task, files, limit, tools);
   const messages = history.note ? [await userMessage(task, history.note, [])] : [];
-  let reasons = false;
+  const hasReasoning = options.reasoning ?? history.turns.some(hasPlainReasoning);
   for (const turn of history.turns) {
-    // A turn that was stopped while it reasoned has no signature yet, so reasoning alone proves nothing.
-    reasons ||= turn.has_plain_reasoning || ["reasoning", "call"].every((type) => turn.parts.some((it) => it.type === type));
     messages.push(await userMessage(task, turn.message, turn.files));
-    messages.push(...(await stepsOf(turn, tools, options.reasoning ?? reasons)));
+    if (turn.parts.some((it) => it.type !== "reasoning")) messages.push(...(await stepsOf(turn, tools, hasReasoning)));
+    // As the assistant's, the note might need reasoning, and no response may show that yet.
+    else if (turn.note) messages.push(await userMessage(task, turn.note, []));
   }
   return [...messages, await userMessage(task, task.message, files)];
+}
+
+function hasPlainReasoning({ has_plain_reasoning, parts, note }: Api["ShortTurn"]): boolean {
+  const has = (type: string) => parts.some((it) => it.type === type);
+  // A turn that was stopped while it reasoned has no signature yet, so reasoning alone proves nothing.
+  // One that was stopped in its text has a note, and no whole response in the record.
+  return has_plain_reasoning || (has("reasoning") && (has("call") || (has("text") && Boolean(note))));
 }
 
 /** Returns a turn's answer, with one step for each call. */

@@ -1,5 +1,5 @@
 import { checkTimes, derivedKey } from "./child-keys.js";
-import { StepRefused } from "./errors.js";
+import { ignoreUnknownRoute, StepRefused } from "./errors.js";
 import { listFiles, readFile, type TaskFile, upload } from "./files.js";
 import { type GatewayOptions, gatewayOptions } from "./gateway.js";
 import { sha256 } from "./json.js";
@@ -190,7 +190,7 @@ export class Task<Payload = unknown> {
    */
   async transcripts({ limit = 50 }: { limit?: number } = {}): Promise<Transcript[]> {
     // The server takes a turn that reads its transcripts first for one that began with an older SDK.
-    await this.#lease.send("model-history", { max_turns: 0 });
+    await this.#lease.send("model-history", { max_turns: 0 }).catch(ignoreUnknownRoute);
     return readTranscripts(limit, (cursor) => this.#lease.send("transcripts", { cursor }));
   }
 

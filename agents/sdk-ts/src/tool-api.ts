@@ -1,5 +1,5 @@
 // The routes for tool calls, on the current API and on those of 0.6.0 and 0.5.0.
-import { hasStatus, StepRefused } from "./errors.js";
+import { hasStatus, isUnknownField, StepRefused } from "./errors.js";
 import type { Lease } from "./lease.js";
 import type { Api } from "./schema.js";
 import { limited, type ToolRecord } from "./tool-record.js";
@@ -64,10 +64,6 @@ export async function yieldCall(lease: Lease, id: string): Promise<void> {
       ? needsUpgrade(lease, "a wait inside a tool")
       : lease.interrupt(error as Error);
   });
-}
-
-function isUnknownField(error: unknown): boolean {
-  return hasStatus(error, 400, 422) && error.message.includes("unknown field");
 }
 
 function needsUpgrade(lease: Lease, feature: string, version = "0.6.0"): Error {

@@ -5,7 +5,7 @@ import { describe, it } from "node:test";
 import { createDeepSeek } from "@ai-sdk/deepseek";
 import { createOpenAI } from "@ai-sdk/openai";
 import { jsonSchema, stepCountIs, streamText } from "ai";
-import { Devart } from "devart";
+import { Devart, TaskFailed } from "devart";
 import { modelMessages, uiMessages } from "devart/ai-sdk";
 import { leaseOf } from "../dist/task.js";
 import { admin, register } from "./support.mjs";
@@ -114,6 +114,24 @@ describe("the history", { concurrency: true, timeout: 280_000 }, () => {
       const { messages } = await turn("Thanks", (task) => answer(task, { model, tools }));
       const thoughts = messages.flatMap((it) => it.reasoning_content ?? []);
       assert.deepEqual(thoughts, ["The mock is thinking.", "The mock is thinking."]);
+    });
+  }
+
+  for (const hasText of [false, true]) {
+    it(`is accepted by DeepSeek after a first turn that failed ${hasText ? "in" : "before"} its response`, async () => {
+      const { agent, turn } = await setUp();
+      const { name } = await addModel({ name: `deepseek-v4-${randomUUID()}` });
+      const model = createDeepSeek(await agent.gateway())(name);
+      const fail = (task) => {
+        for (const type of hasText ? ["reasoning-delta", "text-delta"] : []) task.stream({ type, id: type, delta: "Hm" });
+        throw new TaskFailed("out of tea", { retryable: false });
+      };
+      await assert.rejects(turn("Hi", fail), /out of tea/);
+      const reasons = (task) => modelMessages(task).then((all) => all.filter((it) => it.role === "assistant").map((it) => it.content[0].type));
+      const tools = { price: { inputSchema } };
+      const first = await turn("Hello?", (task) => answer(task, { model, tools }).then(() => reasons(task)));
+      assert.deepEqual(first, hasText ? ["reasoning"] : []);
+      assert.deepEqual(await turn("Thanks", reasons), [...first, "reasoning"]);
     });
   }
 

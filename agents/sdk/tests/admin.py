@@ -129,6 +129,9 @@ class Admin:
     def cancel(self, task_id: str) -> None:
         self._send("POST", f"/api/tasks/{task_id}/cancel", {})
 
+    def delete_task(self, task_id: str) -> None:
+        self._http.delete(f"/api/tasks/{task_id}").raise_for_status()
+
     def create_service(self, budget_usd: Decimal, *, substitute: str | None = None) -> str:
         body = {
             "name": f"sdk-test-{uuid.uuid4()}",

@@ -187,6 +187,94 @@ def test_deepseek_gets_its_reasoning_back(admin: Admin, create: Create, client: 
     assert task.result(0)[1]["content"][0]["text"] == "The mock is thinking."
 
 
+@pytest.mark.parametrize(("text", "refusals"), [("", 0), ("Hel", 1)])
+def test_deepseek_answers_after_a_turn_without_its_response(
+    admin: Admin, create: Create, client: Client, text: str, refusals: int
+) -> None:
+    name = admin.add_model(upstream="deepseek-v4-pro")["name"]
+    tools: Any = [{"type": "function", "name": "price", "parameters": {"type": "object"}}]
+    chat, refused = str(uuid.uuid4()), []
+
+    def handle(task: Task) -> str:
+        if task.message == "0":
+            client.stream(text)
+            raise TaskFailed("out of tea", retryable=False)
+        try:
+            with OpenAI(**client.gateway()) as model:
+                model.responses.create(model=name, input=client.model_input(), tools=tools)
+        except BadRequestError as error:
+            refused.append(task.message)
+            raise TaskFailed(str(error), retryable=False) from error
+        return "Hello"
+
+    tasks = [create(str(number), conversation=chat) for number in range(4)]
+    client.run(handle, max_tasks=4)
+    assert (len(refused), tasks[-1].result(0)) == (refusals, "Hello")
+
+
+def test_many_effects_leave_the_answer_and_are_named(create: Create, client: Client) -> None:
+    def first(_: Task) -> str:
+        email = client.tool(lambda number: number, name="email", effect="once")
+        for number in range(12):
+            email(number)
+        return "All sent"
+
+    chat = str(uuid.uuid4())
+    create("Send them", conversation=chat)
+    task = create("Thanks", conversation=chat)
+    client.run(first, max_tasks=1)
+    client.run(lambda _: client.model_input(max_bytes=10_000), max_tasks=1)
+    assert outline(task.result(0))[-3:-1] == [
+        "All sent",
+        "[3 tool calls are not shown.] "
+        "[Of these, the following may have taken effect: 3 of email.]",
+    ]
+
+
+@pytest.mark.parametrize("limit", [1, 2])
+def test_the_note_on_a_child_stays_until_the_child_is_deleted(
+    admin: Admin, create: Create, client: Client, limit: int
+) -> None:
+    other, chat = admin.register_agent(), str(uuid.uuid4())
+    parent = create("Refund", conversation=chat)
+    child = admin.create_task(other, parent_task_id=parent.id)
+    create("Thanks", conversation=chat)
+    client.run(lambda _: "Done", max_tasks=2)
+    create("Bye", conversation=chat)
+    [turn] = client.claim()
+    prompts = []
+
+    def read() -> str:
+        return json.dumps(client.model_input(limit, task=turn))
+
+    def work(_: Task) -> None:
+        worker.tool(lambda order: order, name="refund", effect="once")("A-17")
+        prompts.append(read())
+        worker.tool(lambda: "page", name="read", untrusted=True)()
+
+    with Client(admin.api_url, other.api_key) as worker:
+        worker.run(work, max_tasks=1)
+    assert "A-17" in prompts[0]
+    assert read() == prompts[0]
+    admin.delete_task(child)
+    assert "The call refund" not in read()
+
+
+def test_an_older_api_gives_the_whole_history(create: Create, client: Client) -> None:
+    call = client._call
+
+    def older(method: str, path: str, *more: Any, **options: Any) -> Any:
+        return call(method, path.replace("model-history", "unknown"), *more, **options)
+
+    chat = str(uuid.uuid4())
+    create("Hi", conversation=chat)
+    task = create("Bye", conversation=chat)
+    client.run(lambda _: "Hello", max_tasks=1)
+    with mock.patch.object(client, "_call", older):
+        client.run(lambda _: client.model_input(), max_tasks=1)
+    assert outline(task.result(0)) == ["Hi", "Hello", "Bye"]
+
+
 def test_a_turn_that_began_with_an_older_sdk_keeps_its_whole_history(
     admin: Admin, agent: Agent, create: Create, client: Client
 ) -> None:

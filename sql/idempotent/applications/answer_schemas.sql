@@ -46,15 +46,15 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
             '([Zz]|[+-]([01][0-9]|2[0-3]):?[0-5][0-9])?',
         '[^\s@.,;:<>()"]+', '[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?', '[0-9A-Fa-f]',
         format('(%1$s[.]){3}%1$s', '(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])'),
-        format('T(%1$sH(%1$sM)?(%2$s)?|%1$sM(%2$s)?|%2$s)', '[0-9]+', '[0-9]+([.,][0-9]+)?S')
-    ) as p (day, clock, word, label, hex, ipv4, hours),
+        '[0-9]+([.,][0-9]+)?', 'T(%1$sH(%1$sM)?(%1$sS)?|%1$sM(%1$sS)?|%1$sS)'
+    ) as p (day, clock, word, label, hex, ipv4, amount, hours),
     lateral (values
         ('{date}'::text[], p.day, 'date, such as 2027-03-31'),
         ('{time}', p.clock, 'time, such as 14:30:00Z'),
         ('{date-time}', p.day || '[Tt ]' || p.clock, 'date and time, such as 2027-03-31T14:30:00Z'),
         ('{duration}', format(
-            '[+-]?P(%1$sW|(%1$sY(%1$sM)?(%1$sD)?|%1$sM(%1$sD)?|%1$sD)(%2$s)?|%2$s)', '[0-9]+',
-            p.hours), 'duration, such as P1DT12H'),
+            '[+-]?P(%1$sW|(%1$sY(%1$sM)?(%1$sD)?|%1$sM(%1$sD)?|%1$sD)(%2$s)?|%2$s)', p.amount,
+            format(p.hours, p.amount)), 'duration, such as P1DT12H'),
         ('{email,idn-email}', format('%1$s([.]%1$s)*@%1$s([.]%1$s)+', p.word),
             'email address, such as ada@example.com'),
         ('{uri,iri,url}', '[A-Za-z][A-Za-z0-9+.-]*:(//[^\s/?#]+([/?#].*)?|///.*|/?[^\s/].*)',

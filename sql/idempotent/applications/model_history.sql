@@ -162,29 +162,87 @@ begin
 end
 $$;
 
--- Returns a window's turns, oldest first. task_ids: the turns that it has or quotes.
+-- Oldest first.
+create or replace function devart_private.turns_in_window(
+    p_own devart_private.conversation_turns, p_window jsonb
+)
+returns setof devart_private.conversation_turns language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_first constant bigint := p_window -> 'first';
+begin
+    return query
+    select c.* from unnest(devart_private.visible_turns(p_own.key_id, p_own.turn, null,
+        least(p_own.turn - v_first, (p_window -> 'max_bytes')::int)::int)) c
+    where c.turn >= v_first order by c.turn;
+end
+$$;
+
+-- A window's notes: `children` by their turn's id, and `dropped` with the turns that it quotes.
+create or replace function devart_private.notes_of_window(
+    p_own devart_private.conversation_turns, p_window jsonb
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_at constant timestamptz := p_window ->> 'at';
+    v_max_bytes constant int := p_window -> 'max_bytes';
+begin
+    return jsonb_strip_nulls(jsonb_build_object(
+        'children', (
+            select jsonb_object_agg(c.task_id, (
+                select devart_private.note_on_children(t, v_at, v_max_bytes)
+                from devart.tasks t where t.id = c.task_id))
+            from devart_private.turns_in_window(p_own, p_window) c),
+        'dropped', devart_private.note_on_dropped_turns(p_own, case
+            when p_window -> 'max_turns' = '0' then 0 else (p_window -> 'first')::bigint end,
+            v_at, v_max_bytes)));
+end
+$$;
+
+-- The notes are saved because a running child's calls, steps and trust still change.
+create or replace function devart_private.save_history_notes(
+    p_own devart_private.conversation_turns, p_options text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_notes constant jsonb :=
+        devart_private.notes_of_window(p_own, p_own.history_windows -> p_options);
+begin
+    insert into devart_private.history_notes (task_id, options, notes, quoted_ids)
+    values (p_own.task_id, p_options, v_notes, devart_private.task_trees(array(
+        select jsonb_object_keys(v_notes -> 'children')::uuid
+        union all
+        select jsonb_array_elements_text(v_notes #> '{dropped,task_ids}')::uuid)));
+end
+$$;
+
+-- Returns a window's turns, oldest first. task_ids: the turns that it has or quotes. If a task that
+-- its notes quoted has been deleted, they are built from the remaining ones.
 create or replace function devart_private.history_in_window(
-    p_own devart_private.conversation_turns, p_window jsonb, p_whole_results text[]
+    p_own devart_private.conversation_turns, p_options text, p_whole_results text[]
 )
 returns json language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
-    v_at constant timestamptz := p_window ->> 'at';
-    v_first constant bigint := p_window -> 'first';
-    v_max_bytes constant int := p_window -> 'max_bytes';
+    v_window constant jsonb := p_own.history_windows -> p_options;
+    v_max_bytes constant int := v_window -> 'max_bytes';
+    v_notes constant jsonb := coalesce((
+        select n.notes from devart_private.history_notes n
+        where n.task_id = p_own.task_id and n.options = p_options
+    ), devart_private.notes_of_window(p_own, v_window));
     v_turn record;
     v_task devart.tasks;
     v_form record;
     v_numbers bigint[];
     v_items json[] := '{}';
     v_ids uuid[] := '{}';
-    v_dropped record;
 begin
     for v_turn in
-        select c.task_id, c.turn from unnest(devart_private.visible_turns(
-            p_own.key_id, p_own.turn, null, least(p_own.turn - v_first, v_max_bytes)::int)) c
-        where c.turn >= v_first order by c.turn
+        select c.task_id, c.turn from devart_private.turns_in_window(p_own, v_window) c
     loop
         select t.* into v_task from devart.tasks t where t.id = v_turn.task_id;
         select f.* into v_form from json_to_record(devart_private.short_form(v_task, v_max_bytes))
@@ -199,11 +257,11 @@ begin
             'files', array(
                 select f - 'is_media' || case
                     when f -> 'is_media' = 'true'
-                        and v_turn.turn < (p_window -> 'media_from')::bigint
+                        and v_turn.turn < (v_window -> 'media_from')::bigint
                     then '{"is_shown": false}' else '{}' end::jsonb
                 from jsonb_array_elements(v_form.files) f),
             'note', nullif(concat_ws(' ', v_form.note,
-                devart_private.note_on_children(v_task, v_at, v_max_bytes)), ''),
+                v_notes -> 'children' ->> v_task.id::text), ''),
             'has_plain_reasoning', v_form.has_plain_reasoning,
             'max_result_bytes', v_form.max_result_bytes,
             'whole_results', case when v_numbers <> '{}' then (
@@ -213,10 +271,9 @@ begin
                     where p.kind = 'call') c
                 where c.number = any (v_numbers)) end));
     end loop;
-    v_dropped := devart_private.note_on_dropped_turns(
-        p_own, case when p_window -> 'max_turns' = '0' then 0 else v_first end, v_at, v_max_bytes);
-    return json_build_object('use_transcripts', false, 'note', v_dropped.note, 'turns', v_items,
-        'task_ids', v_ids || v_dropped.task_ids);
+    return json_build_object(
+        'use_transcripts', false, 'note', v_notes #>> '{dropped,note}', 'turns', v_items,
+        'task_ids', to_jsonb(v_ids) || coalesce(v_notes #> '{dropped,task_ids}', '[]'));
 end
 $$;
 
@@ -224,7 +281,7 @@ $$;
 create or replace function devart_private.histories_read(p_task_id uuid)
 returns json language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select json_object_agg(w.key, devart_private.history_in_window(c, w.value, null))
+    select json_object_agg(w.key, devart_private.history_in_window(c, w.key, null))
     from devart_private.conversation_turns c, jsonb_each(c.history_windows) w
     where c.task_id = p_task_id
 $$;
@@ -264,9 +321,9 @@ begin
         update devart_private.conversation_turns c
         set history_windows = v_own.history_windows, has_read_transcripts = true
         where c.task_id = task_id;
+        perform devart_private.save_history_notes(v_own, v_options);
     end if;
-    v_history := devart_private.history_in_window(
-        v_own, v_own.history_windows -> v_options, whole_results);
+    v_history := devart_private.history_in_window(v_own, v_options, whole_results);
     perform devart_private.mark_external(array[task_id], e.repository)
     from (
         select distinct t.repository from devart.tasks t

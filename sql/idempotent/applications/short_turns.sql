@@ -268,7 +268,9 @@ begin
         select w.* from whole w
         where w.kind <> 'superseded' and (w.kind <> 'recorded_reasoning'
             or not exists (select from whole s where s.kind = 'reasoning'))
-        order by w.effect = 'once' is true desc, w.ordinality desc limit p_max_bytes / 1000
+        order by w.ordinality = (select max(t.ordinality) from whole t where t.kind = 'text') desc,
+            w.effect = 'once' is true desc, w.ordinality desc
+        limit p_max_bytes / 1000
     ), caps as materialized (
         select devart_private.common_cap(octet_length(v_message) || array(
                 select octet_length(k.content) from kept k where k.kind = 'text'
@@ -294,10 +296,22 @@ begin
     )
     select (select devart_private.cut_text(v_message, c.text_bytes) from caps c) as message,
         (select c.call_bytes from caps c) as call_bytes,
-        exists (select from whole w where w.kind = 'recorded_reasoning') as has_plain_reasoning,
+        -- DeepSeek's refusal counts too, or a history without its response would fail every turn.
+        exists (select from whole w where w.kind = 'recorded_reasoning') or exists (
+            select from devart.model_calls m
+            where m.task_id = p_task.id and m.error like '%thinking mode must be passed back%'
+        ) as has_plain_reasoning,
         devart_private.cut_text(nullif(concat_ws(' ', devart_private.note_on_turn(p_task), (
             select '[' || nullif(count(*) - count(k.kind), 0) || ' tool calls are not shown.]'
             from whole w left join kept k on k.ordinality = w.ordinality where w.kind = 'call'
+        ), (
+            select '[Of these, the following may have taken effect: '
+                || string_agg(format('%s of %s', o.calls, o.tool), ', ' order by o.tool) || '.]'
+            from (
+                select w.tool, count(*) as calls from whole w
+                where w.effect = 'once' and w.outcome <> 'not_run'
+                  and w.ordinality not in (select k.ordinality from kept k)
+                group by w.tool) o
         ), (
             select '[An earlier attempt made other calls of '
                 || string_agg(distinct w.tool, ', ' order by w.tool) || '.]'

@@ -50,6 +50,9 @@ begin
     select p_to, c.key_id, c.turn, true, coalesce(c.history_at, clock_timestamp()),
         c.has_read_transcripts, c.history_windows
     from devart_private.conversation_turns c where c.task_id = p_from;
+    insert into devart_private.history_notes (task_id, options, notes, quoted_ids)
+    select p_to, n.options, n.notes, n.quoted_ids from devart_private.history_notes n
+    where n.task_id = p_from;
     for v_file in
         select f.* from devart_private.files f
         where f.task_id = p_from and f.kind = 'input' for key share
@@ -71,6 +74,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     delete from devart_private.customer_tasks c where c.task_id = p_task_id;
     delete from devart_private.conversation_turns c where c.task_id = p_task_id;
+    delete from devart_private.history_notes n where n.quoted_ids @> array[p_task_id];
     delete from devart_private.files f where f.task_id = p_task_id;
     perform devart_private.delete_stream(p_task_id);
 end

@@ -41,12 +41,16 @@ class ModelInput:
         items: list[_Json] = []
         if history["note"]:
             items.append({"role": "user", "content": history["note"]})
-        reasons = False
-        for turn in history["turns"]:
+        if reasoning is None:
             # Only the recorded responses count: OpenAI refuses reasoning as plain text.
-            reasons = reasons or turn["has_plain_reasoning"]
+            reasoning = any(it["has_plain_reasoning"] for it in history["turns"])
+        for turn in history["turns"]:
             items.append(self._earlier_message(turn))
-            items += _steps(turn, has_reasoning=reasons if reasoning is None else reasoning)
+            if any(it["type"] != "reasoning" for it in turn["parts"]):
+                items += _steps(turn, has_reasoning=reasoning)
+            elif turn["note"]:
+                # As the assistant's, it might need reasoning, and no response may show that yet.
+                items.append({"role": "user", "content": turn["note"]})
         self._room = dict(_MAX_BYTES)
         return [*items, self._user_message(message, files, only_names=False)]
 

@@ -9,10 +9,11 @@ from dataclasses import dataclass
 from typing import Any, Literal
 
 from devart._core import arguments
-from devart._core.errors import StepRefused
+from devart._core.errors import DevartError, StepRefused
 from devart._core.json_form import marked
 from devart._core.models import Task
 from devart._steps.durable import Durable, _given_or_in_hand, _wait_key, _whole_seconds
+from devart._transport.newer_api import NewerApi
 from devart._transport.pages import read_pages
 from devart._transport.transport import Patience
 from devart._turns.files import Content, Files, TaskFile
@@ -54,6 +55,7 @@ class Turns(Durable):
     """Questions, history and files. A part of `Client`."""
 
     _patience: Patience
+    _newer_api: NewerApi
 
     def ask(
         self,
@@ -143,7 +145,12 @@ class Turns(Durable):
         if limit != "auto":
             turns = _ALL_TURNS if limit is None else arguments.whole("limit", limit, 0)
             limits["max_turns"] = min(turns, _ALL_TURNS)
-        history = self._call("POST", f"{path}/model-history", {**body, **limits})
+        try:
+            history = self._call("POST", f"{path}/model-history", {**body, **limits})
+        except DevartError as refusal:
+            if not self._newer_api.lacks("shortening a conversation's history", refusal):
+                raise
+            history = {"use_transcripts": True}
         builder, files = ModelInput(self._file_routes().download), self.files(task=task)
         if not history["use_transcripts"]:
             return builder.of(history, task.message, files, reasoning)
