@@ -142,7 +142,8 @@ begin
     select q.* into v_question
     from devart.approvals a
     join devart.approvals q on q.subject_id = a.subject_id and q.decided_at = a.voided_at
-    where a.subject_id = p_request.subject_id and a.key = p_request.key and q.detail ? 'changed'
+    where a.subject_id = p_request.subject_id and a.digest = p_request.digest
+      and q.detail ? 'changed'
     order by q.id desc limit 1;
     if found and not p_request.detail ?| '{approver,repeats}' then
         select left(format('%s. It was approved before, but the task has changed. %s',
