@@ -7630,8 +7630,22 @@ alter table devart_private.conversation_turns add column history_windows jsonb;
 -- The turn as later turns' models get it, and the attempt, status and size limit that it is for.
 alter table devart_private.turn_transcripts
     add column short_form json, add column short_form_key text;
+
+-- A window's notes on the effects of child tasks and dropped turns, as they were first read.
+create table devart_private.history_notes (
+    task_id uuid not null constraint history_notes_task_id_fkey
+        references devart_private.conversation_turns (task_id) on delete cascade,
+    -- The window's key in history_windows.
+    options text not null,
+    notes jsonb not null,
+    -- The row is deleted with any of these tasks.
+    quoted_ids uuid[] not null,
+    primary key (task_id, options)
+);
+create index history_notes_quoted_idx on devart_private.history_notes using gin (quoted_ids)
+    with (fastupdate = off);
 reset role;
-insert into devart_private.migrations (name, sha256) values ('0860_model_history.sql', 'd11ecec98a0730d486bdda0b9be04923a0601e553dcf844f371353e290073e6e');
+insert into devart_private.migrations (name, sha256) values ('0860_model_history.sql', 'e6219263db77a0d3c70f8fe4cc94a4b9520114dd83bf3b95706c5a63c2ea8b53');
 commit;
 
 -- ---- sql/incremental/0870_connect_errors.sql ----
@@ -40072,6 +40086,220 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/replay/change_questions.sql ----
+
+begin;
+-- Asks a user whether an attempt does the same work as the task's record, or other work. The
+-- question is an approval whose detail.changed lists the differences. Its answers are in
+-- change_answers.sql. Each difference has a key, which "the same work" covers, and a kind:
+-- - request: the response of the recorded call call_id quotes values that the new request lacks
+-- - claimed: call_id was replayed for a changed request, and then its own request arrived
+-- - field: a field of a tool's context differs from that of call_id
+-- - message: call_id was requested after a different user message
+-- - unmade: the handler returned without making the call that approval_id approved
+
+-- Whether a user has accepted the difference with this key. A field or a message can differ again
+-- in a new way, so the answer does not count while it would lend an approval that its user may not
+-- give.
+create or replace function devart_private.is_same_work(p_task_id uuid, p_key text)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart.approvals a
+        where a.subject_id = p_task_id and a.decision = 'reject' and case
+            when a.detail -> 'changed' @> jsonb_build_array(jsonb_build_object('key', p_key))
+            then p_key !~ '^(field|call):' or not exists (
+                select from devart.approval_votes v, devart_private.open_approvals(p_task_id) o
+                where v.approval_id = a.id and v.voter <> '00000000-0000-0000-0000-000000000000'
+                  and o.detail -> 'approver' is null
+                  and devart_private.objection_to_vote(o, v.voter, 'approve') is not null) end);
+end
+$$;
+
+-- Returns the last time that a user decided that the task's work differs from its record, or
+-- -infinity.
+create or replace function devart_private.other_work_since(p_task_id uuid)
+returns timestamptz language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce((
+        select max(a.decided_at) from devart.approvals a
+        where a.subject_id = p_task_id and a.decision = 'approve' and a.detail ? 'changed'
+    ), '-infinity');
+end
+$$;
+
+create or replace function devart_private.change_request(p_task devart.tasks, p_changed jsonb)
+returns devart.approvals language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_request devart.approvals;
+begin
+    v_request.subject := 'command';
+    v_request.subject_id := p_task.id;
+    v_request.key := 'changed:' || md5(jsonb_path_query_array(p_changed, '$[*].key')::text);
+    v_request.detail := jsonb_build_object('changed', p_changed, 'attempt', p_task.attempt);
+    v_request.action := convert_to((
+        select string_agg(concat(l ->> 'label', ': ', l ->> 'text'), e'\n')
+        from jsonb_array_elements(devart_private.approval_evidence_change(
+            v_request, devart_private.shows_prompts(p_task.id)) -> 'evidence') l), 'UTF8');
+    v_request.digest := sha256(v_request.action);
+    v_request.summary := 'Something has changed since the agent last worked on this task. Approve '
+        'if it is other work, or reject if it is the same work.';
+    v_request.preconditions := '{}';
+    -- No answer approves anything.
+    v_request.quorum := 1;
+    v_request.on_expiry := 'reject';
+    v_request.requested_by := p_task.agent_id;
+    return v_request;
+end
+$$;
+
+-- Asks a user about the differences, and returns a verdict like ask_about_tool_call. The task waits
+-- in place, keeping its lease, only if a running step prevents its suspension and p_can_wait is
+-- true.
+create or replace function devart_private.ask_about_changes(
+    p_task_id uuid, p_changed jsonb, p_can_wait boolean
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task devart.tasks := (select t from devart.tasks t where t.id = p_task_id);
+    v_request devart.approvals := devart_private.change_request(v_task, p_changed);
+    v_verdict jsonb := devart_private.join_pending_request(v_task, v_request.key, p_can_wait);
+    v_expires_in interval := least(
+        make_interval(secs => devart_private.setting_number('approval_expiry_seconds')::float8),
+        case when v_task.conversation is not null then interval '10 minutes' end);
+begin
+    if v_verdict is not null then
+        return v_verdict;
+    elsif devart_private.running_step(p_task_id) is not null then
+        if not p_can_wait then
+            return '{"verdict": "busy"}';
+        end if;
+        v_request.detail := v_request.detail
+            || jsonb_build_object('waits_until', now() + v_expires_in);
+    end if;
+    v_request := devart_private.ask_for_action(
+        v_request, devart_private.unseal_lease_token(v_task.lease_token), v_expires_in);
+    return jsonb_build_object('approval_id', v_request.id,
+        'verdict', case when v_request.detail ? 'waits_until' then 'pending' else 'waiting' end);
+end
+$$;
+
+-- ask_about_changes for the gateway, which does not hold the lease.
+create or replace function devart_private.ask_about_changes_for_gateway(
+    p_task_id uuid, p_changed jsonb, p_can_wait boolean
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return devart_private.as_devart(
+        'select devart_private.ask_about_changes(
+             ($1 ->> 0)::uuid, $1 -> 1, ($1 -> 2)::boolean)',
+        jsonb_build_array(p_task_id, p_changed, p_can_wait));
+end
+$$;
+
+-- Returns, as differences, the approved tool calls that this attempt omitted after replaying a
+-- changed request. A call that only followed a restarted turn is exempt.
+create or replace function devart_private.unmade_calls(p_task devart.tasks)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_agg(jsonb_build_object(
+        'kind', 'unmade', 'key', 'approval:' || a.id, 'approval_id', a.id,
+        'tool', a.detail -> 'tool', 'call_id', w.id) order by a.id)
+    from devart.approvals a join devart.tool_calls w on w.id = (a.detail ->> 'tool_call_id')::uuid
+    where a.subject_id = p_task.id and a.subject = 'command' and a.status = 'APPROVED'
+      and a.consumed_at is null and a.detail ->> 'reason' is distinct from 'restarted'
+      and a.created_at > devart_private.other_work_since(p_task.id)
+      and (devart_private.has_not_finished_since(p_task.id, a.created_at) or exists (
+          select from devart.approvals q
+          where q.subject_id = p_task.id and q.decision in ('stop', 'expire')
+            and q.detail -> 'changed'
+                @> jsonb_build_array(jsonb_build_object('approval_id', a.id))))
+      and not devart_private.is_same_work(p_task.id, 'approval:' || a.id)
+      and exists (
+          select from devart.model_calls m
+          where m.task_id = p_task.id and m.attempt = p_task.attempt
+            and m.request_changes is not null)
+      -- Exclude a call that was made again, or replaced by a reworded one that needed its own
+      -- decision.
+      and not exists (
+          select from devart.tool_calls c
+          where c.task_id = p_task.id and c.tool = w.tool and c.created_at > w.created_at and (
+              (c.digest, c.occurrence) = (w.digest, w.occurrence)
+              or c.outcome = 'waiting' and w.asked_by <> c.asked_by
+                 and not devart_private.follow_other_messages(w.asked_by, c.asked_by)))
+$$;
+
+-- Whether a user must decide before a running task ends (pg_devart/src/tasks/complete.sql).
+create or replace function devart_private.ends_in_doubt(p_task_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_task devart.tasks;
+begin
+    if not exists (select from devart.approvals a where a.subject_id = p_task_id) then
+        return false;
+    end if;
+    select t.* into v_task from devart.tasks t where t.id = p_task_id;
+    return devart_private.unmade_calls(v_task) is not null
+        or (devart_private.open_change_request(v_task)).id is not null;
+end
+$$;
+
+-- The question for which this attempt waits in place.
+create or replace function devart_private.open_change_request(p_task devart.tasks)
+returns devart.approvals language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select a from devart.approvals a
+    where a.subject_id = p_task.id and a.status = 'PENDING' and a.detail ? 'changed'
+      and (a.detail -> 'attempt')::int = p_task.attempt
+$$;
+
+-- Suspends a task for which ends_in_doubt holds, if p_lease_token is its lease. Returns whether it
+-- did.
+create or replace function devart_private.ask_before_completing(
+    p_task_id uuid, p_lease_token uuid, p_result jsonb, p_agent_id uuid
+)
+returns boolean language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task devart.tasks;
+    v_open devart.approvals;
+begin
+    select t.* into v_task from devart.tasks t
+    where t.id = p_task_id and t.lease_token = devart_private.seal_lease_token(p_lease_token)
+      and t.status = 'IN_PROGRESS' and t.agent_id = coalesce(p_agent_id, t.agent_id)
+    for no key update;
+    if not found or not devart_private.ends_in_doubt(p_task_id) then
+        return false;
+    end if;
+    update devart.task_steps s
+    set status = 'FAILED', error = 'The handler returned before this step ended.',
+        finished_at = clock_timestamp()
+    where s.task_id = p_task_id and s.attempt = v_task.attempt and s.status = 'RUNNING'
+      and s.hold_id is null;
+    v_open := devart_private.open_change_request(v_task);
+    if v_open.id is not null then
+        -- The handler stopped waiting and continued, so its result is discarded.
+        perform devart_private.await_approval(v_open, p_lease_token);
+        return true;
+    end if;
+    perform devart_private.withdraw_tool_request(p_task_id, null);
+    perform devart_private.commit_calls(p_task_id);
+    update devart_private.replay_attempts a set result = p_result
+    where a.task_id = p_task_id and a.attempt = v_task.attempt;
+    perform devart_private.ask_about_changes(p_task_id, devart_private.unmade_calls(v_task), false);
+    return true;
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/replay/call_numbers.sql ----
 
 begin;
@@ -41371,15 +41599,15 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
             '([Zz]|[+-]([01][0-9]|2[0-3]):?[0-5][0-9])?',
         '[^\s@.,;:<>()"]+', '[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?', '[0-9A-Fa-f]',
         format('(%1$s[.]){3}%1$s', '(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])'),
-        format('T(%1$sH(%1$sM)?(%2$s)?|%1$sM(%2$s)?|%2$s)', '[0-9]+', '[0-9]+([.,][0-9]+)?S')
-    ) as p (day, clock, word, label, hex, ipv4, hours),
+        '[0-9]+([.,][0-9]+)?', 'T(%1$sH(%1$sM)?(%1$sS)?|%1$sM(%1$sS)?|%1$sS)'
+    ) as p (day, clock, word, label, hex, ipv4, amount, hours),
     lateral (values
         ('{date}'::text[], p.day, 'date, such as 2027-03-31'),
         ('{time}', p.clock, 'time, such as 14:30:00Z'),
         ('{date-time}', p.day || '[Tt ]' || p.clock, 'date and time, such as 2027-03-31T14:30:00Z'),
         ('{duration}', format(
-            '[+-]?P(%1$sW|(%1$sY(%1$sM)?(%1$sD)?|%1$sM(%1$sD)?|%1$sD)(%2$s)?|%2$s)', '[0-9]+',
-            p.hours), 'duration, such as P1DT12H'),
+            '[+-]?P(%1$sW|(%1$sY(%1$sM)?(%1$sD)?|%1$sM(%1$sD)?|%1$sD)(%2$s)?|%2$s)', p.amount,
+            format(p.hours, p.amount)), 'duration, such as P1DT12H'),
         ('{email,idn-email}', format('%1$s([.]%1$s)*@%1$s([.]%1$s)+', p.word),
             'email address, such as ada@example.com'),
         ('{uri,iri,url}', '[A-Za-z][A-Za-z0-9+.-]*:(//[^\s/?#]+([/?#].*)?|///.*|/?[^\s/].*)',
@@ -41614,220 +41842,6 @@ begin
     end if;
     return format(
         'Your %s account cannot be connected right now. Please try again later.', v_server);
-end
-$$;
-reset role;
-commit;
-
--- ---- sql/idempotent/replay/change_questions.sql ----
-
-begin;
--- Asks a user whether an attempt does the same work as the task's record, or other work. The
--- question is an approval whose detail.changed lists the differences. Its answers are in
--- change_answers.sql. Each difference has a key, which "the same work" covers, and a kind:
--- - request: the response of the recorded call call_id quotes values that the new request lacks
--- - claimed: call_id was replayed for a changed request, and then its own request arrived
--- - field: a field of a tool's context differs from that of call_id
--- - message: call_id was requested after a different user message
--- - unmade: the handler returned without making the call that approval_id approved
-
--- Whether a user has accepted the difference with this key. A field or a message can differ again
--- in a new way, so the answer does not count while it would lend an approval that its user may not
--- give.
-create or replace function devart_private.is_same_work(p_task_id uuid, p_key text)
-returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return exists (
-        select from devart.approvals a
-        where a.subject_id = p_task_id and a.decision = 'reject' and case
-            when a.detail -> 'changed' @> jsonb_build_array(jsonb_build_object('key', p_key))
-            then p_key !~ '^(field|call):' or not exists (
-                select from devart.approval_votes v, devart_private.open_approvals(p_task_id) o
-                where v.approval_id = a.id and v.voter <> '00000000-0000-0000-0000-000000000000'
-                  and o.detail -> 'approver' is null
-                  and devart_private.objection_to_vote(o, v.voter, 'approve') is not null) end);
-end
-$$;
-
--- Returns the last time that a user decided that the task's work differs from its record, or
--- -infinity.
-create or replace function devart_private.other_work_since(p_task_id uuid)
-returns timestamptz language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return coalesce((
-        select max(a.decided_at) from devart.approvals a
-        where a.subject_id = p_task_id and a.decision = 'approve' and a.detail ? 'changed'
-    ), '-infinity');
-end
-$$;
-
-create or replace function devart_private.change_request(p_task devart.tasks, p_changed jsonb)
-returns devart.approvals language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_request devart.approvals;
-begin
-    v_request.subject := 'command';
-    v_request.subject_id := p_task.id;
-    v_request.key := 'changed:' || md5(jsonb_path_query_array(p_changed, '$[*].key')::text);
-    v_request.detail := jsonb_build_object('changed', p_changed, 'attempt', p_task.attempt);
-    v_request.action := convert_to((
-        select string_agg(concat(l ->> 'label', ': ', l ->> 'text'), e'\n')
-        from jsonb_array_elements(devart_private.approval_evidence_change(
-            v_request, devart_private.shows_prompts(p_task.id)) -> 'evidence') l), 'UTF8');
-    v_request.digest := sha256(v_request.action);
-    v_request.summary := 'Something has changed since the agent last worked on this task. Approve '
-        'if it is other work, or reject if it is the same work.';
-    v_request.preconditions := '{}';
-    -- No answer approves anything.
-    v_request.quorum := 1;
-    v_request.on_expiry := 'reject';
-    v_request.requested_by := p_task.agent_id;
-    return v_request;
-end
-$$;
-
--- Asks a user about the differences, and returns a verdict like ask_about_tool_call. The task waits
--- in place, keeping its lease, only if a running step prevents its suspension and p_can_wait is
--- true.
-create or replace function devart_private.ask_about_changes(
-    p_task_id uuid, p_changed jsonb, p_can_wait boolean
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_task devart.tasks := (select t from devart.tasks t where t.id = p_task_id);
-    v_request devart.approvals := devart_private.change_request(v_task, p_changed);
-    v_verdict jsonb := devart_private.join_pending_request(v_task, v_request.key, p_can_wait);
-    v_expires_in interval := least(
-        make_interval(secs => devart_private.setting_number('approval_expiry_seconds')::float8),
-        case when v_task.conversation is not null then interval '10 minutes' end);
-begin
-    if v_verdict is not null then
-        return v_verdict;
-    elsif devart_private.running_step(p_task_id) is not null then
-        if not p_can_wait then
-            return '{"verdict": "busy"}';
-        end if;
-        v_request.detail := v_request.detail
-            || jsonb_build_object('waits_until', now() + v_expires_in);
-    end if;
-    v_request := devart_private.ask_for_action(
-        v_request, devart_private.unseal_lease_token(v_task.lease_token), v_expires_in);
-    return jsonb_build_object('approval_id', v_request.id,
-        'verdict', case when v_request.detail ? 'waits_until' then 'pending' else 'waiting' end);
-end
-$$;
-
--- ask_about_changes for the gateway, which does not hold the lease.
-create or replace function devart_private.ask_about_changes_for_gateway(
-    p_task_id uuid, p_changed jsonb, p_can_wait boolean
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return devart_private.as_devart(
-        'select devart_private.ask_about_changes(
-             ($1 ->> 0)::uuid, $1 -> 1, ($1 -> 2)::boolean)',
-        jsonb_build_array(p_task_id, p_changed, p_can_wait));
-end
-$$;
-
--- Returns, as differences, the approved tool calls that this attempt omitted after replaying a
--- changed request. A call that only followed a restarted turn is exempt.
-create or replace function devart_private.unmade_calls(p_task devart.tasks)
-returns jsonb language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select jsonb_agg(jsonb_build_object(
-        'kind', 'unmade', 'key', 'approval:' || a.id, 'approval_id', a.id,
-        'tool', a.detail -> 'tool', 'call_id', w.id) order by a.id)
-    from devart.approvals a join devart.tool_calls w on w.id = (a.detail ->> 'tool_call_id')::uuid
-    where a.subject_id = p_task.id and a.subject = 'command' and a.status = 'APPROVED'
-      and a.consumed_at is null and a.detail ->> 'reason' is distinct from 'restarted'
-      and a.created_at > devart_private.other_work_since(p_task.id)
-      and (devart_private.has_not_finished_since(p_task.id, a.created_at) or exists (
-          select from devart.approvals q
-          where q.subject_id = p_task.id and q.decision in ('stop', 'expire')
-            and q.detail -> 'changed'
-                @> jsonb_build_array(jsonb_build_object('approval_id', a.id))))
-      and not devart_private.is_same_work(p_task.id, 'approval:' || a.id)
-      and exists (
-          select from devart.model_calls m
-          where m.task_id = p_task.id and m.attempt = p_task.attempt
-            and m.request_changes is not null)
-      -- Exclude a call that was made again, or replaced by a reworded one that needed its own
-      -- decision.
-      and not exists (
-          select from devart.tool_calls c
-          where c.task_id = p_task.id and c.tool = w.tool and c.created_at > w.created_at and (
-              (c.digest, c.occurrence) = (w.digest, w.occurrence)
-              or c.outcome = 'waiting' and w.asked_by <> c.asked_by
-                 and not devart_private.follow_other_messages(w.asked_by, c.asked_by)))
-$$;
-
--- Whether a user must decide before a running task ends (pg_devart/src/tasks/complete.sql).
-create or replace function devart_private.ends_in_doubt(p_task_id uuid)
-returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
-set max_parallel_workers_per_gather = 0 as $$
-declare
-    v_task devart.tasks;
-begin
-    if not exists (select from devart.approvals a where a.subject_id = p_task_id) then
-        return false;
-    end if;
-    select t.* into v_task from devart.tasks t where t.id = p_task_id;
-    return devart_private.unmade_calls(v_task) is not null
-        or (devart_private.open_change_request(v_task)).id is not null;
-end
-$$;
-
--- The question for which this attempt waits in place.
-create or replace function devart_private.open_change_request(p_task devart.tasks)
-returns devart.approvals language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select a from devart.approvals a
-    where a.subject_id = p_task.id and a.status = 'PENDING' and a.detail ? 'changed'
-      and (a.detail -> 'attempt')::int = p_task.attempt
-$$;
-
--- Suspends a task for which ends_in_doubt holds, if p_lease_token is its lease. Returns whether it
--- did.
-create or replace function devart_private.ask_before_completing(
-    p_task_id uuid, p_lease_token uuid, p_result jsonb, p_agent_id uuid
-)
-returns boolean language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_task devart.tasks;
-    v_open devart.approvals;
-begin
-    select t.* into v_task from devart.tasks t
-    where t.id = p_task_id and t.lease_token = devart_private.seal_lease_token(p_lease_token)
-      and t.status = 'IN_PROGRESS' and t.agent_id = coalesce(p_agent_id, t.agent_id)
-    for no key update;
-    if not found or not devart_private.ends_in_doubt(p_task_id) then
-        return false;
-    end if;
-    update devart.task_steps s
-    set status = 'FAILED', error = 'The handler returned before this step ended.',
-        finished_at = clock_timestamp()
-    where s.task_id = p_task_id and s.attempt = v_task.attempt and s.status = 'RUNNING'
-      and s.hold_id is null;
-    v_open := devart_private.open_change_request(v_task);
-    if v_open.id is not null then
-        -- The handler stopped waiting and continued, so its result is discarded.
-        perform devart_private.await_approval(v_open, p_lease_token);
-        return true;
-    end if;
-    perform devart_private.withdraw_tool_request(p_task_id, null);
-    perform devart_private.commit_calls(p_task_id);
-    update devart_private.replay_attempts a set result = p_result
-    where a.task_id = p_task_id and a.attempt = v_task.attempt;
-    perform devart_private.ask_about_changes(p_task_id, devart_private.unmade_calls(v_task), false);
-    return true;
 end
 $$;
 reset role;
@@ -42163,7 +42177,8 @@ begin
     select q.* into v_question
     from devart.approvals a
     join devart.approvals q on q.subject_id = a.subject_id and q.decided_at = a.voided_at
-    where a.subject_id = p_request.subject_id and a.key = p_request.key and q.detail ? 'changed'
+    where a.subject_id = p_request.subject_id and a.digest = p_request.digest
+      and q.detail ? 'changed'
     order by q.id desc limit 1;
     if found and not p_request.detail ?| '{approver,repeats}' then
         select left(format('%s. It was approved before, but the task has changed. %s',
@@ -44140,6 +44155,9 @@ begin
     select p_to, c.key_id, c.turn, true, coalesce(c.history_at, clock_timestamp()),
         c.has_read_transcripts, c.history_windows
     from devart_private.conversation_turns c where c.task_id = p_from;
+    insert into devart_private.history_notes (task_id, options, notes, quoted_ids)
+    select p_to, n.options, n.notes, n.quoted_ids from devart_private.history_notes n
+    where n.task_id = p_from;
     for v_file in
         select f.* from devart_private.files f
         where f.task_id = p_from and f.kind = 'input' for key share
@@ -44161,6 +44179,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     delete from devart_private.customer_tasks c where c.task_id = p_task_id;
     delete from devart_private.conversation_turns c where c.task_id = p_task_id;
+    delete from devart_private.history_notes n where n.quoted_ids @> array[p_task_id];
     delete from devart_private.files f where f.task_id = p_task_id;
     perform devart_private.delete_stream(p_task_id);
 end
@@ -44779,7 +44798,9 @@ begin
         select w.* from whole w
         where w.kind <> 'superseded' and (w.kind <> 'recorded_reasoning'
             or not exists (select from whole s where s.kind = 'reasoning'))
-        order by w.effect = 'once' is true desc, w.ordinality desc limit p_max_bytes / 1000
+        order by w.ordinality = (select max(t.ordinality) from whole t where t.kind = 'text') desc,
+            w.effect = 'once' is true desc, w.ordinality desc
+        limit p_max_bytes / 1000
     ), caps as materialized (
         select devart_private.common_cap(octet_length(v_message) || array(
                 select octet_length(k.content) from kept k where k.kind = 'text'
@@ -44805,10 +44826,22 @@ begin
     )
     select (select devart_private.cut_text(v_message, c.text_bytes) from caps c) as message,
         (select c.call_bytes from caps c) as call_bytes,
-        exists (select from whole w where w.kind = 'recorded_reasoning') as has_plain_reasoning,
+        -- DeepSeek's refusal counts too, or a history without its response would fail every turn.
+        exists (select from whole w where w.kind = 'recorded_reasoning') or exists (
+            select from devart.model_calls m
+            where m.task_id = p_task.id and m.error like '%thinking mode must be passed back%'
+        ) as has_plain_reasoning,
         devart_private.cut_text(nullif(concat_ws(' ', devart_private.note_on_turn(p_task), (
             select '[' || nullif(count(*) - count(k.kind), 0) || ' tool calls are not shown.]'
             from whole w left join kept k on k.ordinality = w.ordinality where w.kind = 'call'
+        ), (
+            select '[Of these, the following may have taken effect: '
+                || string_agg(format('%s of %s', o.calls, o.tool), ', ' order by o.tool) || '.]'
+            from (
+                select w.tool, count(*) as calls from whole w
+                where w.effect = 'once' and w.outcome <> 'not_run'
+                  and w.ordinality not in (select k.ordinality from kept k)
+                group by w.tool) o
         ), (
             select '[An earlier attempt made other calls of '
                 || string_agg(distinct w.tool, ', ' order by w.tool) || '.]'
@@ -45043,29 +45076,87 @@ begin
 end
 $$;
 
--- Returns a window's turns, oldest first. task_ids: the turns that it has or quotes.
+-- Oldest first.
+create or replace function devart_private.turns_in_window(
+    p_own devart_private.conversation_turns, p_window jsonb
+)
+returns setof devart_private.conversation_turns language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_first constant bigint := p_window -> 'first';
+begin
+    return query
+    select c.* from unnest(devart_private.visible_turns(p_own.key_id, p_own.turn, null,
+        least(p_own.turn - v_first, (p_window -> 'max_bytes')::int)::int)) c
+    where c.turn >= v_first order by c.turn;
+end
+$$;
+
+-- A window's notes: `children` by their turn's id, and `dropped` with the turns that it quotes.
+create or replace function devart_private.notes_of_window(
+    p_own devart_private.conversation_turns, p_window jsonb
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_at constant timestamptz := p_window ->> 'at';
+    v_max_bytes constant int := p_window -> 'max_bytes';
+begin
+    return jsonb_strip_nulls(jsonb_build_object(
+        'children', (
+            select jsonb_object_agg(c.task_id, (
+                select devart_private.note_on_children(t, v_at, v_max_bytes)
+                from devart.tasks t where t.id = c.task_id))
+            from devart_private.turns_in_window(p_own, p_window) c),
+        'dropped', devart_private.note_on_dropped_turns(p_own, case
+            when p_window -> 'max_turns' = '0' then 0 else (p_window -> 'first')::bigint end,
+            v_at, v_max_bytes)));
+end
+$$;
+
+-- The notes are saved because a running child's calls, steps and trust still change.
+create or replace function devart_private.save_history_notes(
+    p_own devart_private.conversation_turns, p_options text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_notes constant jsonb :=
+        devart_private.notes_of_window(p_own, p_own.history_windows -> p_options);
+begin
+    insert into devart_private.history_notes (task_id, options, notes, quoted_ids)
+    values (p_own.task_id, p_options, v_notes, devart_private.task_trees(array(
+        select jsonb_object_keys(v_notes -> 'children')::uuid
+        union all
+        select jsonb_array_elements_text(v_notes #> '{dropped,task_ids}')::uuid)));
+end
+$$;
+
+-- Returns a window's turns, oldest first. task_ids: the turns that it has or quotes. If a task that
+-- its notes quoted has been deleted, they are built from the remaining ones.
 create or replace function devart_private.history_in_window(
-    p_own devart_private.conversation_turns, p_window jsonb, p_whole_results text[]
+    p_own devart_private.conversation_turns, p_options text, p_whole_results text[]
 )
 returns json language plpgsql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
-    v_at constant timestamptz := p_window ->> 'at';
-    v_first constant bigint := p_window -> 'first';
-    v_max_bytes constant int := p_window -> 'max_bytes';
+    v_window constant jsonb := p_own.history_windows -> p_options;
+    v_max_bytes constant int := v_window -> 'max_bytes';
+    v_notes constant jsonb := coalesce((
+        select n.notes from devart_private.history_notes n
+        where n.task_id = p_own.task_id and n.options = p_options
+    ), devart_private.notes_of_window(p_own, v_window));
     v_turn record;
     v_task devart.tasks;
     v_form record;
     v_numbers bigint[];
     v_items json[] := '{}';
     v_ids uuid[] := '{}';
-    v_dropped record;
 begin
     for v_turn in
-        select c.task_id, c.turn from unnest(devart_private.visible_turns(
-            p_own.key_id, p_own.turn, null, least(p_own.turn - v_first, v_max_bytes)::int)) c
-        where c.turn >= v_first order by c.turn
+        select c.task_id, c.turn from devart_private.turns_in_window(p_own, v_window) c
     loop
         select t.* into v_task from devart.tasks t where t.id = v_turn.task_id;
         select f.* into v_form from json_to_record(devart_private.short_form(v_task, v_max_bytes))
@@ -45080,11 +45171,11 @@ begin
             'files', array(
                 select f - 'is_media' || case
                     when f -> 'is_media' = 'true'
-                        and v_turn.turn < (p_window -> 'media_from')::bigint
+                        and v_turn.turn < (v_window -> 'media_from')::bigint
                     then '{"is_shown": false}' else '{}' end::jsonb
                 from jsonb_array_elements(v_form.files) f),
             'note', nullif(concat_ws(' ', v_form.note,
-                devart_private.note_on_children(v_task, v_at, v_max_bytes)), ''),
+                v_notes -> 'children' ->> v_task.id::text), ''),
             'has_plain_reasoning', v_form.has_plain_reasoning,
             'max_result_bytes', v_form.max_result_bytes,
             'whole_results', case when v_numbers <> '{}' then (
@@ -45094,10 +45185,9 @@ begin
                     where p.kind = 'call') c
                 where c.number = any (v_numbers)) end));
     end loop;
-    v_dropped := devart_private.note_on_dropped_turns(
-        p_own, case when p_window -> 'max_turns' = '0' then 0 else v_first end, v_at, v_max_bytes);
-    return json_build_object('use_transcripts', false, 'note', v_dropped.note, 'turns', v_items,
-        'task_ids', v_ids || v_dropped.task_ids);
+    return json_build_object(
+        'use_transcripts', false, 'note', v_notes #>> '{dropped,note}', 'turns', v_items,
+        'task_ids', to_jsonb(v_ids) || coalesce(v_notes #> '{dropped,task_ids}', '[]'));
 end
 $$;
 
@@ -45105,7 +45195,7 @@ $$;
 create or replace function devart_private.histories_read(p_task_id uuid)
 returns json language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select json_object_agg(w.key, devart_private.history_in_window(c, w.value, null))
+    select json_object_agg(w.key, devart_private.history_in_window(c, w.key, null))
     from devart_private.conversation_turns c, jsonb_each(c.history_windows) w
     where c.task_id = p_task_id
 $$;
@@ -45145,9 +45235,9 @@ begin
         update devart_private.conversation_turns c
         set history_windows = v_own.history_windows, has_read_transcripts = true
         where c.task_id = task_id;
+        perform devart_private.save_history_notes(v_own, v_options);
     end if;
-    v_history := devart_private.history_in_window(
-        v_own, v_own.history_windows -> v_options, whole_results);
+    v_history := devart_private.history_in_window(v_own, v_options, whole_results);
     perform devart_private.mark_external(array[task_id], e.repository)
     from (
         select distinct t.repository from devart.tasks t
