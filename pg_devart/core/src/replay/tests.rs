@@ -9,7 +9,7 @@ use super::*;
 const VECTORS: &str = include_str!("present.json");
 
 fn read<T: DeserializeOwned>(value: Value) -> T {
-    serde_json::from_value(value).unwrap()
+    serde_json::from_value(value).expect("the fields of the type")
 }
 
 fn request(system: &str, user: &str) -> String {
@@ -17,9 +17,9 @@ fn request(system: &str, user: &str) -> String {
 }
 
 fn compare(record: Record<'_>, system: &str) -> Difference {
-    let vectors: Value = serde_json::from_str(VECTORS).unwrap();
+    let vectors: Value = serde_json::from_str(VECTORS).expect("JSON");
     let [old, new] = ["earlier", "later"].map(|it| {
-        let sent = vectors[it].as_i64().unwrap();
+        let sent = vectors[it].as_i64().expect("a time");
         Period { began: sent, sent }
     });
     requests::compare(record, &request(system, "Pay it."), Periods { old, new })
@@ -39,9 +39,9 @@ fn difference(before: &str, after: &str, arguments: &str) -> Difference {
 
 #[test]
 fn the_current_time_is_recognized_as_the_shared_vectors_say() {
-    let vectors: Value = serde_json::from_str(VECTORS).unwrap();
-    for case in vectors["cases"].as_array().unwrap() {
-        let [before, after] = ["before", "after"].map(|it| case[it].as_str().unwrap());
+    let vectors: Value = serde_json::from_str(VECTORS).expect("JSON");
+    for case in vectors["cases"].as_array().expect("cases") {
+        let [before, after] = ["before", "after"].map(|it| case[it].as_str().expect("a text"));
         let found = difference(before, after, &json!({"at": before}).to_string());
         assert_eq!(found.values.is_empty(), case["is_now"], "{case}: {found:?}");
     }
