@@ -280,6 +280,36 @@ async fn the_creators_answer_does_not_lend_a_later_approval_either() -> Result<(
 }
 
 #[tokio::test]
+async fn the_creators_answer_about_a_prompt_lends_no_later_approval() -> Result<()> {
+    let world = start().await?;
+    let mut admin = User::new(&world, "admin").await?;
+    admin.value("select devart.create_task('t')").await?;
+    let mut attempt = Attempt::claim(&world, false).await?;
+    let pay = async |attempt: &mut Attempt<'_>, invoice: &str| -> Result<Value> {
+        let messages = [
+            json!({"role": "system", "content": invoice}),
+            json!({"role": "user", "content": "Pay it."}),
+        ];
+        let reply = tool_call("delete_all", &json!({}));
+        match ask_scripted(attempt, &messages, &["delete_all"], reply).await? {
+            Some(_) => Ok(attempt.begin("delete_all", &json!({})).await?["verdict"].take()),
+            None => Ok(json!("question")),
+        }
+    };
+    pay(&mut attempt, "INV-1001").await?;
+    attempt.decide("approve").await?;
+    assert_eq!(pay(&mut attempt, "INV-1002").await?, "question");
+    admin.answer("same_work").await?;
+    attempt.next().await?;
+    assert_eq!(pay(&mut attempt, "INV-1002").await?, "waiting");
+    attempt.decide("approve").await?;
+    assert_eq!(pay(&mut attempt, "INV-1003").await?, "question");
+    attempt.decide("same_work").await?;
+    assert_eq!(pay(&mut attempt, "INV-1003").await?, "run");
+    Ok(())
+}
+
+#[tokio::test]
 async fn the_earlier_result_is_not_used_for_other_work() -> Result<()> {
     let world = start().await?;
     let mut attempt = Attempt::first(&world, false).await?;
