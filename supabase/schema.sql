@@ -40098,9 +40098,9 @@ begin;
 -- - message: call_id was requested after a different user message
 -- - unmade: the handler returned without making the call that approval_id approved
 
--- Whether a user has accepted the difference with this key. A field or a message can differ again
--- in a new way, so the answer does not count while it would lend an approval that its user may not
--- give.
+-- Whether a user has accepted the difference with this key. A field, message or prompt can differ
+-- again in a new way, so the answer does not count while it would lend an approval that its user
+-- may not give.
 create or replace function devart_private.is_same_work(p_task_id uuid, p_key text)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -40109,7 +40109,7 @@ begin
         select from devart.approvals a
         where a.subject_id = p_task_id and a.decision = 'reject' and case
             when a.detail -> 'changed' @> jsonb_build_array(jsonb_build_object('key', p_key))
-            then p_key !~ '^(field|call):' or not exists (
+            then p_key !~ '^(field|call|turn):' or not exists (
                 select from devart.approval_votes v, devart_private.open_approvals(p_task_id) o
                 where v.approval_id = a.id and v.voter <> '00000000-0000-0000-0000-000000000000'
                   and o.detail -> 'approver' is null
