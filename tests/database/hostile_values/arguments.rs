@@ -108,7 +108,7 @@ const SENSIBLE: &[(&str, &str)] = &[
         r#"'{"p": {"tools": ["*"], "require": "results.finished", "else": "ask"}}'"#,
     ),
     ("test_policies.since", "null"),
-    ("test_id", "<policy test.id>"),
+    ("test_id", "remembered.policy_test()"),
     ("untrusted", "false"),
     // gateway keys
     ("create_gateway_key.models", "'{*}'"),

@@ -64,12 +64,21 @@ struct World {
     things: Things,
 }
 
-/// Stands for an agent's memory of its tokens, which no row shows.
+/// What only its caller knows: an agent's lease tokens, and the id of its own unfinished policy
+/// test.
 const REMEMBERED: &str = "
     create schema remembered;
     grant usage on schema remembered to public;
     create function remembered.token(sealed uuid) returns uuid stable security definer
-    return devart_private.unseal_lease_token(sealed)";
+    return devart_private.unseal_lease_token(sealed);
+    create function remembered.policy_test() returns uuid security definer
+    begin atomic
+        insert into devart_private.policy_tests (
+            project_id, actor, policies, after_id, before_id, recorded)
+        select project_id, devart_private.actor(), policies, after_id, before_id, recorded
+        from devart_private.policy_tests limit 1
+        returning id;
+    end";
 
 /// An account can be connected only while a gateway has its server.
 const GATEWAY: &str = "

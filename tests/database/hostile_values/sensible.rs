@@ -99,6 +99,7 @@ const MADE_UP: &[(&str, &str)] = &[
     ("idempotency_key", "whoever calls makes it up"),
     ("concurrency_key", "the caller chooses it"),
     ("replaces", "a task with a parent cannot be a turn"),
+    ("last_turn", "a task with a parent cannot be a turn"),
     (
         "delivery_id",
         "GitHub knows whether there is such a delivery",
