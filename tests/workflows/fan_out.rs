@@ -47,6 +47,33 @@ async fn results_are_in_the_order_of_the_list() -> Result<()> {
 }
 
 #[tokio::test]
+async fn results_from_several_repositories_belong_to_none() -> Result<()> {
+    let world = World::create().await?;
+    let workflow_id = world.workflow(json!([each(json!({})), summary()])).await?;
+    for (repositories, expected) in [
+        (["o/a", "o/a"], "external o/a"),
+        (["o/a", "o/b"], "external"),
+        (["o/a", "unknown"], "external"),
+    ] {
+        let run_id = world
+            .trigger(workflow_id, json!({"files": repositories}))
+            .await?;
+        sqlx::query(
+            "select devart_private.mark_external(array[id], nullif(title, 'unknown'))
+             from devart.tasks where workflow_run_id = $1",
+        )
+        .bind(run_id)
+        .execute(&world.db.owner)
+        .await?;
+        world.finish_all().await?;
+        let trust = "select concat_ws(' ', trust, repository) from devart.tasks
+                     where workflow_run_id = $1 and title = 'summary'";
+        assert_eq!(world.value::<String>(trust, run_id).await?, expected);
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn an_empty_list_is_done_at_once() -> Result<()> {
     let world = World::create().await?;
     let workflow_id = world.workflow(json!([each(json!({})), summary()])).await?;

@@ -79,14 +79,16 @@ declare
 begin
     if p_template.reads <> '{}' then
         select jsonb_object_agg(t.key, devart_private.outcome_of_node(n)),
-               array_agg(distinct coalesce(o.repository, '')) filter (where o.trust = 'external')
+               array_agg(distinct o.repository) filter (where o.repository is not null)
         into v_tasks, v_repositories
         from devart.run_nodes n
         join devart.task_templates t on t.id = n.template_id
-        left join lateral (
-            select k.trust, k.repository from devart_private.tasks_of_node(n) k
-            where k.trust = 'external' limit 1
-        ) o on true
+        -- Null for trusted input, and empty if the repository is unknown or there are several.
+        cross join lateral (
+            select case count(distinct coalesce(k.repository, ''))
+                when 0 then null when 1 then coalesce(min(k.repository), '') else '' end
+            from devart_private.tasks_of_node(n) k where k.trust = 'external'
+        ) o (repository)
         where n.run_id = p_run.id and n.position = any (p_template.reads);
     end if;
     if p_run.trust = 'external' then
