@@ -115,6 +115,28 @@ async fn who_replays_what_was_given_up_says_nothing_that_is_outdated() -> Result
 }
 
 #[tokio::test]
+async fn a_replay_continues_after_a_whole_batch_of_superseded_messages() -> Result<()> {
+    let world = World::create().await?;
+    sqlx::query(
+        "with buried as (
+             insert into devart_private.outbox (topic, key, payload, buried_at)
+             select 'github.comment', 'k', jsonb_build_object('body', n), now()
+             from generate_series(1, 1001) n
+             returning id
+         )
+         insert into devart_private.github_words (outbox_id, place) select id, 'p' from buried",
+    )
+    .execute(&world.db.owner)
+    .await?;
+    let requeued: i32 = sqlx::query_scalar("select devart_private.replay_outbox(null, null)")
+        .fetch_one(&world.db.owner)
+        .await?;
+    assert_eq!(requeued, 1);
+    assert_eq!(world.open().await?, [is("comment", "1001")]);
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_review_without_a_verdict_leaves_the_one_before_it() -> Result<()> {
     let world = World::create().await?;
     let claim = world.under_review(1, "a").await?;

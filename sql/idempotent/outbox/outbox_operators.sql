@@ -83,10 +83,15 @@ declare
           and (p_ids is null or o.id = any (p_ids))
         order by o.id limit 1000
     );
+    v_is_full constant boolean := cardinality(v_ids) = 1000;
     v_count int;
 begin
     perform devart_private.lock_outbox_keys(null, v_ids);
     v_ids := devart_private.discard_superseded_posts(v_ids);
+    -- Returning 0 here would tell the caller that no rows are left.
+    if v_is_full and v_ids = '{}' then
+        return devart_private.replay_outbox(p_topic, p_ids);
+    end if;
     -- The row becomes the first of its key again. If a later row of that key is leased, park this
     -- one until that row leaves.
     update devart_private.outbox o
