@@ -6,7 +6,11 @@
 -- the next one yet. since is the start of the available history, at most seven days ago, or null.
 create or replace view devart.service_windows with (security_invoker = true) as
 select
-    s.id as service_id, s.name as service, s.status, s.budget_usd, s.held_usd,
+    s.id as service_id, s.name as service, s.status,
+    (s.budget_usd - coalesce((
+        select r.raised_usd from devart.service_registry r
+        where r.id = s.id and r.window_end <= now()), 0))::devart.budget_usd as budget_usd,
+    s.held_usd,
     case when s.window_end <= now() then 0 else s.spent_usd end as spent_usd,
     case
         when s.window_end is null or s.window_end > now() then s.window_end

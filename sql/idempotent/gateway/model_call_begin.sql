@@ -12,15 +12,16 @@ set search_path = pg_catalog, pg_temp as $$
             or p_refusal ->> 'code' = 'too_much_held' and p_refusal ->> 'scope' = 'agent')
         and not exists (
             select from (
-                select s.hard_limit, s.budget_usd, s.spent_usd, s.window_end
+                select s.hard_limit, s.budget_usd, s.spent_usd, s.raised_usd, s.window_end
                 from devart.service_registry s where s.id = p_service_id
                 union all
-                select b.hard_limit, b.budget_usd, b.spent_usd, b.window_end from devart.budgets b
+                select b.hard_limit, b.budget_usd, b.spent_usd, b.raised_usd, b.window_end
+                from devart.budgets b
                 where b.id = any (devart_private.budgets_of(
                     coalesce(p_call.key_id, p_call.agent_id), coalesce(p_call.task_id,
                         devart_private.customer_scope_id(p_call.project_id, p_call.customer))))) l
             where l.hard_limit and (p_refusal ->> 'least_usd')::numeric > l.budget_usd
-                - case when l.window_end > clock_timestamp() then l.spent_usd else 0 end)
+                - case when l.window_end > clock_timestamp() then l.spent_usd else l.raised_usd end)
 $$;
 
 -- The models to try after this one: its fallbacks, then the one that an approver chose for the task

@@ -1,21 +1,5 @@
 -- Gateway keys with their owners and spending.
 
--- Returns a budget's current state. The stored row is reset only by the first charge after its
--- window has ended.
-create or replace function devart_private.budget_now(p_budget devart.budgets)
-returns devart.budgets language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    if p_budget.window_end <= now() then
-        p_budget.budget_usd := p_budget.budget_usd - p_budget.raised_usd;
-        p_budget.spent_usd := 0;
-        p_budget.held_usd := 0;
-        p_budget.window_end := null;
-    end if;
-    return p_budget;
-end
-$$;
-
 -- Returns a project's spending in the current month (UTC), by key and user. The nil UUID stands for
 -- no key or no user.
 create or replace function devart_private.month_spending(p_project_id uuid)

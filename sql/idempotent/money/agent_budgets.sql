@@ -9,15 +9,12 @@ returns table (
 )
 language sql stable security definer
 set search_path = pg_catalog, pg_temp as $$
-    select b.scope::text, b.budget_usd, w.spent_usd, w.held_usd,
-           greatest(0, b.budget_usd - w.spent_usd - w.held_usd), b.hard_limit,
-           case when b.window_end > now() then nullif(b.window_end, 'infinity') end
+    select b.scope::text, w.budget_usd, w.spent_usd, w.held_usd,
+           greatest(0, w.budget_usd - w.spent_usd - w.held_usd), b.hard_limit,
+           nullif(w.window_end, 'infinity')
     from unnest(devart_private.budgets_of(devart.my_id(), devart.my_task_id())) mine (id)
     join devart.budgets b on b.id = mine.id
-    -- A window that has ended counts as empty, even before the next one is opened.
-    cross join lateral (
-        select case when b.window_end > now() then b.spent_usd else 0 end as spent_usd,
-               case when b.window_end > now() then b.held_usd else 0 end as held_usd) w
+    cross join devart_private.budget_now(b) w
     where coalesce(devart.my_agent_id(), devart.my_task_id()) is not null
       and (b.scope <> 'total' or devart.reads_shared_costs())
     order by 5, b.id

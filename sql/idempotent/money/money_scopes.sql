@@ -271,15 +271,17 @@ end
 $$;
 
 -- The remainder of a limit, or infinity without a hard limit. Once the window has ended, it is the
--- whole budget.
+-- whole budget, without that window's raises.
 create or replace function devart_private.limit_room(p_limit devart_private.money_limit)
 returns numeric language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
-    return case
-        when p_limit.budget_usd is null or not p_limit.hard_limit then 'infinity'
-        when p_limit.window_end <= clock_timestamp() then p_limit.budget_usd
-        else p_limit.budget_usd - p_limit.spent_usd - p_limit.held_usd end;
+    if p_limit.budget_usd is null or not p_limit.hard_limit then
+        return 'infinity';
+    elsif p_limit.window_end <= clock_timestamp() then
+        return p_limit.budget_usd - (devart_private.standing_of_limit(p_limit.id)).raised_usd;
+    end if;
+    return p_limit.budget_usd - p_limit.spent_usd - p_limit.held_usd;
 end
 $$;
 
@@ -356,4 +358,3 @@ set search_path = pg_catalog, pg_temp as $$
                select from devart.stops p where p.scope = 'service' and p.scope_id = s.id)
            and (p_usage is null or devart_private.has_prices(s.id, p_usage)))
 $$;
-

@@ -85,6 +85,22 @@ begin
 end
 $$;
 
+-- Returns a budget's current state. The stored row is reset only by the first charge after its
+-- window has ended.
+create or replace function devart_private.budget_now(p_budget devart.budgets)
+returns devart.budgets language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_budget.window_end <= now() then
+        p_budget.budget_usd := p_budget.budget_usd - p_budget.raised_usd;
+        p_budget.spent_usd := 0;
+        p_budget.held_usd := 0;
+        p_budget.window_end := null;
+    end if;
+    return p_budget;
+end
+$$;
+
 create or replace function devart_private.project_of_limit(p_id uuid)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$

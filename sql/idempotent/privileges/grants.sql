@@ -550,7 +550,7 @@ grant select (service_id, task_id, kind, amount_usd, created_at)
     on devart.charges to devart_grafana;
 grant select (id, name, description, status, budget_usd, period, time_zone, spent_usd, held_usd,
               substitute_service_id, alert_thresholds, hard_limit, created_at, window_start,
-              window_end, deferred_until, shared)
+              window_end, deferred_until, shared, raised_usd)
     on devart.service_registry to devart_grafana;
 grant select (scope, scope_id, user_id, budget_usd, period, spent_usd, held_usd, window_end)
     on devart.budgets to devart_grafana;

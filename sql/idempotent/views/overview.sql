@@ -17,11 +17,11 @@ returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce(jsonb_agg(to_jsonb(l) - 'place' order by l.place), '[]')
     from (
-        select s.id as service_id, s.name as service, s.status, s.budget_usd, w.spent_usd,
+        select s.id as service_id, s.name as service, s.status, w.budget_usd, w.spent_usd,
                s.held_usd, w.window_end, s.deferred_until,
                row_number() over (
                    order by s.status = 'SUSPENDED' desc,
-                       (w.spent_usd + s.held_usd) / nullif(s.budget_usd, 0) desc nulls last,
+                       (w.spent_usd + s.held_usd) / nullif(w.budget_usd, 0) desc nulls last,
                        s.name) as place
         -- A shared service has no budget here for callers who may not read its total.
         from devart_private.project_services() s

@@ -11,7 +11,7 @@ use crate::support::budget::{
     mark_dispatched, release, reserve, service, settle, standing, usd,
 };
 use crate::support::queue::status;
-use crate::support::{Database, run_sql};
+use crate::support::{Caller, Database, run_sql};
 
 async fn approve_what_is_refused(db: &Database, agent: Uuid, task: Uuid) -> Result<()> {
     assert!(claim_funded(&db.owner, agent, 1).await?.is_empty());
@@ -315,6 +315,37 @@ async fn a_grant_that_came_and_went_takes_nothing_of_one_that_stands() -> Result
 
     granted.run("retry_task").await?;
     assert_eq!(granted.limit().await?, usd("60"));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_raise_is_not_reported_between_its_window_and_the_next() -> Result<()> {
+    let granted = Granted::new().await?;
+    let (db, owner) = (&granted.db, &granted.db.owner);
+    claim_funded(owner, granted.agent, 1).await?;
+    let reported = async || -> Result<Vec<Decimal>> {
+        let mut amounts: Vec<Decimal> = sqlx::query_scalar(
+            "select array[
+                 (select budget_usd::numeric from devart.service_windows),
+                 (devart_private.nearest_limits() #>> '{0,budget_usd}')::numeric]",
+        )
+        .fetch_one(owner)
+        .await?;
+        let mut agent = db.session_as(Caller::Agent(granted.agent)).await?;
+        let own = sqlx::query_scalar("select budget_usd from devart.my_budgets()");
+        amounts.push(own.fetch_one(&mut agent).await?);
+        Ok(amounts)
+    };
+    assert_eq!(reported().await?, [usd("50"), usd("50"), usd("50")]);
+
+    end_window(owner, granted.service).await?;
+    let end = "update devart.budgets set window_end = clock_timestamp()";
+    sqlx::query(end).execute(owner).await?;
+    assert_eq!(reported().await?, [usd("20"), usd("20"), usd("10")]);
+    let rooms = "select devart_private.room_of(s.id), devart_private.room_of(b.id)
+                 from devart.service_registry s, devart.budgets b";
+    let rooms: (Decimal, Decimal) = sqlx::query_as(rooms).fetch_one(owner).await?;
+    assert_eq!(rooms, (usd("20"), usd("10")));
     Ok(())
 }
 
