@@ -1,6 +1,6 @@
 //! A page that follows changes of tables, without its library: it says and hears what is on the wire.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use futures::{SinkExt, StreamExt};
@@ -16,10 +16,16 @@ pub const KEY: &str = "sb_publishable_tests";
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
+/// Supabase's clients send heartbeats at this interval. The service closes silent connections.
+const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(25);
+const HEARTBEAT: &str = r#"[null,"keepalive","phoenix","heartbeat",{}]"#;
+const HEARTBEAT_REPLY: &str = r#"[null,"keepalive","#;
+
 /// A page with one connection.
 pub struct Page {
     socket: WebSocketStream<TcpStream>,
     said: u32,
+    heartbeat_at: Instant,
 }
 
 /// Something that a page hears: join, reference, topic, event and payload.
@@ -63,7 +69,11 @@ impl Page {
         let stream = TcpStream::connect(address).await?;
         stream.set_nodelay(true)?;
         match client_async(request, stream).await {
-            Ok((socket, _)) => Ok(Ok(Self { socket, said: 0 })),
+            Ok((socket, _)) => Ok(Ok(Self {
+                socket,
+                said: 0,
+                heartbeat_at: Instant::now() + HEARTBEAT_INTERVAL,
+            })),
             Err(Error::Http(answer)) => {
                 let body = answer.body().clone().unwrap_or_default();
                 let text = String::from_utf8_lossy(&body).into_owned();
@@ -94,14 +104,20 @@ impl Page {
         Ok(self.socket.send(Message::text(text)).await?)
     }
 
-    /// The next text.
+    /// The next text. Sends a heartbeat first if one is due, and skips its reply.
     ///
     /// # Errors
     /// When the connection ends, or nothing comes.
     pub async fn hear_text(&mut self) -> Result<String> {
+        if self.heartbeat_at <= Instant::now() {
+            self.heartbeat_at = Instant::now() + HEARTBEAT_INTERVAL;
+            // If the connection has ended, reading reports that after the buffered messages.
+            let _ = self.say_text(HEARTBEAT).await;
+        }
         loop {
             let next = tokio::time::timeout(PATIENCE, self.socket.next()).await;
             match next.context("nothing is heard")?.context("it ended")?? {
+                Message::Text(text) if text.starts_with(HEARTBEAT_REPLY) => {}
                 Message::Text(text) => return Ok(text.to_string()),
                 Message::Close(frame) => bail!("it was closed: {frame:?}"),
                 _ => {}
