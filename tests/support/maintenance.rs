@@ -19,8 +19,9 @@ pub async fn maintain(session: &mut PgConnection) -> sqlx::Result<Value> {
     let mut rounds = None;
     loop {
         let call = next_steps(session).await?;
+        // Such a call runs no step. It happens in any test whose template is from last month.
         if call.contains_key("months_changed") {
-            return Ok(call.into());
+            continue;
         }
         // Somebody may have begun this round before: the one after it is whole.
         let rounds = rounds.get_or_insert(match call.contains_key("titles_indexed") {
@@ -45,7 +46,8 @@ pub async fn maintain(session: &mut PgConnection) -> sqlx::Result<Value> {
     }
 }
 
-async fn next_steps(session: &mut PgConnection) -> sqlx::Result<Map<String, Value>> {
+/// Calls `maintain()` once, as soon as no other session is running it.
+pub async fn next_steps(session: &mut PgConnection) -> sqlx::Result<Map<String, Value>> {
     eventually("nobody else is at it", async || {
         let maintain = sqlx::query_scalar("select devart_private.maintain()");
         match maintain.fetch_one(&mut *session).await {

@@ -63,6 +63,12 @@ async fn titles(pool: &PgPool) -> Result<Vec<String>> {
     )
 }
 
+/// Whether the next call of `maintain()` adds or replaces a month.
+async fn changes_months(db: &Database) -> Result<bool> {
+    let call = crate::support::maintenance::next_steps(&mut db.session().await?).await?;
+    Ok(call.contains_key("months_changed"))
+}
+
 #[tokio::test]
 async fn what_nobody_needs_any_more_goes_with_all_that_tells_of_it() -> Result<()> {
     let db = with_old_work().await?;
@@ -210,7 +216,7 @@ async fn a_clock_that_went_back_keeps_nothing_from_going() -> Result<()> {
     )
     .execute(&db.owner)
     .await?;
-    assert_eq!(db.maintain().await?["months_changed"], true);
+    assert!(changes_months(&db).await?);
     let_go(&db).await?;
     let left = titles(&db.owner).await?;
     assert!(

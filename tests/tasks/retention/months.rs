@@ -70,14 +70,14 @@ async fn events_go_into_their_month_and_before_it_is_made_to_the_others() -> Res
     );
 
     // One call for each table.
-    assert_eq!(db.maintain().await?["months_changed"], true);
-    assert_eq!(db.maintain().await?["months_changed"], true);
+    assert!(changes_months(&db).await?);
+    assert!(changes_months(&db).await?);
     complete(&mut session, &held).await?;
     let month = this_month(&db.owner).await?;
     assert_eq!(parts(&db.owner).await?, [month.clone(), month]);
     let told = history(&db.owner, held.task_id).await?;
     assert_eq!(told, ["IN_PROGRESS", "DONE"]);
-    assert_eq!(db.maintain().await?.get("months_changed"), None);
+    assert!(!changes_months(&db).await?);
     Ok(())
 }
 
