@@ -21,6 +21,8 @@ _THREADS = int(os.environ.get("RUST_TEST_THREADS") or max(4, _CORES))
 # Browser tests have their own process and threads, so that none blocks other tests by waiting.
 _BROWSER_TESTS = "console::"
 _BROWSERS = 1 if _CORES < 4 else 2
+# These wait for each other, and would block the threads of other tests.
+_DEPLOY_TESTS = "real::deploy::"
 # These keep 32 or more sessions busy, which slows a test beside them twentyfold on two cores.
 _EXCLUSIVE_TESTS = (
     "money::budget_race::",
@@ -72,9 +74,12 @@ def main() -> int:
         tests = [it for it in program.tests() if is_selected(it, lane_of[it])]
         browser_tests = [it for it in tests if it.startswith(_BROWSER_TESTS)]
         exclusive_tests = [it for it in tests if it.startswith(_EXCLUSIVE_TESTS)]
-        queue.append((program, sorted(set(tests) - {*browser_tests, *exclusive_tests}), _THREADS))
+        deploy_tests = [it for it in tests if it.startswith(_DEPLOY_TESTS)]
+        other_tests = set(tests) - {*browser_tests, *exclusive_tests, *deploy_tests}
+        queue.append((program, sorted(other_tests), _THREADS))
         exclusive_queue.append((program, exclusive_tests, 1))
         side_queue.append((program, browser_tests, _BROWSERS))
+        side_queue.append((program, deploy_tests, 1))
 
     started = time.monotonic()
     report = libtest.Report()
