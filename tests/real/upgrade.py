@@ -111,6 +111,12 @@ def finish_work(db: Postgres, api: str, work: dict[str, Any]) -> None:
         response = http.put(f"/tasks/{leased['task_id']}/status", json=done)
         assert response.is_success, response.text
 
+    # The upgrade was an outage, so the API gives the abandoned task's agent a new lease period.
+    abandoned = "title = 'Abandoned' and lease_expires_at > now() + interval '30 minutes'"
+    wait_until(
+        "leases are extended", lambda: db.rows(f"select id from devart.tasks where {abandoned}")
+    )
+    db.sql(f"update devart.tasks set lease_expires_at = now() where {abandoned}")
     db.sql("select devart.emit_event('go')")
     titles: list[str] = []
     with AgentSDK(api, work["key"]) as sdk:

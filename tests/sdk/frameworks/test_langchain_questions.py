@@ -37,7 +37,8 @@ def test_each_invoice_is_paid_once(shop: Shop, event: str, tool: str, place: str
     if event != "crash":
         assert shop.approved == set(INVOICES)
     if event != "approval":
-        assert "invoice of the context differs" in shop.questions[0]["action"]
+        change = "invoice, which the tool pay_this_invoice works with, has another value"
+        assert change in shop.questions[0]["action"]
 
 
 @pytest.mark.parametrize("checkpointer", [True, False])
