@@ -58,11 +58,11 @@ async fn results_from_several_repositories_belong_to_none() -> Result<()> {
         let run_id = world
             .trigger(workflow_id, json!({"files": repositories}))
             .await?;
-        sqlx::query(
-            "select devart_private.mark_external(array[id], nullif(title, 'unknown'))
-             from devart.tasks where workflow_run_id = $1",
+        sqlx::raw_sql(
+            "begin; set local role devart_owner;
+             update devart.tasks set trust = 'external', repository = nullif(title, 'unknown')
+             where status = 'TODO'; commit",
         )
-        .bind(run_id)
         .execute(&world.db.owner)
         .await?;
         world.finish_all().await?;

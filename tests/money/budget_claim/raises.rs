@@ -320,9 +320,15 @@ async fn a_grant_that_came_and_went_takes_nothing_of_one_that_stands() -> Result
 
 #[tokio::test]
 async fn a_raise_is_not_reported_between_its_window_and_the_next() -> Result<()> {
-    let granted = Granted::new().await?;
-    let (db, owner) = (&granted.db, &granted.db.owner);
-    claim_funded(owner, granted.agent, 1).await?;
+    let db = Database::create().await?;
+    let (agent, owner) = (db.agent(&[]).await?.id, &db.owner);
+    let id = service(owner, "model", "20").await?;
+    let task = costly_task(owner, "t", id, "50").await?;
+    budget(owner, "agent", agent, "10").await?;
+    let daily = "update devart.service_registry set period = 'day';
+                 update devart.budgets set period = 'day'";
+    sqlx::raw_sql(daily).execute(owner).await?;
+    approve_what_is_refused(&db, agent, task).await?;
     let reported = async || -> Result<Vec<Decimal>> {
         let mut amounts: Vec<Decimal> = sqlx::query_scalar(
             "select array[
@@ -331,14 +337,14 @@ async fn a_raise_is_not_reported_between_its_window_and_the_next() -> Result<()>
         )
         .fetch_one(owner)
         .await?;
-        let mut agent = db.session_as(Caller::Agent(granted.agent)).await?;
+        let mut session = db.session_as(Caller::Agent(agent)).await?;
         let own = sqlx::query_scalar("select budget_usd from devart.my_budgets()");
-        amounts.push(own.fetch_one(&mut agent).await?);
+        amounts.push(own.fetch_one(&mut session).await?);
         Ok(amounts)
     };
     assert_eq!(reported().await?, [usd("50"), usd("50"), usd("50")]);
 
-    end_window(owner, granted.service).await?;
+    end_window(owner, id).await?;
     let end = "update devart.budgets set window_end = clock_timestamp()";
     sqlx::query(end).execute(owner).await?;
     assert_eq!(reported().await?, [usd("20"), usd("20"), usd("10")]);
