@@ -12412,10 +12412,15 @@ declare
           and (p_ids is null or o.id = any (p_ids))
         order by o.id limit 1000
     );
+    v_is_full constant boolean := cardinality(v_ids) = 1000;
     v_count int;
 begin
     perform devart_private.lock_outbox_keys(null, v_ids);
     v_ids := devart_private.discard_superseded_posts(v_ids);
+    -- Returning 0 here would tell the caller that no rows are left.
+    if v_is_full and v_ids = '{}' then
+        return devart_private.replay_outbox(p_topic, p_ids);
+    end if;
     -- The row becomes the first of its key again. If a later row of that key is leased, park this
     -- one until that row leaves.
     update devart_private.outbox o
@@ -18786,6 +18791,22 @@ begin
 end
 $$;
 
+-- Returns a budget's current state. The stored row is reset only by the first charge after its
+-- window has ended.
+create or replace function devart_private.budget_now(p_budget devart.budgets)
+returns devart.budgets language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_budget.window_end <= now() then
+        p_budget.budget_usd := p_budget.budget_usd - p_budget.raised_usd;
+        p_budget.spent_usd := 0;
+        p_budget.held_usd := 0;
+        p_budget.window_end := null;
+    end if;
+    return p_budget;
+end
+$$;
+
 create or replace function devart_private.project_of_limit(p_id uuid)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -19681,15 +19702,17 @@ end
 $$;
 
 -- The remainder of a limit, or infinity without a hard limit. Once the window has ended, it is the
--- whole budget.
+-- whole budget, without that window's raises.
 create or replace function devart_private.limit_room(p_limit devart_private.money_limit)
 returns numeric language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
-    return case
-        when p_limit.budget_usd is null or not p_limit.hard_limit then 'infinity'
-        when p_limit.window_end <= clock_timestamp() then p_limit.budget_usd
-        else p_limit.budget_usd - p_limit.spent_usd - p_limit.held_usd end;
+    if p_limit.budget_usd is null or not p_limit.hard_limit then
+        return 'infinity';
+    elsif p_limit.window_end <= clock_timestamp() then
+        return p_limit.budget_usd - (devart_private.standing_of_limit(p_limit.id)).raised_usd;
+    end if;
+    return p_limit.budget_usd - p_limit.spent_usd - p_limit.held_usd;
 end
 $$;
 
@@ -22535,15 +22558,12 @@ returns table (
 )
 language sql stable security definer
 set search_path = pg_catalog, pg_temp as $$
-    select b.scope::text, b.budget_usd, w.spent_usd, w.held_usd,
-           greatest(0, b.budget_usd - w.spent_usd - w.held_usd), b.hard_limit,
-           case when b.window_end > now() then nullif(b.window_end, 'infinity') end
+    select b.scope::text, w.budget_usd, w.spent_usd, w.held_usd,
+           greatest(0, w.budget_usd - w.spent_usd - w.held_usd), b.hard_limit,
+           nullif(w.window_end, 'infinity')
     from unnest(devart_private.budgets_of(devart.my_id(), devart.my_task_id())) mine (id)
     join devart.budgets b on b.id = mine.id
-    -- A window that has ended counts as empty, even before the next one is opened.
-    cross join lateral (
-        select case when b.window_end > now() then b.spent_usd else 0 end as spent_usd,
-               case when b.window_end > now() then b.held_usd else 0 end as held_usd) w
+    cross join devart_private.budget_now(b) w
     where coalesce(devart.my_agent_id(), devart.my_task_id()) is not null
       and (b.scope <> 'total' or devart.reads_shared_costs())
     order by 5, b.id
@@ -28556,15 +28576,16 @@ set search_path = pg_catalog, pg_temp as $$
             or p_refusal ->> 'code' = 'too_much_held' and p_refusal ->> 'scope' = 'agent')
         and not exists (
             select from (
-                select s.hard_limit, s.budget_usd, s.spent_usd, s.window_end
+                select s.hard_limit, s.budget_usd, s.spent_usd, s.raised_usd, s.window_end
                 from devart.service_registry s where s.id = p_service_id
                 union all
-                select b.hard_limit, b.budget_usd, b.spent_usd, b.window_end from devart.budgets b
+                select b.hard_limit, b.budget_usd, b.spent_usd, b.raised_usd, b.window_end
+                from devart.budgets b
                 where b.id = any (devart_private.budgets_of(
                     coalesce(p_call.key_id, p_call.agent_id), coalesce(p_call.task_id,
                         devart_private.customer_scope_id(p_call.project_id, p_call.customer))))) l
             where l.hard_limit and (p_refusal ->> 'least_usd')::numeric > l.budget_usd
-                - case when l.window_end > clock_timestamp() then l.spent_usd else 0 end)
+                - case when l.window_end > clock_timestamp() then l.spent_usd else l.raised_usd end)
 $$;
 
 -- The models to try after this one: its fallbacks, then the one that an approver chose for the task
@@ -30891,14 +30912,16 @@ declare
 begin
     if p_template.reads <> '{}' then
         select jsonb_object_agg(t.key, devart_private.outcome_of_node(n)),
-               array_agg(distinct coalesce(o.repository, '')) filter (where o.trust = 'external')
+               array_agg(distinct o.repository) filter (where o.repository is not null)
         into v_tasks, v_repositories
         from devart.run_nodes n
         join devart.task_templates t on t.id = n.template_id
-        left join lateral (
-            select k.trust, k.repository from devart_private.tasks_of_node(n) k
-            where k.trust = 'external' limit 1
-        ) o on true
+        -- Null for trusted input, and empty if the repository is unknown or there are several.
+        cross join lateral (
+            select case count(distinct coalesce(k.repository, ''))
+                when 0 then null when 1 then coalesce(min(k.repository), '') else '' end
+            from devart_private.tasks_of_node(n) k where k.trust = 'external'
+        ) o (repository)
         where n.run_id = p_run.id and n.position = any (p_template.reads);
     end if;
     if p_run.trust = 'external' then
@@ -48579,7 +48602,11 @@ begin;
 -- the next one yet. since is the start of the available history, at most seven days ago, or null.
 create or replace view devart.service_windows with (security_invoker = true) as
 select
-    s.id as service_id, s.name as service, s.status, s.budget_usd, s.held_usd,
+    s.id as service_id, s.name as service, s.status,
+    (s.budget_usd - coalesce((
+        select r.raised_usd from devart.service_registry r
+        where r.id = s.id and r.window_end <= now()), 0))::devart.budget_usd as budget_usd,
+    s.held_usd,
     case when s.window_end <= now() then 0 else s.spent_usd end as spent_usd,
     case
         when s.window_end is null or s.window_end > now() then s.window_end
@@ -49240,22 +49267,6 @@ commit;
 
 begin;
 -- Gateway keys with their owners and spending.
-
--- Returns a budget's current state. The stored row is reset only by the first charge after its
--- window has ended.
-create or replace function devart_private.budget_now(p_budget devart.budgets)
-returns devart.budgets language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    if p_budget.window_end <= now() then
-        p_budget.budget_usd := p_budget.budget_usd - p_budget.raised_usd;
-        p_budget.spent_usd := 0;
-        p_budget.held_usd := 0;
-        p_budget.window_end := null;
-    end if;
-    return p_budget;
-end
-$$;
 
 -- Returns a project's spending in the current month (UTC), by key and user. The nil UUID stands for
 -- no key or no user.
@@ -61788,11 +61799,11 @@ returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce(jsonb_agg(to_jsonb(l) - 'place' order by l.place), '[]')
     from (
-        select s.id as service_id, s.name as service, s.status, s.budget_usd, w.spent_usd,
+        select s.id as service_id, s.name as service, s.status, w.budget_usd, w.spent_usd,
                s.held_usd, w.window_end, s.deferred_until,
                row_number() over (
                    order by s.status = 'SUSPENDED' desc,
-                       (w.spent_usd + s.held_usd) / nullif(s.budget_usd, 0) desc nulls last,
+                       (w.spent_usd + s.held_usd) / nullif(w.budget_usd, 0) desc nulls last,
                        s.name) as place
         -- A shared service has no budget here for callers who may not read its total.
         from devart_private.project_services() s
@@ -65645,7 +65656,7 @@ grant select (service_id, task_id, kind, amount_usd, created_at)
     on devart.charges to devart_grafana;
 grant select (id, name, description, status, budget_usd, period, time_zone, spent_usd, held_usd,
               substitute_service_id, alert_thresholds, hard_limit, created_at, window_start,
-              window_end, deferred_until, shared)
+              window_end, deferred_until, shared, raised_usd)
     on devart.service_registry to devart_grafana;
 grant select (scope, scope_id, user_id, budget_usd, period, spent_usd, held_usd, window_end)
     on devart.budgets to devart_grafana;
