@@ -15,9 +15,21 @@ use crate::refusal::{Kind, Refusal};
 /// The primary limit resets within an hour.
 const LONGEST_SILENCE: Duration = Duration::from_secs(3600);
 
-/// The initial backoff when GitHub specifies no delay. It doubles each time.
+/// The first pause when GitHub specifies no delay.
 const SHORTEST_SILENCE: Duration = Duration::from_secs(60);
-const MOST_DOUBLINGS: u32 = 4;
+/// Repeated pauses double up to this length.
+const LONGEST_BACKOFF: Duration = Duration::from_secs(960);
+/// A limit counts as repeated until this long after a pause. Successful requests prove nothing,
+/// because GitHub serves reads while it throttles writes.
+const RECOVERY: Duration = Duration::from_secs(300);
+
+/// How GitHub words a secondary limit in a 403 or 422.
+const THROTTLED: [&str; 4] = [
+    "rate limit",
+    "submitted too quickly",
+    "abuse detection",
+    "spammed",
+];
 
 /// The rate limit state of one installation.
 #[derive(Debug, Default)]
@@ -30,8 +42,8 @@ pub struct Limit {
 #[derive(Debug, Default)]
 struct Silence {
     until: Option<Instant>,
-    /// The number of consecutive rate limit errors that specified no delay.
-    unexplained: u32,
+    /// The length of the last pause after an error.
+    backoff: Duration,
 }
 
 impl Limit {
@@ -58,20 +70,15 @@ impl Limit {
 
     /// Records a successful response. Pauses requests if it used up the hourly limit.
     pub fn accepted(&self, headers: &HeaderMap) {
-        let mut silence = self.lock();
-        silence.unexplained = 0;
         if let Some(length) = until_reset(headers) {
-            silence.until = Some(Instant::now() + length);
+            self.lock().until = Some(Instant::now() + length);
         }
     }
 
     /// Records an error. A rate limit error starts a pause and is returned with its length.
     pub fn refused(&self, mut refusal: Refusal) -> Refusal {
         if let Kind::Limited(asked) = refusal.kind {
-            let mut silence = self.lock();
-            let length = asked.unwrap_or_else(|| unexplained(silence.unexplained));
-            silence.unexplained += u32::from(asked.is_none());
-            silence.until = Some(Instant::now() + length);
+            let length = self.lock().pause(asked, Instant::now());
             refusal.kind = Kind::Limited(Some(length));
         }
         refusal
@@ -82,16 +89,30 @@ impl Limit {
     }
 }
 
-fn unexplained(before: u32) -> Duration {
-    SHORTEST_SILENCE * 2_u32.pow(before.min(MOST_DOUBLINGS))
+impl Silence {
+    /// Starts a pause of at least the requested length, and returns its length.
+    fn pause(&mut self, asked: Option<Duration>, now: Instant) -> Duration {
+        let at_least = match self.until {
+            // The request was already in flight when the pause began.
+            Some(until) if now < until => until - now,
+            Some(until) if now < until + RECOVERY => (self.backoff * 2).min(LONGEST_BACKOFF),
+            _ => Duration::ZERO,
+        };
+        self.backoff = asked.unwrap_or(SHORTEST_SILENCE).max(at_least);
+        self.until = Some(now + self.backoff);
+        self.backoff
+    }
 }
 
 /// Returns `Some` for a rate limit error, with the requested delay if GitHub specified one.
 pub fn asked(status: StatusCode, headers: &HeaderMap, words: &str) -> Option<Option<Duration>> {
     let wait = retry_after(headers).or_else(|| until_reset(headers));
+    let words = words.to_lowercase();
+    let is_throttled = THROTTLED.iter().any(|it| words.contains(it));
     let is_limit = match status {
         StatusCode::TOO_MANY_REQUESTS => true,
-        StatusCode::FORBIDDEN => wait.is_some() || words.to_lowercase().contains("rate limit"),
+        StatusCode::FORBIDDEN => wait.is_some() || is_throttled,
+        StatusCode::UNPROCESSABLE_ENTITY => is_throttled,
         _ => status.is_server_error() && retry_after(headers).is_some(),
     };
     is_limit.then_some(wait)
@@ -194,12 +215,24 @@ mod tests {
             words: String::new(),
             kind: Kind::Limited(None),
         };
-        let lengths = [0, 1, 2, 3, 4, 5].map(|_| limit.refused(refusal()).kind);
-        let expected = [60, 120, 240, 480, 960, 960].map(Duration::from_secs);
-        assert_eq!(lengths, expected.map(|it| Kind::Limited(Some(it))));
-        assert!(limit.check().is_err());
-        limit.accepted(&HeaderMap::new());
-        assert_eq!(limit.refused(refusal()).kind, lengths[0]);
+        for seconds in [60, 120, 240, 480, 960, 960] {
+            let expected = Kind::Limited(Some(Duration::from_secs(seconds)));
+            assert_eq!(limit.refused(refusal()).kind, expected);
+            assert!(limit.check().is_err());
+            limit.lock().until = Some(Instant::now());
+            // The bridge reads before each write.
+            limit.accepted(&HeaderMap::new());
+        }
+    }
+
+    #[test]
+    fn a_requested_pause_doubles_only_while_the_limit_repeats() {
+        let (mut silence, start) = (Silence::default(), Instant::now());
+        let lengths = [0, 0, 5, 15, 1000].map(|at| {
+            let now = start + Duration::from_secs(at);
+            silence.pause(Some(Duration::from_secs(5)), now).as_secs()
+        });
+        assert_eq!(lengths, [5, 5, 10, 20, 5]);
     }
 
     #[tokio::test]

@@ -105,8 +105,15 @@ fn lost(error: &(dyn std::error::Error + Send + Sync + 'static)) -> Refusal {
 fn understand(error: &GitHubError) -> Refusal {
     let status = error.status_code;
     let headers = error.headers.clone().unwrap_or_default();
-    let kind = match limit::asked(status, &headers, &error.message) {
+    let words = words(error);
+    let is_abuse = error
+        .errors
+        .iter()
+        .flatten()
+        .any(|it| it["code"] == "abuse");
+    let kind = match limit::asked(status, &headers, &words) {
         Some(limited) => Kind::Limited(limited),
+        None if is_abuse => Kind::Limited(None),
         None => match status {
             StatusCode::UNAUTHORIZED => Kind::Unknown,
             StatusCode::REQUEST_TIMEOUT | StatusCode::CONFLICT => Kind::Failed,
@@ -114,7 +121,6 @@ fn understand(error: &GitHubError) -> Refusal {
             _ => Kind::Failed,
         },
     };
-    let words = words(error);
     Refusal { words, kind }
 }
 
@@ -192,6 +198,10 @@ mod tests {
         let words = r#"{"message": "You have exceeded a secondary rate limit."}"#;
         let refused = refusal(403, &[], words).await;
         assert_eq!(refused.kind, Kind::Limited(None));
+        for error in [r#""was submitted too quickly""#, r#"{"code": "abuse"}"#] {
+            let body = format!(r#"{{"message": "Validation Failed", "errors": [{error}]}}"#);
+            assert_eq!(refusal(422, &[], &body).await.kind, Kind::Limited(None));
+        }
     }
 
     #[tokio::test]

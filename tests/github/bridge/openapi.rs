@@ -18,6 +18,7 @@ use uuid::Uuid;
 
 use super::{World, check};
 use crate::support::github_bridge::{GithubBridge, TOKEN};
+use crate::support::http::Http;
 use crate::support::program;
 use crate::support::wait::{eventually, within};
 
@@ -149,7 +150,9 @@ async fn ask_for_everything(world: &World, head: &str) -> Result<()> {
         {"path": "app/orders.py", "line": 21, "start_line": 18, "side": "RIGHT", "body": "a remark"},
         {"path": "app/orders.py", "line": 16, "side": "LEFT", "body": "another"},
     ]);
-    world.review("COMMENT", "A review", remarks).await?;
+    for event in ["COMMENT", "REQUEST_CHANGES", "DISMISS"] {
+        world.review(event, "A review", remarks.clone()).await?;
+    }
     let diff = json!({"installation_id": null, "repository": "octo/hello", "pull_number": 7,
                       "head_sha": head});
     world.write("diff", "diff", diff).await?;
@@ -190,6 +193,18 @@ async fn what_the_bridge_asks_and_the_stand_in_answers_is_described() -> Result<
     requests.dedup_by(|one, other| one.what == other.what && one.body == other.body);
     ensure!(requests.len() > 15, "{requests:?}");
     let prism = Prism::before(&world.github.url()).await?;
+    // GitHub refuses to dismiss a review twice, so that request gets a new review.
+    world
+        .review("REQUEST_CHANGES", "Another", json!([]))
+        .await?;
+    world.until_all_is_told(0).await;
+    let path = "/repos/octo/hello/pulls/7/reviews";
+    let github = Http::new(world.github.url()).with_token(TOKEN);
+    let id = github.get(path).await?.expect(200)[2]["id"].take();
+    let dismissal = requests
+        .iter_mut()
+        .find(|it| it.what.contains("/dismissals"));
+    dismissal.context("a dismissal")?.what = format!("PUT {path}/{id}/dismissals");
     for request in requests {
         let faults = prism.faults(&request).await?;
         assert!(

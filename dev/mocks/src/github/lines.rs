@@ -2,20 +2,33 @@
 
 /// Whether a patch shows this line: of the new version, or as one that was deleted.
 pub fn shows(patch: &str, side: &str, line: u64) -> bool {
+    numbered(patch, side).any(|(number, _)| number == line)
+}
+
+/// The number of a line in a later patch, or `None` if the line has changed.
+pub fn follow(before: &str, after: &str, side: &str, line: u64) -> Option<u64> {
+    let (_, text) = numbered(before, side).find(|(number, _)| *number == line)?;
+    let equal = numbered(after, side).filter(|(_, it)| *it == text);
+    equal
+        .map(|(number, _)| number)
+        .min_by_key(|it| it.abs_diff(line))
+}
+
+fn numbered<'a>(patch: &'a str, side: &str) -> impl Iterator<Item = (u64, &'a str)> {
     let (mut old, mut new) = (0, 0);
-    patch.lines().any(|text| {
+    patch.lines().filter_map(move |text| {
         if let Some((from, to)) = hunk(text) {
             (old, new) = (from, to);
-            return false;
+            return None;
         }
-        let is_it = match text.chars().next() {
-            Some('-') => side == "LEFT" && old == line,
-            Some('\\') => false,
-            _ => side == "RIGHT" && new == line,
+        let number = match text.chars().next() {
+            Some('-') => (side == "LEFT").then_some(old),
+            Some('\\') => None,
+            _ => (side == "RIGHT").then_some(new),
         };
         old += u64::from(!text.starts_with(['+', '\\']));
         new += u64::from(!text.starts_with(['-', '\\']));
-        is_it
+        Some((number?, text))
     })
 }
 

@@ -6,6 +6,7 @@
 
 mod answers;
 mod lines;
+mod pull;
 mod seen;
 mod world;
 
@@ -182,6 +183,11 @@ impl StandIn {
         lock(&self.book.world).readers.push(login.to_owned());
     }
 
+    /// Makes the caller the author of every pull request, as the owner of a token can be.
+    pub fn author_pulls(&self) {
+        lock(&self.book.world).authors_pulls = true;
+    }
+
     /// From now on a check run that has ended is not opened again. GitHub's description says
     /// otherwise, but it has been seen to do so.
     pub fn reopen_no_checks(&self) {
@@ -298,7 +304,10 @@ impl Trouble {
                 _,
             ) => {
                 let words = "You have exceeded a secondary rate limit. Please wait a few minutes.";
-                let reply = Reply::refusal(status, words);
+                let reply = match status {
+                    422 => Reply::invalid("was submitted too quickly"),
+                    _ => Reply::refusal(status, words),
+                };
                 reply.with("retry-after", retry_after)
             }
             (Self::Spent { seconds }, _) => {

@@ -32,6 +32,9 @@ pub struct Review {
     pub commit_id: String,
     /// Its remarks.
     pub comments: Vec<LineComment>,
+    /// The message with which it was dismissed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub dismissal: Option<String>,
     #[serde(skip)]
     pub id: u64,
     #[serde(skip)]
@@ -49,6 +52,9 @@ pub struct LineComment {
     pub side: String,
     /// What is said of it.
     pub body: String,
+    /// Its line at the current head, unless it is outdated.
+    #[serde(skip)]
+    pub current_line: Option<u64>,
 }
 
 /// A check run, or a commit status.
@@ -95,13 +101,31 @@ impl Comment {
 }
 
 impl Review {
-    /// On this pull request.
-    pub fn json(&self, pull: &str) -> Value {
-        let state = match self.event.as_str() {
+    pub fn state(&self) -> &'static str {
+        match self.event.as_str() {
+            _ if self.dismissal.is_some() => "DISMISSED",
             "APPROVE" => "APPROVED",
             "REQUEST_CHANGES" => "CHANGES_REQUESTED",
             _ => "COMMENTED",
+        }
+    }
+
+    /// Its line comments, as GitHub lists them.
+    pub fn threads(&self, pull: &str, head: &str) -> Vec<Value> {
+        let thread = |(id, it): (u64, &LineComment)| {
+            let known = json!({
+                "id": id, "pull_request_review_id": self.id, "path": it.path, "side": it.side,
+                "line": it.current_line, "original_line": it.line, "body": it.body,
+                "commit_id": head, "original_commit_id": self.commit_id,
+            });
+            answer("line_comment", pull, known)
         };
+        (self.id * 1000..).zip(&self.comments).map(thread).collect()
+    }
+
+    /// On this pull request.
+    pub fn json(&self, pull: &str) -> Value {
+        let state = self.state();
         let known = json!({
             "id": self.id, "body": self.source, "state": state, "commit_id": self.commit_id,
         });

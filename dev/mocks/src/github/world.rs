@@ -6,8 +6,8 @@ use serde_json::{Value, json};
 use url::form_urlencoded;
 
 use super::answers::{AT, answer};
-use super::lines;
-use super::seen::{Check, Comment, LineComment, Review, visible};
+use super::pull::Pull;
+use super::seen::{Check, Comment};
 
 /// The App's number, and its name as an author.
 pub const APP: u64 = 1;
@@ -15,9 +15,6 @@ const SLUG: &str = "devart";
 
 /// GitHub's limit for texts.
 const LONGEST_TEXT: usize = 65_536;
-
-/// What changes on a pull request whose files nobody has said.
-const EXAMPLE: &str = include_str!("example.json");
 
 /// A request.
 pub struct Asked {
@@ -51,6 +48,8 @@ pub struct World {
     pub reopens_no_checks: bool,
     /// Whether a check run that has ended stays so, whatever it is told.
     pub keeps_ended_checks: bool,
+    /// Whether the caller is the author of the pull requests.
+    pub authors_pulls: bool,
     /// Whether lists have no check runs yet.
     pub lists_lag: bool,
     /// If not an hour.
@@ -58,14 +57,6 @@ pub struct World {
     /// What people would notice now.
     pub news: Option<String>,
     last_id: u64,
-}
-
-struct Pull {
-    /// The newest last. None: nobody has told of it.
-    commits: Vec<String>,
-    files: Vec<Value>,
-    comments: Vec<Comment>,
-    reviews: Vec<Review>,
 }
 
 impl Reply {
@@ -83,6 +74,13 @@ impl Reply {
             status,
             json!({"message": message, "documentation_url": documentation, "status": status.to_string()}),
         )
+    }
+
+    /// A 422, whose cause GitHub gives only in `errors`.
+    pub fn invalid(error: &str) -> Self {
+        let mut refusal = Self::refusal(422, "Unprocessable Entity");
+        refusal.body["errors"] = json!([error]);
+        refusal
     }
 
     pub fn with(mut self, name: &'static str, value: impl ToString) -> Self {
@@ -109,7 +107,7 @@ impl Asked {
         Reply::new(200, items.collect())
     }
 
-    fn text(&self, member: &str) -> String {
+    pub fn text(&self, member: &str) -> String {
         self.body[member].as_str().unwrap_or_default().to_owned()
     }
 }
@@ -189,6 +187,11 @@ impl World {
                 let files = it.files.iter();
                 asked.page(files.map(|it| answer("file", &pull, it.clone())).collect())
             }
+            ("GET", ["comments"]) if asked.path.contains("/pulls/") => {
+                let reviews = it.reviews.iter();
+                asked.page(reviews.flat_map(|it| it.threads(&pull, &head)).collect())
+            }
+            ("PUT", ["reviews", id, "dismissals"]) => it.dismiss(id, &pull, asked),
             ("GET", ["comments"]) => {
                 asked.page(it.comments.iter().map(|it| it.json(&pull)).collect())
             }
@@ -205,6 +208,12 @@ impl World {
                 let reply = Reply::new(201, comment.json(&pull));
                 it.comments.push(comment);
                 reply
+            }
+            ("POST", ["reviews"]) if self.authors_pulls && asked.text("event") != "COMMENT" => {
+                Reply::invalid(match asked.text("event").as_str() {
+                    "APPROVE" => "Review Can not approve your own pull request",
+                    _ => "Review Can not request changes on your own pull request",
+                })
             }
             ("POST", ["reviews"]) => match it.review(id, &head, asked) {
                 Ok(review) => {
@@ -402,7 +411,7 @@ impl World {
         let pull = pull.or_default();
         pull.commits.push(head_sha.to_owned());
         if let Some(Value::Array(files)) = files {
-            pull.files = files;
+            pull.change(files);
         }
     }
 
@@ -459,49 +468,6 @@ impl World {
     }
 }
 
-impl Default for Pull {
-    fn default() -> Self {
-        Self {
-            commits: Vec::new(),
-            files: serde_json::from_str(EXAMPLE).unwrap_or_default(),
-            comments: Vec::new(),
-            reviews: Vec::new(),
-        }
-    }
-}
-
-impl Pull {
-    fn review(&self, id: u64, head: &str, asked: &Asked) -> Result<Review, Reply> {
-        let (event, source) = (asked.text("event"), asked.text("body"));
-        if let Some(refusal) = unfit(&source) {
-            return Err(refusal);
-        }
-        let commit_id = asked.body["commit_id"].as_str().unwrap_or(head).to_owned();
-        let comments = asked.body["comments"].clone();
-        let comments: Vec<LineComment> = serde_json::from_value(comments).unwrap_or_default();
-        if !comments.iter().all(|it| self.shows(it)) {
-            let mut refusal = Reply::refusal(422, "Unprocessable Entity");
-            refusal.body["errors"] = json!(["Line could not be resolved"]);
-            return Err(refusal);
-        }
-        Ok(Review {
-            event,
-            body: visible(&source),
-            commit_id,
-            comments,
-            id,
-            source,
-        })
-    }
-
-    fn shows(&self, comment: &LineComment) -> bool {
-        let mut files = self.files.iter();
-        let file = files.find(|it| it["filename"] == comment.path.as_str());
-        let patch = file.and_then(|it| it["patch"].as_str());
-        patch.is_some_and(|patch| lines::shows(patch, &comment.side, comment.line))
-    }
-}
-
 /// Of each name the last one at a commit: those before it have ended, and people see them no more.
 fn latest(checks: Vec<&Check>) -> Vec<&Check> {
     let is_followed = |at: usize, it: &Check| {
@@ -518,29 +484,11 @@ pub fn author() -> String {
     format!("{SLUG}[bot]")
 }
 
-fn unfit(text: &str) -> Option<Reply> {
+pub fn unfit(text: &str) -> Option<Reply> {
     let why = match text.chars().count() {
         0 => "Body can't be blank",
         1..=LONGEST_TEXT => return None,
         _ => "Body is too long (maximum is 65536 characters)",
     };
     Some(Reply::refusal(422, why))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_example_shows_the_lines_that_its_patches_count() {
-        let files: Vec<Value> = serde_json::from_str(EXAMPLE).expect("files");
-        for file in &files {
-            let patch = file["patch"].as_str().expect("a patch");
-            let count = |mark| patch.lines().filter(|it| it.starts_with(mark)).count();
-            assert_eq!(file["additions"], json!(count('+')));
-            assert_eq!(file["deletions"], json!(count('-')));
-        }
-        let settings = files[1]["patch"].as_str().expect("a patch");
-        assert!(lines::shows(settings, "RIGHT", 7), "the password");
-    }
 }

@@ -15,6 +15,7 @@ use devart_kit::outbox::HandlerError;
 use devart_kit::sidecar::Sidecar;
 
 use crate::access::Access;
+use crate::diff::Side;
 use crate::github::Github;
 use crate::markdown::short;
 use crate::refusal::Refusal;
@@ -25,6 +26,9 @@ const MOMENT: Duration = Duration::from_secs(2);
 
 /// The maximum number of characters of a message to log.
 const LONGEST_LINE: usize = 500;
+
+/// Covers GitHub's limit on comments per pull request.
+const MOST_PAGES: usize = 25;
 
 /// State shared by the handlers.
 pub struct Bridge {
@@ -70,15 +74,13 @@ fn is_marked(text: Option<&str>, marker: &str) -> bool {
     text.is_some_and(|text| text.trim_start().starts_with(marker))
 }
 
-/// Finds the first comment or review in a list that the bridge posted with this marker.
+/// Finds the first comment in a list that the bridge posted with this marker.
 async fn find(
     github: &Github,
     access: &Access,
     path: &str,
     marker: &str,
 ) -> Result<Option<Written>, Refusal> {
-    /// Covers GitHub's limit on comments per pull request.
-    const MOST_PAGES: usize = 25;
     let login = github.login().await?;
     let mut found = None;
     let take = |texts: Vec<Written>| {
@@ -90,12 +92,33 @@ async fn find(
     Ok(found)
 }
 
-/// A comment or review. Its author's account may have been deleted.
+/// Lists the bridge's own reviews or line comments.
+async fn list_own(github: &Github, access: &Access, path: &str) -> Result<Vec<Written>, Refusal> {
+    let login = github.login().await?;
+    let mut own = Vec::new();
+    let take = |texts: Vec<Written>| {
+        own.extend(texts.into_iter().filter(|it| it.is_by(login)));
+        true
+    };
+    access.list(path, MOST_PAGES, take).await?;
+    Ok(own)
+}
+
+/// A comment, review or line comment. Its author's account may have been deleted.
 #[derive(Debug, serde::Deserialize)]
 struct Written {
     id: u64,
     body: Option<String>,
     user: Option<Author>,
+    /// The state of a review.
+    state: Option<String>,
+    /// The review that a line comment belongs to.
+    pull_request_review_id: Option<u64>,
+    path: Option<String>,
+    /// GitHub moves a comment with its line, and clears this when the line changes.
+    line: Option<u32>,
+    side: Option<Side>,
+    original_commit_id: Option<String>,
 }
 
 #[derive(Debug, serde::Deserialize)]
