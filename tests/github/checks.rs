@@ -147,7 +147,7 @@ async fn it_tells_strangers_nothing_of_errors() -> Result<()> {
 }
 
 /// Completes a task with a result, and its run if that is through.
-async fn finish(world: &World, claim: &Claim, result: Value) -> Result<()> {
+pub async fn finish(world: &World, claim: &Claim, result: Value) -> Result<()> {
     sqlx::query("select devart.complete_task($1, $2, $3)")
         .bind(claim.task_id)
         .bind(claim.lease_token)
@@ -160,22 +160,22 @@ async fn finish(world: &World, claim: &Claim, result: Value) -> Result<()> {
 #[tokio::test]
 async fn it_has_the_summary_of_what_was_done() -> Result<()> {
     let world = World::create().await?;
-    let summary = async || -> Result<Value> {
+    let summary = async || -> Result<String> {
         let messages = world.messages("check").await?;
         let last = messages.last().expect("a message");
-        assert_eq!(last["conclusion"], "success");
-        Ok(last["summary"].clone())
+        assert_eq!(last["conclusion"], "action_required");
+        Ok(last["summary"].as_str().expect("a text").to_owned())
     };
     let claim = world.under_review(1, "a").await?;
     finish(&world, &claim, json!({"summary": "Two remarks."})).await?;
-    assert_eq!(summary().await?, "Two remarks.");
+    assert!(summary().await?.ends_with("\n\nTwo remarks."));
     // Of a run, that of its last task: what is kept back there was for people here.
     start_runs(&world, false).await?;
     let claim = world.under_review(2, "a").await?;
     finish(&world, &claim, json!({"summary": "A secret."})).await?;
     finish(&world, &world.take().await?, json!({"published": false})).await?;
     let told = summary().await?;
-    assert!(told.is_string() && told != "A secret.", "{told}");
+    assert!(!told.contains("A secret."), "{told}");
     Ok(())
 }
 
@@ -242,7 +242,7 @@ async fn a_result_that_means_something_else_says_nothing_there() -> Result<()> {
         finish(&world, &claim, result.clone()).await?;
         assert_eq!(
             world.checks().await?,
-            ["in_progress", "success"],
+            ["in_progress", "action_required"],
             "{result}"
         );
         for what in ["comment", "review"] {
@@ -328,7 +328,7 @@ async fn who_is_telling_of_one_run_holds_up_the_end_of_no_other() -> Result<()> 
     Ok(())
 }
 
-fn template(key: &str, depends_on: &[&str]) -> Value {
+pub fn template(key: &str, depends_on: &[&str]) -> Value {
     json!({"key": key, "title_template": key, "required_capabilities": ["code-review"],
            "depends_on": depends_on})
 }
@@ -346,7 +346,7 @@ async fn start_runs(world: &World, asks: bool) -> Result<()> {
 }
 
 /// From now on a pull request begins a run of these templates.
-async fn start(world: &World, templates: Value) -> Result<()> {
+pub async fn start(world: &World, templates: Value) -> Result<()> {
     let workflow = json!({
         "name": "reviews", "templates": templates,
         "variables_schema": {"properties": {"pull_request": {"type": "object"}}},

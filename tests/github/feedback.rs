@@ -248,9 +248,46 @@ async fn what_people_refused_is_not_said_in_another_way() -> Result<()> {
         .await?;
     let checks = world.messages("check").await?;
     let last = checks.last().context("the check has ended")?;
-    assert_eq!(last["conclusion"], "success");
+    assert_eq!(last["conclusion"], "action_required");
     assert!(!last.to_string().contains("well done"), "{last}");
     assert!(world.messages("comment").await?.is_empty());
+    Ok(())
+}
+
+#[tokio::test]
+async fn only_an_approved_review_passes_and_dismisses_a_change_request() -> Result<()> {
+    let world = World::create().await?;
+    let mut agent = world.db.session_as(world.agent.caller()).await?;
+    let words = json!({"review": {"body": "Fixed."}, "check": {"conclusion": "success"}});
+    for (number, decision, result, conclusion, dismissals) in [
+        (1, "approve", Value::Null, "success", 1),
+        (2, "reject", Value::Null, "action_required", 0),
+        (3, "reject", words.clone(), "action_required", 0),
+        (
+            4,
+            "reject",
+            json!({"check": {"conclusion": "failure", "title": "Secret"}}),
+            "failure",
+            0,
+        ),
+    ] {
+        let mut post = async |claim: &Claim| {
+            let asking = Saying {
+                approved: true,
+                ..Saying::of_task(claim)
+            };
+            asking.say(&mut agent, words.clone()).await
+        };
+        let claim = world.after_change_request(number).await?;
+        let action = to_approve(post(&claim).await)?;
+        let claim = world.decide_about(&claim, &action, decision).await?;
+        assert_eq!(post(&claim).await.is_ok(), decision == "approve");
+        super::checks::finish(&world, &claim, result).await?;
+        let check = world.messages("check").await?.pop().context("a check")?;
+        assert_eq!(check["conclusion"], conclusion, "case {number}");
+        assert!(!check.to_string().contains("Secret"), "{check}");
+        assert_eq!(world.dismissals().await?, dismissals, "case {number}");
+    }
     Ok(())
 }
 

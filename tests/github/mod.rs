@@ -10,9 +10,11 @@ mod feedback;
 mod files;
 mod installations;
 mod intake;
+mod merge_queues;
 mod missed;
 mod outages;
 mod rules;
+mod verdicts;
 mod webhooks;
 
 use anyhow::{Context, Result};

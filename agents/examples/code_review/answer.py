@@ -12,7 +12,7 @@ from devart import AgentSDK, Conflict, Forbidden, NotFound, ReviewComment, Task
 _CONCLUSIONS = {
     "changes requested": "failure",
     "comments": "neutral",
-    "review incomplete": "neutral",
+    "review incomplete": "action_required",
     "looks fine": "success",
 }
 _MAX_REMARKS = 30
@@ -69,7 +69,7 @@ def publish_if_approved(sdk: AgentSDK, task: Task, answer: dict[str, Any]) -> di
     except Conflict as refusal:
         if refusal.code != "not_approved":
             raise
-        sdk.conclude(task, "neutral")
+        sdk.conclude(task, "action_required")
         return {"published": False, "why": refusal.detail}
     return {"published": True}
 

@@ -41,10 +41,11 @@ def findings_of(*results: dict[str, Any]) -> list[Finding]:
 
 def verdict_on(findings: Iterable[Finding], *, incomplete: bool = False) -> str:
     """Say in two words what the findings come to."""
+    findings = list(findings)
     severities = {finding.severity for finding in findings}
     if "error" in severities:
         return "changes requested"
-    if incomplete:
+    if incomplete or any(finding.rule == "unread" for finding in findings):
         return "review incomplete"
     return "comments" if "warning" in severities else "looks fine"
 

@@ -72,7 +72,8 @@ def test_a_summary_is_paid_once_though_the_agent_dies() -> None:
 def test_nothing_is_published_without_a_yes() -> None:
     answer = write_answer([Finding("size", "error", "Split it.")])
     asked: list[Any] = []
-    for decision, reviews, conclusion in (("reject", 0, "neutral"), ("approve", 1, "failure")):
+    outcomes = (("reject", 0, "action_required"), ("approve", 1, "failure"))
+    for decision, reviews, conclusion in outcomes:
 
         def people(question: Any, decision: str = decision) -> str:
             asked.append(question["action"])
@@ -146,7 +147,7 @@ def test_a_reply_that_was_cut_off_neither_fails_nor_passes_the_pull_request() ->
     result = rehearsal.run(agent.handle, PULL)
     assert (result["findings"], result["verdict"]) == ([], "review incomplete")
     assert "cut off" in rehearsal.reviews[0]["body"]
-    assert rehearsal.conclusions[0]["conclusion"] == "neutral"
+    assert rehearsal.conclusions[0]["conclusion"] == "action_required"
     summary = part(Rehearsal(), "summary", review=result, security={"findings": []})
     assert summary["verdict"] == "review incomplete"
 
@@ -156,7 +157,7 @@ def test_what_the_model_was_not_shown_does_not_pass_for_fine() -> None:
     rehearsal, agent = with_model('{"findings": []}', patches=patches)
     result = rehearsal.run(agent.review, PULL)
     assert [finding.rule for finding in findings_of(result)] == ["unread"]
-    assert result["verdict"] == "comments"
+    assert result["verdict"] == "review incomplete"
 
 
 def test_places_and_weights_that_make_no_sense_are_left_out() -> None:

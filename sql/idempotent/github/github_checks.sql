@@ -75,6 +75,11 @@ set search_path = pg_catalog, pg_temp as $$
         ('runs', 'in_progress', null, 'Under review', 'An agent has begun to review this commit.'),
         ('done', 'completed', 'success', 'Reviewed',
          'The review finished with no blocking findings.'),
+        ('changes_requested', 'completed', 'failure', 'Changes requested',
+         'The review requested changes.'),
+        -- Not neutral, which satisfies a required check.
+        ('no_verdict', 'completed', 'action_required', 'No verdict',
+         'The pull request has no verdict. Comment /review to request a review.'),
         ('skipped', 'completed', 'neutral', 'Not reviewed', 'There was nothing to review.'),
         ('failed', 'completed', 'failure', 'The review failed',
          'This commit was not reviewed. Comment /review to request another review.'),
@@ -88,44 +93,21 @@ set search_path = pg_catalog, pg_temp as $$
     where s.state = p_state
 $$;
 
--- Whether the task has requested approval for a post to its pull request. If so, it may post only
--- approved text.
+-- Returns the task's latest request for approval of a post to its pull request, or null.
+create or replace function devart_private.last_request_to_post(p_task_id uuid)
+returns devart.approvals language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select a.* from devart.approvals a
+    where a.subject_id = p_task_id and a.subject = 'publish'
+      and substring(a.action from 1 for 12) = 'Say this on '::bytea
+    order by a.created_at desc, a.id desc limit 1
+$$;
+
+-- Whether the task has made such a request. If so, it may post only approved text.
 create or replace function devart_private.asks_before_speaking(p_task_id uuid)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select exists (
-        select from devart.approvals a
-        where a.subject_id = p_task_id and a.subject = 'publish'
-          and substring(a.action from 1 for 12) = 'Say this on '::bytea)
-$$;
-
--- Drops an obsolete function.
-drop function if exists devart_private.summary_of_work(devart_private.github_links);
-
--- Returns the results of the linked work in order of completion. For a run, these are the results
--- of up to 100 tasks whose templates have no successor, and of the task that finished last. A
--- result is null if its task's posts require approval.
-create or replace function devart_private.results_of_work(p_link devart_private.github_links)
-returns jsonb[] language sql stable
-set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
-set max_parallel_workers_per_gather = 0 as $$
-    with done as (
-        select t.id, t.finished_at, t.template_id from devart.tasks t
-        where t.id = p_link.task_id or t.workflow_run_id = p_link.run_id and t.status = 'DONE'
-    ), ends as (
-        (select d.id from done d order by d.finished_at desc, d.id desc limit 1)
-        union
-        (select d.id
-         from done d join devart.task_templates e on e.id = d.template_id
-         where not exists (
-             select from devart.task_templates f
-             where f.workflow_id = e.workflow_id and f.position = any (e.successors))
-         order by d.finished_at desc, d.id desc limit 100)
-    )
-    select coalesce(array_agg(
-        case when not devart_private.asks_before_speaking(t.id) then t.result end
-        order by t.finished_at, t.id), '{}')
-    from ends e join devart.tasks t on t.id = e.id
+    select (devart_private.last_request_to_post(p_task_id)).id is not null
 $$;
 
 -- Completes the additional check runs that the agent left in progress. Returns the number of
@@ -157,7 +139,7 @@ $$;
 --
 -- The agent's conclusion applies unless the work fails or is cancelled. In that case the state
 -- applies, as it does for additional check runs left in progress. Without a conclusion from the
--- agent, the results decide. No check run is created before an agent has started.
+-- agent, verdict_of_work decides. No check run is created before an agent has started.
 --
 -- Returns the number of messages queued. The caller has locked or just created the link.
 create or replace function devart_private.tell_check(p_link devart_private.github_links)
@@ -167,13 +149,12 @@ declare
     v_state text := devart_private.state_of_work(p_link);
     v_check jsonb := devart_private.check_of_state(v_state);
     v_has_ended boolean := v_check ->> 'status' = 'completed';
-    v_results jsonb[];
     v_outcome text;
     v_count int := 0;
 begin
     if v_state = 'done' then
-        v_results := devart_private.results_of_work(p_link);
-        v_count := devart_private.say_results(p_link, v_results);
+        v_count := devart_private.conclude_review(p_link);
+        return v_count + devart_private.end_open_checks(p_link, v_state);
     end if;
     if p_link.found is not null then
         if v_state in ('failed', 'timed_out', 'cancelled') then
@@ -181,12 +162,10 @@ begin
         elsif v_state <> 'gone' then
             v_check := p_link.found;
         end if;
-    elsif v_state = 'done' then
-        v_check := devart_private.check_of_results(v_check, v_results);
     end if;
     select s.outcome into v_outcome from devart_private.github_said s
     where s.link_id = p_link.id and s.what = 'check' and s.name = p_link.kind;
-    if v_state in ('runs', 'done', 'failed', 'timed_out')
+    if v_state in ('runs', 'failed', 'timed_out')
        or v_state in ('waits', 'asks') and devart_private.has_begun(p_link.run_id)
        or v_outcome is not null
           and (v_state <> 'gone' or v_outcome in ('queued', 'in_progress')) then

@@ -13,7 +13,7 @@ set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object('status', p_status, 'task_id', p_task_id, 'reason', p_reason)
 $$;
 
--- Whether an event has built-in handling. Rules handle the others (github_rules.sql).
+-- Whether an event has only built-in handling. Rules handle the others (github_rules.sql).
 create or replace function devart_private.reads_github_event(p_event text)
 returns boolean language sql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
@@ -72,6 +72,8 @@ begin
     return case
         when p_event = 'ping'
             then devart_private.github_answer('accepted', 'GitHub reaches devart')
+        when p_event = 'merge_group' and p_problem is null
+            then devart_private.take_merge_group(p_payload, p_subject)
         when not devart_private.reads_github_event(p_event)
             then devart_private.take_other_event(p_event, p_payload, p_subject, p_problem)
         when p_problem is not null

@@ -191,7 +191,7 @@ end
 $$;
 
 -- Returns the text that an approver must approve: the destination and the full content of each
--- message. asks_before_speaking recognizes it by its prefix.
+-- message. last_request_to_post recognizes it by its prefix.
 create or replace function devart_private.words_to_approve(
     p_to devart_private.pull_requests, p_comment jsonb, p_review jsonb, p_check jsonb
 )
@@ -232,21 +232,18 @@ begin
 end
 $$;
 
--- Refuses an agent's APPROVE review if its task has untrusted input and no approval to publish,
--- because GitHub may count the review toward a merge. Errors: 42501.
-create or replace function devart_private.check_verdict(p_task_id uuid, p_event text)
-returns void language plpgsql stable
+drop function if exists devart_private.check_verdict;
+
+-- Whether the caller may post something that GitHub counts toward a merge. An agent may not if its
+-- task has untrusted input and no approval to publish.
+create or replace function devart_private.may_allow_merge(p_task_id uuid)
+returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if p_event is distinct from 'APPROVE'
-       or coalesce(devart.my_agent_id(), devart.my_task_id()) is null then
-        return;
-    elsif 'publish' = any (devart.acts_to_approve(p_task_id)) then
-        perform devart_private.refuse_argument(
-            'review.event', 'must not be APPROVE for a task with untrusted input unless an '
-            'approver allows it',
-            '42501');
+    if coalesce(devart.my_agent_id(), devart.my_task_id()) is null then
+        return true;
     end if;
+    return 'publish' <> all (devart.acts_to_approve(p_task_id));
 end
 $$;
 
@@ -392,100 +389,19 @@ begin
 end
 $$;
 
--- Derives a check run from the results. Uses the member "check" of the last result that has one, in
--- the format of github_feedback. Otherwise returns p_check with the summary of the last result.
-create or replace function devart_private.check_of_results(p_check jsonb, p_results jsonb[])
-returns jsonb language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_result jsonb := (
-        select r.result from unnest(p_results) with ordinality r (result, place)
-        order by coalesce(r.result ? 'check', false) desc, r.place desc limit 1);
-    v_summary jsonb := case when jsonb_typeof(v_result -> 'summary') = 'string'
-        then jsonb_build_object('summary', left(v_result ->> 'summary', 200000)) else '{}' end;
-    v_found jsonb;
-begin
-    if jsonb_typeof(v_result -> 'check') = 'object' then
-        v_found := devart_private.feedback_check(
-            v_summary || devart_private.feedback_part('check', v_result -> 'check'));
-    end if;
-    -- The work has finished, so a check without a conclusion is ignored.
-    return case when v_found ->> 'conclusion' is null then p_check || v_summary else v_found end;
-exception when invalid_parameter_value then
-    raise log 'a task result was not posted to GitHub: %', sqlerrm;
-    return p_check || v_summary;
-end
-$$;
-
--- Builds the message for the comment or review (p_what) in a task's result, in the format of
--- github_feedback. Returns null if that member is missing or has another format.
-create or replace function devart_private.words_of_result(
-    p_link devart_private.github_links, p_to devart_private.pull_requests, p_what text,
-    p_result jsonb
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return devart_private.words_to_say(
-        p_link, p_to, p_what, devart_private.feedback_part(p_what, p_result -> p_what));
-exception when invalid_parameter_value then
-    raise log 'a task result was not posted to GitHub: %', sqlerrm;
-    return null;
-end
-$$;
-
--- Posts the comments and reviews in the results, in order. A pull request has one comment per kind,
--- so only the last one is posted. Identical messages are not repeated. APPROVE is downgraded to
--- COMMENT, since only github_feedback can approve. Returns the number of messages queued.
-create or replace function devart_private.say_results(
-    p_link devart_private.github_links, p_results jsonb[]
-)
-returns int language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_to devart_private.pull_requests;
-    v_what text;
-    v_message jsonb;
-    v_count int := 0;
-begin
-    select p.* into v_to from devart_private.pull_requests p where p.id = p_link.pull_request_id;
-    for v_what, v_message in
-        select w.what, w.message
-        from (
-            select r.place, k.what, m.message, k.what = 'comment' and r.place < max(r.place) over (
-                partition by k.what, m.message ->> 'kind') as is_replaced
-            from unnest(p_results) with ordinality r (result, place)
-            cross join (values ('comment'), ('review')) k (what)
-            cross join lateral devart_private.words_of_result(
-                p_link, v_to, k.what, r.result) m (message)
-            where jsonb_typeof(r.result -> k.what) = 'object' and m.message is not null
-        ) w
-        where not w.is_replaced and not exists (
-            select from devart_private.github_said s
-            where s.link_id = p_link.id and s.what = w.what
-              and s.digest = sha256(convert_to(w.message::text, 'UTF8')))
-        order by w.place
-    loop
-        v_count := v_count + devart_private.say_on_github(
-            p_link, v_to, v_what, v_message || case
-                when v_message ->> 'event' = 'APPROVE' then '{"event": "COMMENT"}'
-                else '{}' end::jsonb);
-    end loop;
-    return v_count;
-end
-$$;
-
 -- Drops the signature without approved, which would make calls ambiguous.
 drop function if exists
     devart.github_feedback(text, int, jsonb, jsonb, jsonb, uuid, uuid);
 
 -- Posts feedback on a pull request. At least one of comment, check and review is required. An agent
 -- posts for a task that it has claimed, on the pull request of that task or its run. A supervisor
--- can also post without a task, in any repository that a rule or an installation covers.
+-- can also post without a task, in any repository that a rule or an installation covers. A task
+-- token implies task_id and lease_token.
 --
 -- - comment: {"body"}. There is one comment per kind, whose text is replaced.
 -- - check: {"conclusion", "title", "summary", "details_url", "status", "head_sha"}. The conclusion
---   stays when the work ends, unless the work fails or is cancelled.
+--   stays when the work ends, unless the work fails or is cancelled. A success dismisses earlier
+--   reviews' requests for changes, if the caller may APPROVE.
 -- - review: {"body", "event", "comments": [{"path", "line", "body", "start_line", "side"}],
 --   "head_sha"}. The comments refer to lines of the diff. For a task with untrusted input, an agent
 --   may APPROVE only after the task has an approval to publish.
@@ -507,8 +423,14 @@ create or replace function devart.github_feedback(
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_task_id uuid := coalesce(github_feedback.task_id, devart.my_task_id());
+    v_lease_token uuid := coalesce(github_feedback.lease_token, (
+        select devart_private.unseal_lease_token(t.lease_token) from devart.tasks t
+        where t.id = (select devart.my_task_id())));
     v_link devart_private.github_links := devart_private.link_to_speak_for(
-        github_feedback.task_id, github_feedback.lease_token);
+        v_task_id, v_lease_token);
+    v_has_asked boolean := v_lease_token is not null
+        and devart_private.asks_before_speaking(v_task_id);
     v_comment jsonb := devart_private.feedback_part('comment', github_feedback.comment);
     v_check jsonb := devart_private.feedback_part('check', github_feedback."check");
     v_review jsonb := devart_private.feedback_part('review', github_feedback.review);
@@ -517,6 +439,7 @@ declare
         or v_check - '{status,conclusion,head_sha}'::text[] <> '{}';
     v_to devart_private.pull_requests;
     v_approved text;
+    v_messages int;
 begin
     if num_nonnulls(v_comment, v_check, v_review) = 0 then
         perform devart_private.refuse_argument('comment', 'or check or review must be given');
@@ -540,13 +463,25 @@ begin
     v_review := devart_private.words_to_say(v_link, v_to, 'review', v_review);
     v_check := case when v_check is not null
         then devart_private.check_to_say(v_link, v_to, v_check) end;
-    if github_feedback.approved or v_has_words and github_feedback.lease_token is not null
-       and devart_private.asks_before_speaking(github_feedback.task_id) then
+    if github_feedback.approved or v_has_words and v_has_asked then
         v_approved := devart_private.words_to_approve(v_to, v_comment, v_review, v_check);
-    else
-        perform devart_private.check_verdict(github_feedback.task_id, v_review ->> 'event');
+    elsif v_review ->> 'event' = 'APPROVE' and not devart_private.may_allow_merge(v_task_id) then
+        perform devart_private.refuse_argument(
+            'review.event',
+            'must not be APPROVE for a task with untrusted input unless an approver allows it',
+            '42501');
     end if;
-    return jsonb_build_object('messages', devart_private.say_as_approved(
-        v_link, v_to, v_comment, v_review, v_check, github_feedback.task_id, v_approved));
+    v_messages := devart_private.say_as_approved(
+        v_link, v_to, v_comment, v_review, v_check, v_task_id, v_approved);
+    if v_check ->> 'kind' = v_link.kind and (case
+        when v_review ->> 'event' = 'REQUEST_CHANGES' then false
+        when v_lease_token is null then true
+        when v_messages = 0 or devart_private.requests_changes(v_link.id) then false
+        when v_approved is not null then true
+        else not v_has_asked and devart_private.may_allow_merge(v_task_id) end)
+    then
+        perform devart_private.dismiss_change_requests(v_link, v_check);
+    end if;
+    return jsonb_build_object('messages', v_messages);
 end
 $$;

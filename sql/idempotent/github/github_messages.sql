@@ -64,10 +64,11 @@ begin
     if v_outdated = '{}' then
         return p_ids;
     end if;
+    delete from devart_private.outbox o
+    where o.id = any (v_outdated) and o.buried_at is not null
+      and (o.topic <> 'github.review' or o.payload ->> 'event' = 'DISMISS');
     update devart_private.outbox o set payload = o.payload || '{"event": "COMMENT"}'
     where o.id = any (v_outdated) and o.topic = 'github.review' and o.buried_at is not null;
-    delete from devart_private.outbox o
-    where o.id = any (v_outdated) and o.topic <> 'github.review' and o.buried_at is not null;
     return array(
         select o.id from devart_private.outbox o where o.id = any (p_ids) order by o.id);
 end
@@ -172,6 +173,9 @@ begin
             where i.id = p_to.installation_id and i.state <> 'active');
         return 0;
     end if;
+    perform devart_private.copy_check_to_group(p_to, g.key, p_message)
+    from jsonb_each_text(p_to.merge_groups) g
+    where p_what = 'check' and g.value = p_message ->> 'head_sha';
     -- Replaying an older dead letter must not overwrite this post.
     delete from devart_private.outbox o using devart_private.github_said s
     where s.link_id = p_link.id and s.what = p_what and s.name = v_name

@@ -388,6 +388,10 @@ begin
        and v_task.status <> all (devart_private.finished_statuses()) then
         v_why := v_why || devart_private.why_concurrency(v_task);
     end if;
+    if v_task.status = any (devart_private.finished_statuses()) then
+        v_why := v_why || jsonb_build_object(
+            'why', concat_ws(' ', v_why ->> 'why', devart_private.explain_verdict(v_task.id)));
+    end if;
     v_stops := case when v_task.status = any (devart_private.finished_statuses()) then '[]'
                     else devart_private.stops_of_task(v_task) end;
     if v_stops <> '[]' then

@@ -149,7 +149,7 @@ class Reviews(Approvals):
         """Conclude the GitHub check of the commit. Return False if the task already did so.
 
         Without this call the check ends with the task or its workflow run: as the result's `check`
-        says, or else with the task's success or failure.
+        says, or else by what was posted. Any other result alone gives `action_required`.
 
         Args:
             task: the running task.

@@ -23,7 +23,7 @@ pub struct PullRequestFeedback {
     pub pull_number: Option<i32>,
     /// The posting task. An agent must be running it, and can post only to its pull request.
     pub task_id: Option<Uuid>,
-    /// Required with `task_id` if the caller is an agent.
+    /// Required with `task_id` if the caller is an agent. A task token implies both.
     pub lease_token: Option<Uuid>,
     pub comment: Option<FeedbackComment>,
     pub check: Option<FeedbackCheck>,
