@@ -18,12 +18,12 @@ use crate::support::gateway::add_model;
 use crate::support::queue;
 use crate::support::wait::eventually;
 
-const CODEX: &str = "@openai/codex@0.177.3";
-const GEMINI: &str = "@google/gemini-cli@0.72.0";
-const OPENCODE: &str = "opencode-ai@1.19.5";
+pub const CODEX: &str = "@openai/codex@0.177.3";
+pub const GEMINI: &str = "@google/gemini-cli@0.72.0";
+pub const OPENCODE: &str = "opencode-ai@1.19.5";
 
 /// Installs an npm package the first time, and returns the folder of its programs.
-async fn install(preset: &str, package: &str) -> Result<PathBuf> {
+pub async fn install(preset: &str, package: &str) -> Result<PathBuf> {
     static INSTALLING: Mutex<()> = Mutex::const_new(());
     let _alone = INSTALLING.lock().await;
     let folder = cache_dir()?

@@ -11,3 +11,4 @@ mod mcp;
 mod nextjs;
 mod phoenix;
 mod rabbitmq;
+mod reviews;

@@ -5,6 +5,7 @@ mod interruptions;
 mod outages;
 mod outcomes;
 mod resume;
+mod reviews;
 mod tasks;
 mod tools;
 

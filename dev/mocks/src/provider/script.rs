@@ -14,7 +14,7 @@ const MOST_TOKENS: u64 = 200_000;
 /// What a request asks of the mock.
 #[derive(Debug, Default)]
 pub struct Script {
-    /// `mock:say=TEXT`: the reply is the rest of the message.
+    /// `mock:say=TEXT`: the reply is the rest of the message, up to any `mock:end`.
     pub say: Option<String>,
     /// `mock:tokens=N`: the reply has so many words.
     pub tokens: Option<u64>,
@@ -52,7 +52,7 @@ impl Script {
         );
         push_text(&mut text, last_message(request));
         let (text, say) = match text.split_once("mock:say=") {
-            Some((before, say)) => (before, Some(say.to_owned())),
+            Some((before, say)) => (before, say.split("mock:end").next().map(str::to_owned)),
             None => (text.as_str(), None),
         };
         let number = |name: &str| {

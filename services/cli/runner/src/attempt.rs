@@ -22,6 +22,7 @@ use crate::options::Options;
 use crate::output::{self, Tail};
 use crate::process::Process;
 use crate::program::Program;
+use crate::pull_request::DiffPending;
 
 const RESULT_BYTES: usize = 128 * 1024;
 /// The API takes 256 KiB, and JSON needs six bytes for each escape character of colored output.
@@ -38,6 +39,7 @@ enum Outcome {
     Crashed(String),
     /// The command failed, and devart was unavailable while it ran.
     MetOutage(String),
+    DiffPending,
     Untrusted,
     Interrupted(Interruption),
 }
@@ -62,7 +64,11 @@ impl Attempt<'_> {
             say!("task {id}: started: {}", one_line(self.text_of("title")));
             let missed_beats = self.api.missed_beats();
             let executed = self.execute(interrupted).await;
-            match executed.unwrap_or_else(|error| Outcome::Failed(format!("{error:#}"))) {
+            let outcome = executed.unwrap_or_else(|error| match error.is::<DiffPending>() {
+                true => Outcome::DiffPending,
+                false => Outcome::Failed(format!("{error:#}")),
+            });
+            match outcome {
                 Outcome::Failed(error) if self.api.missed_beats() > missed_beats => {
                     Outcome::MetOutage(error)
                 }
@@ -106,6 +112,7 @@ impl Attempt<'_> {
             mut command,
             secrets,
             continues_session,
+            has_pull_request,
         } = launch::prepare(
             self.api,
             self.program,
@@ -161,6 +168,10 @@ impl Attempt<'_> {
             for problem in files::upload_outputs(self.api, self.lease, &work).await? {
                 warn!("task {}: {}", self.lease.task_id, one_line(&problem));
                 self.log(&problem).await;
+            }
+            // An empty result passes a review, which is right for a linter but not for a model.
+            if has_pull_request && self.options.preset.is_some() && result.is_empty() {
+                return Ok(Outcome::Completed("(No reply.)".to_owned()));
             }
             return Ok(Outcome::Completed(output::end_of(
                 &result,
@@ -258,6 +269,11 @@ impl Attempt<'_> {
                 let body = json!({"error": error, "for_now": true});
                 self.change(Method::POST, "decline", body).await?;
                 return Ok(format!("requeued: {reason}"));
+            }
+            Outcome::DiffPending => {
+                let body = json!({"error": DiffPending.to_string(), "for_now": true});
+                self.change(Method::POST, "decline", body).await?;
+                return Ok(format!("requeued: {DiffPending}"));
             }
             Outcome::Untrusted => {
                 let reason = "it has untrusted input, and --allow-untrusted is not set";

@@ -15,6 +15,7 @@ use crate::files;
 use crate::leases::Lease;
 use crate::preset::Servers;
 use crate::program::Program;
+use crate::pull_request;
 
 /// The variables whose values must not reach the log or the result.
 const TOKENS: [&str; 2] = ["DEVART_TASK_TOKEN", "DEVART_GATEWAY_KEY"];
@@ -28,6 +29,7 @@ pub struct Launch {
     pub command: Command,
     pub secrets: Vec<String>,
     pub continues_session: bool,
+    pub has_pull_request: bool,
 }
 
 pub async fn prepare(
@@ -49,7 +51,15 @@ pub async fn prepare(
         false => preset.prompt_prefix.as_str(),
     };
     let inputs = files::download_inputs(api, lease, &work).await?;
-    write_task(task, prefix, &inputs, &task_file, &prompt_file)?;
+    let review = pull_request::prompt(api, lease.task_id, task, &work).await?;
+    write_task(
+        task,
+        prefix,
+        &inputs,
+        review.as_deref(),
+        &task_file,
+        &prompt_file,
+    )?;
 
     let mut variables = credentials(api, program, lease).await?;
     let secrets = TOKENS
@@ -85,6 +95,7 @@ pub async fn prepare(
         command,
         secrets,
         continues_session,
+        has_pull_request: review.is_some(),
     })
 }
 
@@ -92,6 +103,7 @@ fn write_task(
     task: &Value,
     prefix: &str,
     inputs: &[String],
+    review: Option<&str>,
     task_file: &Path,
     prompt_file: &Path,
 ) -> Result<()> {
@@ -100,7 +112,7 @@ fn write_task(
     if !inputs.is_empty() {
         prompt += &format!("\nAttached files:\n{}\n", inputs.join("\n"));
     }
-    fs::write(prompt_file, prompt)?;
+    fs::write(prompt_file, prompt + review.unwrap_or_default())?;
     let mut task = task.clone();
     task.as_object_mut().and_then(|it| it.remove("lease_token"));
     Ok(fs::write(task_file, task.to_string())?)

@@ -16,6 +16,7 @@ mod output;
 mod preset;
 mod process;
 mod program;
+mod pull_request;
 mod worker;
 
 use anyhow::Result;
