@@ -29,6 +29,42 @@ pub struct Usual {
     pub most: f64,
 }
 
+/// The decision about a task's flag.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Verdict {
+    /// The task is an outlier.
+    Flag,
+    /// The task is not an outlier, so any flag ends.
+    Clear,
+    /// The task's earlier verdict stands.
+    Keep,
+}
+
+impl Verdict {
+    /// The name that SQL uses.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Flag => "flag",
+            Self::Clear => "clear",
+            Self::Keep => "keep",
+        }
+    }
+}
+
+impl Usual {
+    /// Judges a task's cost. A task that was judged before keeps its verdict when the baseline
+    /// moves, unless `judges_all` is set.
+    pub fn judge(self, cost: f64, was_judged: bool, judges_all: bool) -> Verdict {
+        if was_judged && !judges_all {
+            Verdict::Keep
+        } else if cost > self.most {
+            Verdict::Flag
+        } else {
+            Verdict::Clear
+        }
+    }
+}
+
 impl Method {
     /// Parses the name that the settings use for a method.
     pub fn named(name: &str) -> Option<Self> {
@@ -110,6 +146,28 @@ mod tests {
         let mut costs = vec![common; LEAST_COSTS - others.len()];
         costs.extend(others);
         costs
+    }
+
+    #[test]
+    fn a_cost_above_the_threshold_is_flagged_unless_its_earlier_verdict_stands() {
+        let usual = Usual {
+            center: 1.0,
+            spread: 0.5,
+            most: 2.0,
+        };
+        for (cost, was_judged, judges_all, expected) in [
+            (0.0, false, false, Verdict::Clear),
+            (2.0, false, false, Verdict::Clear),
+            (2.000_001, false, false, Verdict::Flag),
+            (9.0, false, true, Verdict::Flag),
+            (1.0, true, false, Verdict::Keep),
+            (9.0, true, false, Verdict::Keep),
+            (1.0, true, true, Verdict::Clear),
+            (9.0, true, true, Verdict::Flag),
+        ] {
+            let verdict = usual.judge(cost, was_judged, judges_all);
+            assert_eq!(verdict, expected, "{cost} {was_judged} {judges_all}");
+        }
     }
 
     #[test]

@@ -1,5 +1,5 @@
--- Flags tasks that cost far more than others of their kind in their project. The statistics are
--- computed in pg_devart/core/src/outlier.rs.
+-- Flags tasks that cost far more than others of their kind in their project. The decision is
+-- made in pg_devart/core/src/outlier.rs.
 
 drop function if exists devart_private.ended_costs(text, devart_private.task_totals[]);
 
@@ -35,29 +35,32 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_method constant text := devart_private.setting('outlier_method') #>> '{}';
     v_deviations constant numeric := devart_private.setting_number('outlier_detection_stddev');
-    v_costs devart_private.task_totals[] := array(
-        select e from devart_private.ended_costs(p_project_id, p_kind, p_live) e);
-    v_usual record;
+    v_task_ids uuid[];
+    v_costs numeric[];
+    v_were_judged boolean[];
+    v_judged record;
     v_flagged uuid[];
 begin
-    select u.* into v_usual
-    from devart_private.usual_costs(
-        array(select c.spent_usd::float8 from unnest(v_costs) c), v_deviations::float8, v_method) u;
+    select array_agg(e.task_id), array_agg(e.spent_usd), array_agg(e.is_judged)
+    into v_task_ids, v_costs, v_were_judged
+    from devart_private.ended_costs(p_project_id, p_kind, p_live) e;
+    select j.* into v_judged
+    from devart_private.judge_outliers(
+        v_costs::float8[], v_were_judged, p_all, v_deviations::float8, v_method) j;
     if not found then
         return 0;
     end if;
     update devart.task_flags f set ended_at = now(), is_marked = false
-    from unnest(v_costs) c
-    where f.task_id = c.task_id and f.ended_at is null and c.spent_usd <= v_usual.most
-      and (p_all or not c.is_judged);
+    from unnest(v_task_ids, v_judged.verdicts) c (task_id, verdict)
+    where f.task_id = c.task_id and f.ended_at is null and c.verdict = 'clear';
     with flagged as (
         insert into devart.task_flags as f (
             task_id, kind, cost_usd, tasks, method, deviations, usual_usd, spread_usd, most_usd,
             project_id)
         select c.task_id, p_kind, c.spent_usd, cardinality(v_costs), v_method, v_deviations,
-               v_usual.center, v_usual.spread, v_usual.most, p_project_id
-        from unnest(v_costs) c
-        where c.spent_usd > v_usual.most and (p_all or not c.is_judged)
+               v_judged.center, v_judged.spread, v_judged.most, p_project_id
+        from unnest(v_task_ids, v_costs, v_judged.verdicts) c (task_id, spent_usd, verdict)
+        where c.verdict = 'flag'
         on conflict (task_id) do update
             set cost_usd = excluded.cost_usd, tasks = excluded.tasks, method = excluded.method,
                 deviations = excluded.deviations, usual_usd = excluded.usual_usd,

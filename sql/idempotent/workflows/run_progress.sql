@@ -1,7 +1,7 @@
 -- Advances runs. Each template of a run is a node (devart.run_nodes) that counts its unfinished
 -- predecessors. Its tasks are created in the transaction that ends the last of them. Completing a
 -- task never locks the run's own row (p_spares_run). If that ends the run, maintain() updates it
--- (due_run_ends.sql).
+-- (due_run_ends.sql). The judge_ functions are native (pg_devart/src/workflows/completion.rs).
 --
 -- Nodes are numbered in topological order and processed in that order, which prevents deadlocks.
 -- Lock order: task, slots, nodes by position, run; then the rows that a task locks
@@ -41,38 +41,29 @@ set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
 set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
-    v_rule text := case
-        when p_outcome = 'done' then 'done'
-        when p_outcome = 'cascaded' then 'skip_cascade'
-        when p_outcome = 'unmet' and p_template.when_unmet <> 'fail' then p_template.when_unmet
-        else p_template.when_exhausted end;
-    v_failed devart.task_templates;
-    v_failure text;
+    v_failed_key text;
+    v_end jsonb;
 begin
-    update devart.run_nodes n
-    set status = case when v_rule = 'done' then 'DONE'
-                      when v_rule in ('skip', 'skip_cascade') then 'SKIPPED'
-                      else 'FAILED' end::devart.task_status,
-        reason = left(p_reason, 10000), cascades = v_rule = 'skip_cascade'
-    where n.run_id = p_run.id and n.position = p_template.position;
     if p_template.compensates then
-        select t.* into v_failed from devart.task_templates t
-        where t.workflow_id = p_run.workflow_id and t.compensate_with = p_template.key;
-        v_failure := format(
-            '%s failed, %s %s', v_failed.key, p_template.key,
-            case when p_outcome = 'done' then 'has compensated for it'
-                 else 'should have compensated for it: ' || coalesce(p_reason, p_outcome) end);
-    elsif v_rule = 'fail_run' then
-        v_failure := format('%s failed: %s', p_template.key, p_reason);
-    else
-        return case v_rule when 'skip_cascade' then 'cascades' when 'compensate' then 'compensates'
-                           else 'ends' end;
+        v_failed_key := coalesce((
+            select t.key from devart.task_templates t
+            where t.workflow_id = p_run.workflow_id and t.compensate_with = p_template.key
+            limit 1), '');
     end if;
-    if p_spares_run then
+    v_end := devart_private.judge_node_end(
+        p_template.key, p_template.when_unmet, p_template.when_exhausted, v_failed_key, p_outcome,
+        p_reason);
+    update devart.run_nodes n
+    set status = (v_end ->> 'status')::devart.task_status, reason = left(p_reason, 10000),
+        cascades = (v_end -> 'cascades')::boolean
+    where n.run_id = p_run.id and n.position = p_template.position;
+    if v_end ->> 'effect' <> 'over' then
+        return v_end ->> 'effect';
+    elsif p_spares_run then
         insert into devart_private.due_runs (run_id, failure)
-        values (p_run.id, left(v_failure, 10000));
+        values (p_run.id, left(v_end ->> 'failure', 10000));
     else
-        perform devart_private.fail_run(p_run.id, v_failure);
+        perform devart_private.fail_run(p_run.id, v_end ->> 'failure');
     end if;
     return 'over';
 end
@@ -191,6 +182,7 @@ declare
     v_ended int;
     v_node devart.run_nodes;
     v_template devart.task_templates;
+    v_action text;
     v_effect text;
     v_more int[];
 begin
@@ -220,7 +212,13 @@ begin
         returning n.* into v_node;
         continue when not found or v_node.open_predecessors > 0;
         if v_node.template_id is null then
-            continue when v_is_failing;
+            v_template := null;
+        else
+            select t.* into v_template from devart.task_templates t where t.id = v_node.template_id;
+        end if;
+        v_action := devart_private.judge_ready_node(v_template.compensates, v_is_failing);
+        continue when v_action = 'stay_blocked';
+        if v_action = 'complete_run' then
             -- Failing or cancelling a task does not wait for the run's lock either.
             if (case when p_spares_run then true
                      else not devart_private.end_if_due(p_run.id) end) then
@@ -228,8 +226,6 @@ begin
             end if;
             return;
         end if;
-        select t.* into v_template from devart.task_templates t where t.id = v_node.template_id;
-        continue when v_is_failing and not v_template.compensates;
         v_effect := devart_private.begin_node(p_run, v_template, v_node.is_cascaded);
         if v_effect = 'over' then
             -- Continue, because pending compensation tasks must still be created.
@@ -407,7 +403,7 @@ declare
     v_template devart.task_templates;
     v_node devart.run_nodes;
     v_parts int := case when p_ends then -1 else 1 end;
-    v_is_lost boolean;
+    v_outcome text;
     v_effect text;
 begin
     select r.* into v_run from devart.workflow_runs r
@@ -450,9 +446,9 @@ begin
         end if;
         return;
     end if;
-    v_is_lost := v_node.failed_items > coalesce(
-        v_node.items - least(v_template.min_success, v_node.items), 0);
-    if not v_is_lost and v_node.open_parts > 0 then
+    v_outcome := devart_private.judge_node_tasks(
+        v_node.items, v_template.min_success, v_node.failed_items, v_node.open_parts > 0);
+    if v_outcome is null then
         if v_template.max_parallel is null then
             return;
         elsif p_waits_for_nothing or not devart_private.waits_for_turn(p_task_id, (
@@ -469,9 +465,9 @@ begin
         return;
     end if;
     v_effect := devart_private.end_node(
-        v_run, v_template, case when v_is_lost then 'failed' else 'done' end,
-        case when v_is_lost then coalesce(p_error, 'it was cancelled') end, p_went_well);
-    if v_is_lost and v_node.open_parts > 0 and v_effect <> 'over' then
+        v_run, v_template, v_outcome,
+        case when v_outcome = 'failed' then coalesce(p_error, 'it was cancelled') end, p_went_well);
+    if v_outcome = 'failed' and v_node.open_parts > 0 and v_effect <> 'over' then
         insert into devart_private.ended_work (run_id, template_id, reason)
         values (p_run_id, p_template_id, 'other tasks of its template failed')
         on conflict do nothing;

@@ -11,6 +11,7 @@
 //! 3. `variables.rs` applies the schema's defaults when a run starts, using `schema_parts.rs`.
 //! 4. `plan.rs` renders a template's tasks once its dependencies have finished. It calls
 //!    `placeholder.rs` and `expression.rs` (whose parts are in `expression/`).
+//! 5. `completion.rs` decides how each node of a run ends, and when the run completes or fails.
 //!
 //! Invariants:
 //!
@@ -21,6 +22,7 @@
 //!   budget (`work.rs`), which bounds time and memory and checks for cancellation.
 
 mod check;
+pub mod completion;
 mod definition;
 pub mod expression;
 mod graph;
