@@ -223,3 +223,31 @@ async fn a_result_stays_while_the_run_may_read_it() -> Result<()> {
     delete().await?;
     Ok(())
 }
+
+#[tokio::test]
+async fn a_text_result_gives_its_json_and_other_text_fails_a_new_version() -> Result<()> {
+    let world = World::create().await?;
+    let read = json!({"depends_on": ["plan"], "for_each": "tasks.plan.result.files | default([])"});
+    let templates = json!([template("plan", json!({})), each(read)]);
+    let new = world.workflow(templates.clone()).await?;
+    let old = world.workflow(templates).await?;
+    sqlx::query("update devart.task_templates set strict_for_each = false where workflow_id = $1")
+        .bind(old)
+        .execute(&world.db.owner)
+        .await?;
+    let files = r#"{"files": ["a.py"]}"#;
+    let stored = "select result from devart.tasks where workflow_run_id = $1 and title = 'plan'";
+    for (workflow_id, text, titles, status) in [
+        (new, files, vec!["a.py"], "COMPLETED"),
+        (old, files, vec!["a.py"], "COMPLETED"),
+        (new, "Read a.py", vec![], "FAILED"),
+        (old, "Read a.py", vec![], "COMPLETED"),
+    ] {
+        let run_id = world.trigger(workflow_id, json!({})).await?;
+        world.finish("plan", json!(text)).await?;
+        assert_eq!(world.finish_all().await?, titles);
+        assert_eq!(world.status(run_id).await?.0, status);
+        assert_eq!(world.value::<Value>(stored, run_id).await?, text);
+    }
+    Ok(())
+}

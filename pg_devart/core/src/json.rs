@@ -204,6 +204,16 @@ pub fn check_text(text: &str, most: usize) -> Result<(), JsonProblem> {
     Ok(())
 }
 
+/// Decodes text that is a JSON object or list within the limits. Other JSON is not decoded, so that
+/// an id such as "7001" stays text.
+pub fn container_in(text: &str) -> Option<serde_json::Value> {
+    if !text.trim_start().starts_with(['{', '[']) {
+        return None;
+    }
+    check_text(text, usize::MAX).ok()?;
+    serde_json::from_str(text).ok()
+}
+
 /// Decodes a JSON string and replaces the characters that Postgres cannot store: U+0000 becomes ␀,
 /// and an unpaired surrogate becomes �. Returns `None` if `json` is not a string.
 pub fn storable_text(json: &str) -> Option<String> {

@@ -94,7 +94,9 @@ pub fn result_value(tool: &str, text: &str) -> Result<Value, String> {
         // MCP's Python SDK wraps the text that a tool returns in {"result": TEXT}.
         let is_wrapper = structured.as_object().is_some_and(|it| it.len() == 1);
         let text = structured["result"].as_str().filter(|_| is_wrapper);
-        return Ok(text.and_then(json_in).unwrap_or_else(|| structured.take()));
+        return Ok(text
+            .and_then(json::container_in)
+            .unwrap_or_else(|| structured.take()));
     }
     let blocks = result["content"].as_array().into_iter().flatten();
     let texts = blocks.filter_map(|block| block.get("text"));
@@ -106,13 +108,7 @@ pub fn result_value(tool: &str, text: &str) -> Result<Value, String> {
 }
 
 fn decoded(value: Value) -> Value {
-    value.as_str().and_then(json_in).unwrap_or(value)
-}
-
-/// Only objects and lists are decoded, so that an id such as "7001" stays text.
-fn json_in(text: &str) -> Option<Value> {
-    let is_container = text.trim_start().starts_with(['{', '[']);
-    is_container.then(|| parse(text).ok()).flatten()
+    value.as_str().and_then(json::container_in).unwrap_or(value)
 }
 
 fn parse(text: &str) -> Result<Value, String> {

@@ -47,6 +47,8 @@ pub enum ExpressionError {
     Syntax(String),
     #[error("reads an undefined value")]
     Missing,
+    #[error("reads a field of text that is not a JSON object or list")]
+    PlainText,
     #[error("must evaluate to {wanted}, not {found}")]
     Gives {
         wanted: &'static str,
@@ -140,7 +142,7 @@ fn could_give(
 /// # Errors
 /// When evaluation fails or the result is not a boolean.
 pub fn condition(text: &str, context: &Value, work: &Work) -> Result<bool, ExpressionError> {
-    let value = evaluate(text, context, work)?;
+    let value = Evaluation::new(Scope::of(context), work).evaluate(&syntax::parse(text)?)?;
     let flag = value.json().and_then(Value::as_bool);
     flag.ok_or_else(|| ExpressionError::Gives {
         wanted: "true or false",
@@ -148,7 +150,8 @@ pub fn condition(text: &str, context: &Value, work: &Work) -> Result<bool, Expre
     })
 }
 
-/// Evaluates an expression to a list of at most `most` elements.
+/// Evaluates an expression to a list of at most `most` elements. With `refuses_plain_text`, a field
+/// of text without JSON is an error despite `default`.
 ///
 /// # Errors
 /// When evaluation fails, or the result is not a list or is too long.
@@ -156,9 +159,12 @@ pub fn list<'c>(
     text: &str,
     context: &'c Value,
     most: usize,
+    refuses_plain_text: bool,
     work: &'c Work,
 ) -> Result<Vec<Cow<'c, Value>>, ExpressionError> {
-    let value = evaluate(text, context, work)?;
+    let mut evaluation = Evaluation::new(Scope::of(context), work);
+    evaluation.refuses_plain_text = refuses_plain_text;
+    let value = evaluation.evaluate(&syntax::parse(text)?)?;
     if !value.is_list() {
         return Err(ExpressionError::Gives {
             wanted: "a list",
@@ -191,24 +197,21 @@ pub fn value<'c>(text: &str, scope: Scope<'c>, work: &'c Work) -> Result<Value, 
 /// # Errors
 /// When it cannot be evaluated.
 pub fn strict_value(text: &str, context: &Value, work: &Work) -> Result<Value, ExpressionError> {
-    let element = None;
-    let mut evaluation = Evaluation::new(Scope { context, element }, work);
+    let mut evaluation = Evaluation::new(Scope::of(context), work);
     evaluation.is_strict = true;
     let value = evaluation.evaluate(&syntax::parse(text)?)?;
     Ok(value.into_json(work)?)
 }
 
-fn evaluate<'c>(
-    text: &str,
-    context: &'c Value,
+/// The value at a path whose keys, unlike those in an expression, can contain any character but a
+/// dot.
+pub(super) fn at_path<'c>(
+    path: &str,
+    scope: Scope<'c>,
     work: &'c Work,
-) -> Result<Operand<'c>, ExpressionError> {
-    let expression = syntax::parse(text)?;
-    let scope = Scope {
-        context,
-        element: None,
-    };
-    Evaluation::new(scope, work).evaluate(&expression)
+) -> Result<Value, ExpressionError> {
+    let value = Evaluation::new(scope, work).read(path.split('.'))?;
+    Ok(value.into_json(work)?)
 }
 
 #[cfg(test)]
@@ -233,7 +236,7 @@ mod tests {
 
     fn list(text: &str, context: &Value) -> Result<Vec<Value>, ExpressionError> {
         let work = Work::of_a_call(&|| ());
-        let elements = super::list(text, context, 1_000, &work)?;
+        let elements = super::list(text, context, 1_000, false, &work)?;
         Ok(elements.into_iter().map(Cow::into_owned).collect())
     }
 

@@ -75,9 +75,20 @@ pub struct Scope<'v> {
     pub context: &'v Value,
     /// `index` and `item`, in a fan-out.
     pub element: Option<(&'v Value, &'v Value)>,
+    /// Texts of the context with the JSON that they hold, so that a fan-out parses each only once.
+    pub decoded: &'v [(&'v str, Option<Value>)],
 }
 
 impl<'v> Scope<'v> {
+    /// The scope outside of a fan-out.
+    pub fn of(context: &'v Value) -> Self {
+        Scope {
+            context,
+            element: None,
+            decoded: &[],
+        }
+    }
+
     /// As [`read`], with `item` and `index`.
     pub fn read<'p>(self, path: impl Iterator<Item = &'p str>) -> Option<&'v Value> {
         let mut path = path.peekable();

@@ -40,8 +40,11 @@ pub fn value<'c>(
     let parsing = work.spend(VISIT * text.len());
     parsing.map_err(|error| failure(text, &error.into()))?;
     if is_path(text) {
-        let value = at_path.ok_or_else(|| TemplateError::UnknownVariable(text.to_owned()));
-        return value.map(Cow::Borrowed);
+        return match expression::at_path(text, scope, work) {
+            Ok(value) => Ok(Cow::Owned(value)),
+            Err(ExpressionError::Missing) => Err(TemplateError::UnknownVariable(text.to_owned())),
+            Err(error) => Err(failure(text, &error)),
+        };
     }
     match (expression::value(text, scope, work), at_path) {
         (Ok(value), _) => Ok(Cow::Owned(value)),
@@ -94,6 +97,7 @@ mod tests {
         let scope = Scope {
             context: &context,
             element: Some((&index, &item)),
+            decoded: &[],
         };
         let work = Work::of_a_call(&|| ());
         let rendered = template::render_json(&template, &|text| value(text, scope, &work));

@@ -11,7 +11,7 @@ use super::names::Scope;
 use super::placeholder;
 use super::work::{VISIT, Work};
 use crate::argument_error::ArgumentError;
-use crate::json::{MAX_TASK_BYTES, check_text};
+use crate::json::{MAX_TASK_BYTES, check_text, container_in};
 use crate::template::{self, TemplateError};
 
 const TITLE_MOST_CHARS: usize = 500;
@@ -32,6 +32,9 @@ pub struct Planning {
     pub condition: Option<String>,
     pub for_each: Option<String>,
     pub max_items: Option<usize>,
+    /// False for versions stored before 0.9.0, where `default` covers a field of any text.
+    #[serde(default)]
+    pub strict_for_each: bool,
 }
 
 /// The outcome of planning a template.
@@ -73,10 +76,10 @@ fn try_plan(template: &Planning, context: &Value, work: &Work) -> Result<Plan, S
     }
     let renderer = Renderer::new(template, context, work);
     let Some(for_each) = &template.for_each else {
-        return Ok(Plan::Tasks(vec![renderer.render(None)?]));
+        return Ok(Plan::Tasks(vec![renderer.render(None, &[])?]));
     };
     let most = template.max_items.unwrap_or(DEFAULT_ITEMS);
-    let items = expression::list(for_each, context, most, work);
+    let items = expression::list(for_each, context, most, template.strict_for_each, work);
     let items = items.map_err(|error| format!("for_each {error}"))?;
     Ok(Plan::Tasks(renderer.render_each(&items)?))
 }
@@ -103,10 +106,14 @@ impl<'r> Renderer<'r> {
     }
 
     fn render_each(&self, items: &[Cow<Value>]) -> Result<Vec<PlannedTask>, String> {
+        let earlier = self.context["tasks"].as_object().into_iter().flatten();
+        let texts = earlier.filter_map(|(_, task)| task["result"].as_str());
+        let decode = |text: &'r str| self.spend(text.len()).map(|()| (text, container_in(text)));
+        let decoded = texts.map(decode).collect::<Result<Vec<_>, _>>()?;
         let mut left = TOGETHER_MOST_BYTES;
         let mut tasks = Vec::with_capacity(items.len());
         for item in items.iter().enumerate() {
-            let task = self.render(Some(item))?;
+            let task = self.render(Some(item), &decoded)?;
             let description = task.description.as_ref().map_or(0, String::len);
             let bytes = task.title.len() + description + task.payload.len();
             left = left
@@ -117,13 +124,18 @@ impl<'r> Renderer<'r> {
         Ok(tasks)
     }
 
-    fn render(&self, item: Option<(usize, &Cow<Value>)>) -> Result<PlannedTask, String> {
+    fn render(
+        &self,
+        item: Option<(usize, &Cow<Value>)>,
+        decoded: &[(&str, Option<Value>)],
+    ) -> Result<PlannedTask, String> {
         let template = self.template;
         self.spend(VISIT + self.length)?;
         let index = item.map(|(index, _)| json!(index));
         let scope = Scope {
             context: self.context,
             element: index.as_ref().zip(item.map(|(_, item)| &**item)),
+            decoded,
         };
         let look_up = |text: &str| placeholder::value(text, scope, self.work);
         let told = |part: &str, error: TemplateError| {
@@ -292,6 +304,90 @@ mod tests {
             template.for_each = Some(format!("{text} | default([])"));
             assert_eq!(plan(&template, &context), Plan::Tasks(vec![]));
         }
+    }
+
+    /// The titles of a fan-out after a task with this result.
+    fn titles_after(result: Value, for_each: &str, title: &str) -> Result<Vec<String>, Plan> {
+        let mut template = planning(title);
+        template.for_each = Some(for_each.to_owned());
+        template.strict_for_each = true;
+        match plan(&template, &json!({"tasks": {"a": {"result": result}}})) {
+            Plan::Tasks(tasks) => Ok(tasks.into_iter().map(|task| task.title).collect()),
+            other => Err(other),
+        }
+    }
+
+    #[test]
+    fn a_field_of_text_that_holds_json_is_read() {
+        let text = r#" {"files": ["a.py"], "base-ref": "main"}"#;
+        for (result, for_each, title, expected) in [
+            (
+                json!(text),
+                "tasks.a.result.files | default([])",
+                "{{ item }}",
+                "a.py",
+            ),
+            (
+                json!(text),
+                "tasks.a.result.other | default([1])",
+                "{{ item }}",
+                "1",
+            ),
+            (json!(text), "[1]", "{{ tasks.a.result.base-ref }}", "main"),
+            (json!(text), "[1]", "{{ tasks.a.result }}", text.trim()),
+            (
+                json!([text]),
+                "tasks.a.result",
+                "{{ item.files[0] }}",
+                "a.py",
+            ),
+            (
+                json!([text, null]),
+                "tasks.a.result | map(attribute='files') | flatten",
+                "{{ item }}",
+                "a.py",
+            ),
+            (json!("[[1], [2]]"), "tasks.a.result[-1]", "{{ item }}", "2"),
+            (
+                json!("prose"),
+                "tasks.a.result | split",
+                "{{ item.name | default(item) }}",
+                "prose",
+            ),
+        ] {
+            let titles = titles_after(result, for_each, title);
+            assert_eq!(titles, Ok(vec![expected.to_owned()]), "{for_each}: {title}");
+        }
+    }
+
+    #[test]
+    fn a_field_of_other_text_fails_a_fan_out_despite_a_default() {
+        let reason = "for_each reads a field of text that is not a JSON object or list";
+        for for_each in [
+            "tasks.a.result.files | default([])",
+            "[1] if tasks.a.result.files is defined else []",
+            "[tasks.a.result] | map(attribute='files', default=[]) | flatten",
+        ] {
+            for text in [
+                "",
+                "Sorry.",
+                "7",
+                r#"{"files": ["a"#,
+                r#"{"files": ["\u0000"]}"#,
+            ] {
+                let titles = titles_after(json!(text), for_each, "t");
+                assert_eq!(titles, Err(Plan::Failed(reason.to_owned())), "{text}");
+            }
+            assert_eq!(titles_after(Value::Null, for_each, "t"), Ok(vec![]));
+        }
+    }
+
+    #[test]
+    fn every_task_of_a_fan_out_can_read_a_large_text() {
+        let result = json!({"files": vec!["x".repeat(100); 1_000]}).to_string();
+        let title = "{{ tasks.a.result.files[index] }}";
+        let titles = titles_after(json!(result), "tasks.a.result.files", title);
+        assert_eq!(titles.map(|it| it.len()), Ok(1_000));
     }
 
     #[test]

@@ -12,7 +12,10 @@ use super::super::work::{VISIT, Work};
 use super::number::{self, Operation};
 use super::operand::{Operand, text};
 use super::{ExpressionError, filter, strict, syntax, test};
-use crate::template;
+use crate::json;
+
+/// The work of parsing one byte of JSON.
+const PARSING: usize = 4;
 
 pub type Given<'c> = Result<Operand<'c>, ExpressionError>;
 
@@ -22,6 +25,8 @@ pub struct Evaluation<'c> {
     pub work: &'c Work<'c>,
     /// Whether the rules of `strict.rs` apply.
     pub is_strict: bool,
+    /// Whether a field of text without JSON is an error that `default` does not catch.
+    pub refuses_plain_text: bool,
 }
 
 /// The arguments of a filter or test.
@@ -73,6 +78,7 @@ impl<'c> Evaluation<'c> {
             scope,
             work,
             is_strict: false,
+            refuses_plain_text: false,
         }
     }
 
@@ -82,21 +88,51 @@ impl<'c> Evaluation<'c> {
         of: &Operand<'c>,
         name: &str,
     ) -> Result<Option<Operand<'c>>, ExpressionError> {
-        match self.is_strict && of.is_null() {
-            true => Ok(None),
-            false => Ok(of.member(name, self.work)?),
+        if self.is_strict && of.is_null() {
+            return Ok(None);
         }
+        let decoded = self.decode(of)?;
+        Ok(decoded.as_ref().unwrap_or(of).member(name, self.work)?)
+    }
+
+    /// The object or list that a text holds as JSON, as the output of a command can.
+    fn decode(&self, value: &Operand) -> Result<Option<Operand<'c>>, ExpressionError> {
+        let Some(text) = value.text().filter(|_| !self.is_strict) else {
+            return Ok(None);
+        };
+        self.work.spend(self.scope.decoded.len())?;
+        let mut known = self.scope.decoded.iter();
+        let decoded = match known.find(|(known, _)| std::ptr::eq(*known, text)) {
+            Some((_, decoded)) => decoded.as_ref().map(Operand::from),
+            None => {
+                self.work.spend(PARSING * text.len())?;
+                json::container_in(text).map(Operand::from)
+            }
+        };
+        match decoded {
+            None if self.refuses_plain_text => Err(ExpressionError::PlainText),
+            decoded => Ok(decoded),
+        }
+    }
+
+    /// Returns the value at a path.
+    pub fn read<'p>(&self, mut steps: impl Iterator<Item = &'p str> + Clone) -> Given<'c> {
+        if !self.is_strict
+            && let Some(found) = self.scope.read(steps.clone())
+        {
+            return Ok(found.into());
+        }
+        let root = self.scope.read(steps.next().into_iter());
+        let root = Operand::from(root.ok_or(ExpressionError::Missing)?);
+        steps.try_fold(root, |value, name| {
+            self.member(&value, name)?.ok_or(ExpressionError::Missing)
+        })
     }
 
     pub fn evaluate(&self, expression: &Expr) -> Given<'c> {
         self.work.spend(VISIT)?;
         if let Some(steps) = syntax::path(expression) {
-            let mut steps = steps.iter().map(|step| &**step);
-            let found = match self.is_strict {
-                true => steps.try_fold(self.scope.context, template::step),
-                false => self.scope.read(steps),
-            };
-            return found.map(Operand::from).ok_or(ExpressionError::Missing);
+            return self.read(steps.iter().map(|step| &**step));
         }
         match expression {
             Expr::Const(it) => constant(&it.value),
@@ -149,6 +185,7 @@ impl<'c> Evaluation<'c> {
 
     fn item(&self, of: &Expr, place: &Expr) -> Given<'c> {
         let (of, place) = (self.evaluate(of)?, self.evaluate(place)?);
+        let of = self.decode(&of)?.unwrap_or(of);
         let number = place.number().and_then(Number::as_i64);
         let is_behind = of.is_list() && number.is_some_and(i64::is_negative);
         let name = match (is_behind, of.length(self.work)?) {

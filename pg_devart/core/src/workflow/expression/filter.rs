@@ -371,11 +371,14 @@ fn map<'c>(scope: &Evaluation<'c>, items: List<'c>, mut arguments: Arguments<'c>
         let Some(otherwise) = arguments.take(2, "default") else {
             return Ok(Operand::List(read_each(scope, items, Some(attribute))?));
         };
-        let lenient = Evaluation::new(scope.scope, scope.work);
-        let mut items = read_each(&lenient, items, Some(attribute))?;
-        for item in items.iter_mut().filter(|item| item.is_null()) {
-            *item = otherwise.copy(scope.work)?;
-        }
+        let path = attribute.into_text(scope.work)?;
+        let items = items
+            .into_iter()
+            .map(|item| match read(scope, item, &path)? {
+                Some(value) if !value.is_null() => Ok(value),
+                _ => Ok(otherwise.copy(scope.work)?),
+            });
+        let items = items.collect::<Result<_, ExpressionError>>()?;
         return Ok(Operand::List(items));
     };
     let filter = filter.into_text(scope.work)?;
