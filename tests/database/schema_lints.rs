@@ -68,7 +68,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
          devart.find_by_short_id devart.find_model_calls devart.gateway_key_owner
          devart.search_model_calls devart.search_tasks
          devart.find_runs devart.find_sandboxes devart.find_tasks devart.inbox devart.name_of_budget devart.next_starts
-         devart.preview_starts devart.run_cost devart.search_marketplace
+         devart.preview_starts devart.run_cost devart.schedule_problem devart.search_marketplace
          devart.service_account_keys devart.stuck_tasks devart.task_messages
          devart.webhook_deliveries",
         "gives only what the caller may see, by an index that policies would keep it from",

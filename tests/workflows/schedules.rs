@@ -654,3 +654,24 @@ async fn a_start_that_waits_while_its_schedule_is_changed_is_made_or_noted() -> 
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn the_first_of_several_failed_starts_sends_an_alert() -> Result<()> {
+    let world = World::create().await?;
+    schedule(&world, "@yearly", json!({"overlap": "allow"})).await?;
+    let start = format!("update devart.schedules set next_at = now(), due_at = now(); {START_DUE}");
+    let alerts = "select payload ->> 'message' from devart.alerts where kind = 'schedule_failed'";
+    for (needs_team, expected) in [(false, 0), (true, 1), (true, 1), (false, 1), (true, 2)] {
+        let schema = json!({"required": Vec::from_iter(needs_team.then_some("team"))});
+        let templates = [template("a", json!({}))];
+        let definition = json!({"name": "w", "variables_schema": schema, "templates": templates});
+        world.apply(definition).await?;
+        run_sql(&mut world.db.session().await?, start.clone()).await?;
+        let alerts: Vec<String> = sqlx::query_scalar(alerts)
+            .fetch_all(&world.db.owner)
+            .await?;
+        assert_eq!(alerts.len(), expected);
+        assert!(alerts.iter().all(|it| it.contains("team")), "{alerts:?}");
+    }
+    Ok(())
+}

@@ -34,6 +34,8 @@ comment on function devart.update_schedule is
     'Edits a schedule. changes maps columns to new values; is_active pauses or resumes it.';
 comment on function devart.delete_schedule is
     'Deletes a schedule. Its runs are kept.';
+comment on function devart.schedule_problem is
+    'Returns why a schedule cannot start the newest active version of its workflow, or null.';
 comment on function devart.next_starts is
     'Returns the next n start times of a schedule, up to 100.';
 comment on function devart.preview_starts is

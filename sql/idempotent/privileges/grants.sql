@@ -164,6 +164,7 @@ grant execute on function
     devart.find_runs(devart.run_status, uuid, uuid, int),
     devart.create_schedule(text, text, text, text, jsonb, text, int, int, int),
     devart.update_schedule(uuid, jsonb), devart.delete_schedule(uuid),
+    devart.schedule_problem(uuid),
     devart.next_starts(uuid, int), devart.preview_starts(text, text, int),
     devart.settings(), devart.reset_setting(text),
     devart.publish_item(text, text, devart.item_type, jsonb, text, text[], text),

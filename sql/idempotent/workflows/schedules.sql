@@ -228,6 +228,30 @@ set search_path = pg_catalog, pg_temp as $$
     order by w.version desc limit 1
 $$;
 
+-- Why a schedule cannot start the newest active version of its workflow. Null if it can.
+-- Errors: P0002.
+create or replace function devart.schedule_problem(schedule_id uuid)
+returns text language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_schedule devart.schedules;
+begin
+    select s.* into v_schedule from devart.schedules s
+    where s.id = schedule_problem.schedule_id and devart_private.sees_project(s.project_id);
+    if not found then
+        perform devart_private.refuse_argument(
+            'schedule_id',
+            format('No schedule has the id %s.', schedule_problem.schedule_id), 'P0002');
+    end if;
+    perform devart_private.fill_variables(w.variables_schema, v_schedule.variables)
+    from devart.workflows w
+    where w.id = devart_private.newest_workflow(v_schedule.workflow, v_schedule.project_id);
+    return case when not found then 'its workflow has no active version' end;
+exception when invalid_parameter_value then
+    return sqlerrm;
+end
+$$;
+
 -- Creates a schedule that starts a workflow.
 -- - cron: five fields, or a shortcut such as @daily.
 -- - overlap: skip, allow or cancel_previous, for when the previous run is unfinished.
@@ -432,6 +456,26 @@ exception when others then
 end
 $$;
 
+-- Sends an alert for the due start, which has failed, unless another one has failed since the
+-- schedule last started a run or was resumed.
+create or replace function devart_private.alert_failed_start(
+    p_schedule devart.schedules, p_reason text
+)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.alert('schedule_failed', 'schedule ' || p_schedule.id,
+        jsonb_build_object(
+            'schedule', p_schedule.name, 'workflow', p_schedule.workflow, 'reason', p_reason,
+            'message', format('The schedule %s could not start %s: %s',
+                p_schedule.name, p_schedule.workflow, p_reason)),
+        p_schedule.project_id)
+    where (
+        select s.has_failed from devart.schedule_starts s
+        where s.schedule_id = p_schedule.id and s.planned_at < p_schedule.next_at
+          and s.at >= p_schedule.active_since and (s.has_failed or s.reason is null)
+        order by s.planned_at desc limit 1) is not true
+$$;
+
 -- Records as skipped up to 1000 starts after the due one that are too old to catch up on. Returns
 -- the next start, which is also too old if there were more.
 create or replace function devart_private.pass_over_starts(p_schedule devart.schedules)
@@ -481,8 +525,11 @@ begin
                     has_failed = v_start.has_failed
                 where t.schedule_id = v_schedule.id and t.planned_at = v_schedule.next_at;
                 v_count := v_count + (v_start.run_id is not null)::int;
-                exit when v_start.has_failed
-                    and devart_private.pause_if_failing(v_schedule) is not null;
+                if v_start.has_failed then
+                    perform devart_private.alert_failed_start(
+                        v_schedule, left(v_start.reason, 1000));
+                    exit when devart_private.pause_if_failing(v_schedule) is not null;
+                end if;
             end if;
             v_schedule.next_at := devart_private.pass_over_starts(v_schedule);
             v_schedule.due_at :=

@@ -447,6 +447,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticated", "select devart.create_schedule('s', 'w', '@daily')"),
     ("authenticated", "select devart.update_schedule(s.id, '{\"cron\": \"@hourly\"}'), devart.next_starts(s.id)
         from devart.schedules s"),
+    ("authenticated", "select devart.schedule_problem(s.id) from devart.schedules s"),
     ("authenticated", "select devart.delete_schedule(s.id) from devart.schedules s"),
     ("authenticated", "select devart.set_workflow_activation(w.id, false) from devart.workflows w"),
     // costs

@@ -871,6 +871,10 @@ pub const MAY: &[(&str, &str)] = &[
         "-+++----++-",
     ),
     (
+        "select devart.schedule_problem('{schedule}')",
+        "-+++----++-",
+    ),
+    (
         "read: select from devart.next_starts('{schedule}')",
         "-+++----++-",
     ),

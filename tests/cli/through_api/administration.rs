@@ -101,6 +101,23 @@ async fn schedules(db: &Database, admin: &Admin) -> Result<()> {
         admin.ok(&format!("schedule {action} yearly"))?;
         assert_eq!(admin.json("schedule list")?[0]["is_active"], is_active);
     }
+    for (schema, warns) in [
+        ("{required: [team]}", true),
+        (
+            "{required: [team], properties: {team: {default: a}}}",
+            false,
+        ),
+    ] {
+        let text = format!("{WORKFLOW}variables_schema: {schema}\n");
+        let file = admin.home.write("greet.yaml", text)?;
+        let remote = admin.run(&format!("workflow apply {file}"))?;
+        let direct = devart(&db.url(), &["workflow", "apply", &file])?;
+        for stderr in [remote.ok().stderr, direct.ok().stderr] {
+            for part in ["warning: ", "the schedule yearly cannot start", "team"] {
+                assert_eq!(stderr.contains(part), warns, "{stderr}");
+            }
+        }
+    }
     admin.ok("schedule remove yearly")?;
     admin
         .run("schedule next yearly")?

@@ -75,6 +75,11 @@ const words: Record<string, (it: Payload) => Told> = {
     more: text(it.reason),
     ...about("run", it.run_id),
   }),
+  schedule_failed: (it) => ({
+    state: "failed",
+    title: `The schedule ${text(it.schedule)} could not start a run`,
+    more: text(it.reason),
+  }),
   schedule_paused: (it) => ({
     state: "person",
     title: `The schedule ${text(it.schedule)} was paused automatically`,

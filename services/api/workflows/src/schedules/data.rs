@@ -19,7 +19,7 @@ macro_rules! schedule_columns {
 const ALL: &str = concat!(
     "select ",
     schedule_columns!(),
-    " from devart.schedules where true"
+    ", devart.schedule_problem(id) as problem from devart.schedules where true"
 );
 const CREATE: &str = concat!(
     "select ",

@@ -39,6 +39,10 @@ pub struct Schedule {
     pub is_active: bool,
     /// Why it has paused itself.
     pub reason: Option<String>,
+    /// Why it cannot start the newest active version, such as a missing variable. Null in the
+    /// response to a change.
+    #[sqlx(default)]
+    pub problem: Option<String>,
     /// The next start, without jitter.
     pub next_at: Option<Timestamp>,
     pub created_by: Option<Uuid>,

@@ -224,7 +224,7 @@ async fn apply(db: &mut PgConnection, file: &Path) -> Result<()> {
     let (name, version, is_active): (String, i32, bool) =
         sqlx::query_as("select name, version, is_active from devart.create_workflow($1)")
             .bind(Json(&document.value))
-            .fetch_one(db)
+            .fetch_one(&mut *db)
             .await
             .map_err(|error| explain(error, file, &document))?;
     match before {
@@ -235,7 +235,31 @@ async fn apply(db: &mut PgConnection, file: &Path) -> Result<()> {
         Some((before, _)) if before == version => say!("{name}, version {version}, is unchanged"),
         _ => say!("{name}, version {version}, can be started: devart workflow run {name}"),
     }
+    let schedules = sqlx::query_scalar(
+        "select jsonb_build_object('name', name, 'problem', devart.schedule_problem(id))
+         from devart.schedules
+         where workflow = $1 and project_id = (select devart.current_project()) order by id desc",
+    );
+    let schedules = schedules.bind(&name).fetch_all(db).await;
+    warn_of_schedules(schedules.map_err(Error::from));
     Ok(())
+}
+
+/// Warns of the schedules that cannot start an applied workflow. It is stored by now, so a failure
+/// to list them is a warning too.
+fn warn_of_schedules(schedules: Result<Vec<Value>>) {
+    let schedules = schedules.unwrap_or_else(|error| {
+        warn!("warning: the workflow's schedules were not checked: {error:#}");
+        Vec::new()
+    });
+    for schedule in schedules {
+        if let Some((name, problem)) = schedule["name"].as_str().zip(schedule["problem"].as_str()) {
+            let (name, problem) = (output::one_line(name), output::one_line(problem));
+            warn!(
+                "warning: the schedule {name} cannot start until it or the workflow is changed: {problem}"
+            );
+        }
+    }
 }
 
 /// The newest version of the workflow that a definition names, and its stored definition.

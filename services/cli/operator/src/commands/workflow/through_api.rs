@@ -6,7 +6,9 @@ use std::path::Path;
 use anyhow::{Context, Result, anyhow};
 use serde_json::{Value, json};
 
-use super::{Fork, OfRun, Workflow, follow, open, print_changes, warn_of_statements};
+use super::{
+    Fork, OfRun, Workflow, follow, open, print_changes, warn_of_schedules, warn_of_statements,
+};
 use crate::remote::{Refusal, Remote};
 use crate::table::{self, Column, Format, plain};
 use crate::{api, variables};
@@ -71,6 +73,9 @@ async fn apply(remote: &Remote, file: &Path) -> Result<()> {
         Some((before, _)) if *version == before => say!("{name}, version {version}, is unchanged"),
         _ => say!("{name}, version {version}, can be started: devart workflow run {name}"),
     }
+    let starts_it = |schedule: &Value| schedule["workflow"] == workflow["name"];
+    let schedules = remote.all("/api/schedules").await;
+    warn_of_schedules(schedules.map(|all| all.into_iter().filter(starts_it).collect()));
     Ok(())
 }
 
