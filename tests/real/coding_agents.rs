@@ -216,6 +216,54 @@ async fn opencode_waits_for_budget_and_then_calls_a_tool() -> Result<()> {
 }
 
 #[tokio::test]
+async fn opencode_continues_after_a_denied_read_and_fails_at_the_token_limit() -> Result<()> {
+    let programs = install("opencode", OPENCODE).await?;
+    let world = World::start().await?;
+    add_model(&world.db.owner, "smart", json!({})).await?;
+    let path = format!("{}:{}", programs.display(), std::env::var("PATH")?);
+    let mut command = world.command(&["--preset", "opencode"])?;
+    let _runner = command.env("PATH", path).spawn()?;
+    let outside = json!({"filePath": world.folder.write("outside.txt", "text")?});
+    let task = json!({"title": "Read", "description": format!("call read {outside}")});
+    let id = world.create(task).await?;
+    let result = json!(world.reaches(id, "DONE").await.result).to_string();
+    assert!(result.contains("rejected permission"), "{result}");
+
+    let short = json!({"upstream": "mock:tokens=50", "max_output_tokens": 20});
+    add_model(&world.db.owner, "smart", short).await?;
+    let id = world
+        .create(json!({"title": "Write", "max_retries": 0}))
+        .await?;
+    let error = world
+        .reaches(id, "FAILED")
+        .await
+        .last_error
+        .context("an error")?;
+    assert!(error.contains("token limit"), "{error}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn gemini_cli_fails_when_it_stops_a_loop() -> Result<()> {
+    let programs = install("gemini", GEMINI).await?;
+    let world = World::start().await?;
+    add_model(&world.db.owner, "smart", json!({})).await?;
+    let path = format!("{}:{}", programs.display(), std::env::var("PATH")?);
+    let mut command = world.command(&["--preset", "gemini"])?;
+    let _runner = command.env("PATH", path).spawn()?;
+    let calls = "call read_file {\"file_path\": \"a\"}\n".repeat(30);
+    let task = json!({"title": "Read", "description": calls, "max_retries": 0});
+    let id = world.create(task).await?;
+    let error = world
+        .reaches(id, "FAILED")
+        .await
+        .last_error
+        .context("an error")?;
+    assert!(error.starts_with("the command exited"), "{error}");
+    Ok(())
+}
+
+#[tokio::test]
 async fn codex_has_its_patch_tool_only_with_a_name_that_it_knows() -> Result<()> {
     let programs = install("codex", CODEX).await?;
     let path = format!("{}:{}", programs.display(), std::env::var("PATH")?);

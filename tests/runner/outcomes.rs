@@ -113,3 +113,49 @@ async fn a_command_that_exits_after_a_429_uses_no_retry() -> Result<()> {
     );
     Ok(())
 }
+
+#[tokio::test]
+async fn a_preset_fails_unfinished_work_despite_an_exit_status_of_0() -> Result<()> {
+    let world = World::start().await?;
+    add_model(&world.db.owner, "smart", json!({})).await?;
+    let preset = format!(
+        r#"command = ["python3", "-c", '''{PRELUDE}
+def ask(**more):
+    body = dict(model="smart", stream=True, messages=[dict(role="user", content="Hi")], **more)
+    post(os.environ["OPENAI_BASE_URL"] + "/chat/completions", body)
+tools = [dict(type="function", function=dict(name="edit"))]
+exec(task["title"])''']
+[unfinished]
+finish_reasons = ["length", "tool_calls"]
+empty = true
+stderr = ["[ERROR]"]"#
+    );
+    let preset = world.folder.write("preset.toml", preset)?;
+    let _runner = world.command(&["--preset", &preset])?.spawn()?;
+    for (code, error) in [
+        ("ask(max_tokens=1); print('Half')", Some("token limit")),
+        ("ask(max_tokens=1); ask(); print('All')", None),
+        ("ask(tools=tools); print('Half')", Some("calling tools")),
+        ("ask(tools=tools); ask()", None),
+        ("ask()", Some("printed no result")),
+        ("os.write(2, b'[ERROR] a')", Some("reporting an error")),
+        ("print('[ERROR] is in the log')", None),
+    ] {
+        let task = json!({"title": code, "max_retries": 0});
+        let id = world.create(task).await?;
+        let status = error.map_or("DONE", |_| "FAILED");
+        let found = world
+            .reaches(id, status)
+            .await
+            .last_error
+            .unwrap_or_default();
+        assert!(found.contains(error.unwrap_or_default()), "{code}: {found}");
+    }
+    // After the crash, the response is replayed.
+    let code = "ask(max_tokens=1); print(task['attempt'] > 1 or os.kill(os.getpid(), 9))";
+    let id = world.create(json!({"title": code})).await?;
+    world
+        .prints(&format!("task {id}: failed: the model's last response"))
+        .await;
+    Ok(())
+}

@@ -34,6 +34,7 @@ pub struct Ending {
     pub reasoning_tokens: Option<u32>,
     pub estimated: bool,
     pub cut_by_cap: bool,
+    pub finish_reason: Option<&'static str>,
     /// The gateway added the option to drop thinking blocks.
     pub dropped_thinking: bool,
     pub status_code: Option<u16>,

@@ -99,6 +99,7 @@ impl Held {
         if request.route == Endpoint::Chat && names.into_iter().any(usage::always_searches) {
             usage.add("web_search", 1);
         }
+        let reply = Reply::of(request.route, response, is_stored);
         Ending {
             outcome,
             objects: provider_objects::in_response(request, response),
@@ -112,7 +113,9 @@ impl Held {
             estimated,
             pin: self.admission.pin,
             response_digest: conversation::digest(&response["id"]).filter(|_| is_stored),
-            reply: Some(Reply::of(request.route, response, is_stored)),
+            finish_reason: wire::cut_off_by(response)
+                .or(reply.calls_tools().then_some("tool_calls")),
+            reply: Some(reply),
             tiers: usage::tiers(response),
             billed_usd: usage::billed_usd(&response["usage"]),
             cut_by_cap: sent_cap != request.cap && wire::reached_cap(response),

@@ -111,19 +111,20 @@ begin
         update devart.model_calls c
         set (outcome, usage, reasoning_tokens, cost_usd, estimated, partly_priced, cut_by_cap,
              status_code, error, first_byte_ms, duration_ms, turn, prompt_prefix,
-             input_estimate, dropped_thinking) = (
+             input_estimate, dropped_thinking, finish_reason) = (
             select r.outcome, p_usages[n.n] - 'billed_usd', r.reasoning_tokens,
                 coalesce((p_settled[n.n] -> 'charged_usd')::numeric, 0), r.estimated,
                 coalesce(p_settled[n.n] ? 'unpriced', false), r.cut_by_cap, r.status_code,
                 case when r.error is not null
                     then devart_private.recorded_error(c, p_results[n.n]) end,
                 r.first_byte_ms, r.duration_ms, coalesce(c.turn || r.reply, c.turn),
-                r.prompt_prefix, r.input_estimate, nullif(r.dropped_thinking, false)
+                r.prompt_prefix, r.input_estimate, nullif(r.dropped_thinking, false),
+                r.finish_reason
             from array_position(p_ids, c.id) as n (n), jsonb_to_record(p_results[n.n]) as r (
                 outcome devart.model_call_outcome, reasoning_tokens bigint, estimated boolean,
                 cut_by_cap boolean, status_code int, error text, first_byte_ms int,
                 duration_ms int, reply jsonb, prompt_prefix uuid, input_estimate bigint,
-                dropped_thinking boolean))
+                dropped_thinking boolean, finish_reason text))
         where c.id = any (p_ids)
         returning c.*
     loop

@@ -354,12 +354,12 @@ begin
     insert into devart.model_calls as c (
         task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
         streamed, outcome, replay_of, replayed, cost_usd, cut_by_cap, status_code, first_byte_ms,
-        duration_ms, project_id, tags, customer, turn, request_changes
+        duration_ms, project_id, tags, customer, finish_reason, turn, request_changes
     ) values (
         p_call.task_id, p_call.attempt, p_call.retry_count, p_call.agent_id, v_original.service_id,
         p_call.model_asked, v_original.model_used, p_call.route, p_call.streamed, 'succeeded',
         v_original.id, true, 0, v_original.cut_by_cap, v_original.status_code, 0, 0,
-        p_call.project_id, p_call.tags, p_call.customer,
+        p_call.project_id, p_call.tags, p_call.customer, v_original.finish_reason,
         case when v_original.turn ? 'ids' then p_call.turn || jsonb_build_object(
             'ids', v_original.turn -> 'ids', 'calls', v_original.turn -> 'calls') end,
         case when v_original.request_digest <> p_call.request_digest

@@ -151,10 +151,10 @@ begin
         insert into devart.model_calls (
             task_id, attempt, retry_count, service_id, model_asked, model_used, route, streamed,
             request_digest, outcome, replay_of, replayed, cost_usd, cut_by_cap, status_code,
-            duration_ms, project_id, client_left, created_at, turn)
+            duration_ms, project_id, client_left, created_at, finish_reason, turn)
         select p_fork_id, 0, 0, o.service_id, o.model_asked, o.model_used, o.route, o.streamed,
             o.request_digest, o.outcome, o.id, true, 0, o.cut_by_cap, o.status_code, 0,
-            o.project_id, true, (v_row.call).created_at,
+            o.project_id, true, (v_row.call).created_at, o.finish_reason,
             case when v_row.is_ambiguous then o.turn - 'position' else o.turn end
         from devart.model_calls o where o.id = coalesce((v_row.call).replay_of, (v_row.call).id);
     end loop;

@@ -9,7 +9,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use crate::api::{Api, Failure};
 use crate::cleanup;
@@ -29,6 +29,8 @@ const RESULT_JSON_BYTES: usize = 255 * 1024;
 const ERROR_BYTES: usize = 2000;
 /// How long to wait for remaining output. A process that left the group can keep the pipes open.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(15);
+/// How long to wait for the gateway to record the end of a stream.
+const RECORD_TIMEOUT: Duration = Duration::from_secs(10);
 
 enum Outcome {
     Completed(String),
@@ -156,7 +158,14 @@ impl Attempt<'_> {
             Err(outcome) => return Ok(outcome),
         };
         let (result, errors) = (result.text(&secrets), errors.text(&secrets));
-        if status.success() && self.confirms_success().await? {
+        let cause = match status.success() {
+            true => self
+                .why_unfinished(&result, &errors)
+                .await?
+                .map(str::to_owned),
+            false => Some(format!("the command failed ({status})")),
+        };
+        let Some(cause) = cause else {
             let work = directory.path.join("work");
             for problem in files::upload_outputs(self.api, self.lease, &work).await? {
                 warn!("task {}: {}", self.lease.task_id, one_line(&problem));
@@ -166,7 +175,7 @@ impl Attempt<'_> {
                 &result,
                 RESULT_JSON_BYTES,
             )));
-        }
+        };
         // Send a heartbeat now: the command may have failed because of a stop, which the gateway
         // enforces before the next heartbeat reports it.
         let _asked = self.leases.beat(self.api).await;
@@ -174,21 +183,33 @@ impl Attempt<'_> {
             return Ok(Outcome::Interrupted(interruption));
         }
         let printed = format!("{}\n{errors}", output::end_of(&result, ERROR_BYTES));
-        Ok(self.diagnose(status, printed.trim()).await)
+        Ok(self.diagnose(status, cause, printed.trim()).await)
     }
 
-    /// Whether an exit status of 0 means that the work was done.
-    async fn confirms_success(&self) -> Result<bool> {
-        if !self.program.preset.check_last_call {
-            return Ok(true);
+    /// Why the work is not done despite an exit status of 0.
+    async fn why_unfinished(&self, stdout: &str, stderr: &str) -> Result<Option<&'static str>> {
+        let preset = &self.program.preset;
+        if !preset.check_last_call && preset.unfinished.is_none() {
+            return Ok(None);
         }
-        let call = self.last_model_call().await?;
-        // The gateway may not have recorded the end of a stream yet.
-        Ok(call["outcome"] == "succeeded" || call["outcome"] == "running")
+        let last_is = |calls: &[Value], outcome: &str| {
+            calls.first().is_some_and(|it| it["outcome"] == outcome)
+        };
+        let deadline = Instant::now() + RECORD_TIMEOUT;
+        let mut calls = self.model_calls().await?;
+        while last_is(&calls, "running") && Instant::now() < deadline {
+            sleep(Duration::from_millis(200)).await;
+            calls = self.model_calls().await?;
+        }
+        if preset.check_last_call && !last_is(&calls, "succeeded") {
+            return Ok(Some("the command exited without a response from the model"));
+        }
+        let signs = preset.unfinished.as_ref();
+        Ok(signs.and_then(|it| it.find(&calls, stdout, stderr)))
     }
 
     /// Finds out why the command did not succeed, and whether to run it again.
-    async fn diagnose(&self, status: ExitStatus, printed: &str) -> Outcome {
+    async fn diagnose(&self, status: ExitStatus, mut cause: String, printed: &str) -> Outcome {
         let explained = |cause: &str| format!("{cause}\n{printed}").trim_end().to_owned();
         if let Some(signal) = crashes::signal(status) {
             let cause = format!("the command crashed ({signal})");
@@ -200,11 +221,8 @@ impl Attempt<'_> {
                 false => Outcome::Crashed(cause),
             };
         }
-        let mut cause = match status.success() {
-            true => "the command exited without a response from the model".to_owned(),
-            false => format!("the command failed ({status})"),
-        };
-        let call = self.last_model_call().await.unwrap_or_default();
+        let calls = self.model_calls().await.unwrap_or_default();
+        let call = calls.into_iter().next().unwrap_or_default();
         if let Some(error) = call["error"].as_str() {
             cause.push_str("\nits last model call failed: ");
             cause.extend(error.chars().take(ERROR_BYTES));
@@ -216,13 +234,13 @@ impl Attempt<'_> {
         }
     }
 
-    /// The attempt's last model call, or null if it has made none.
-    async fn last_model_call(&self) -> Result<Value, Failure> {
-        let path = format!("/api/model-calls?task_id={}&limit=1", self.lease.task_id);
+    /// The attempt's latest model calls, newest first.
+    async fn model_calls(&self) -> Result<Vec<Value>, Failure> {
+        let path = format!("/api/model-calls?task_id={}", self.lease.task_id);
         let page = self.api.retrying(|| self.api.get(&path)).await?;
-        let call = page["items"].get(0);
-        let call = call.filter(|it| it["attempt"] == self.task["attempt"]);
-        Ok(call.cloned().unwrap_or_default())
+        let calls = page["items"].as_array().into_iter().flatten();
+        let calls = calls.filter(|it| it["attempt"] == self.task["attempt"]);
+        Ok(calls.cloned().collect())
     }
 
     /// Adds a line of the runner's own to the task's log.

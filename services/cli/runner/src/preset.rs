@@ -1,5 +1,7 @@
 //! A preset: how to point a program at the gateway and at MCP servers.
 
+mod unfinished;
+
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -7,6 +9,7 @@ use anyhow::{Context, Result, ensure};
 use serde::Deserialize;
 
 use crate::environment::Variables;
+use unfinished::Unfinished;
 
 const PRESETS: [(&str, &str); 5] = [
     ("aider", include_str!("../presets/aider.toml")),
@@ -43,6 +46,7 @@ pub struct Preset {
     pub prompt_prefix: String,
     /// The program exits with 0 after a model error, so its last model call decides the outcome.
     pub check_last_call: bool,
+    pub unfinished: Option<Unfinished>,
     pub tools: Option<Tools>,
     pub resume: Option<Resume>,
 }

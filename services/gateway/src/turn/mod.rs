@@ -154,6 +154,10 @@ impl Turn {
 }
 
 impl Reply {
+    pub fn calls_tools(&self) -> bool {
+        !self.calls.is_empty()
+    }
+
     /// Reads a response, which is in the route's non-streamed format. With `is_stored`, a later
     /// request can continue it by its id.
     pub fn of(route: Endpoint, response: &Value, is_stored: bool) -> Self {

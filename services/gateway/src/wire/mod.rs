@@ -186,6 +186,27 @@ pub fn reached_cap(response: &Value) -> bool {
         || response["incomplete_details"]["reason"] == "max_output_tokens"
 }
 
+/// What cut a response off, by its name in Chat Completions.
+pub fn cut_off_by(response: &Value) -> Option<&'static str> {
+    const GEMINI_FILTERS: [&str; 6] = [
+        "SAFETY",
+        "RECITATION",
+        "LANGUAGE",
+        "BLOCKLIST",
+        "PROHIBITED_CONTENT",
+        "SPII",
+    ];
+    if reached_cap(response) || response["stop_reason"] == "model_context_window_exceeded" {
+        return Some("length");
+    }
+    let mut of_gemini = items(&response["candidates"]).filter_map(|it| it["finishReason"].as_str());
+    let is_filtered = items(&response["choices"]).any(|it| it["finish_reason"] == "content_filter")
+        || of_gemini.any(|it| GEMINI_FILTERS.contains(&it))
+        || response["stop_reason"] == "refusal"
+        || response["incomplete_details"]["reason"] == "content_filter";
+    is_filtered.then_some("content_filter")
+}
+
 /// Estimated output tokens of a non-streamed response.
 pub fn output_tokens(response: &Value) -> u64 {
     let parts = ["choices", "output", "content", "candidates"].iter();
@@ -296,6 +317,30 @@ mod tests {
         let last = events.map(|it| reply.push(&sse::data(it.as_bytes())));
         assert_eq!(last.collect::<Vec<_>>().last(), Some(&Event::End));
         reply.finish()
+    }
+
+    #[test]
+    fn a_response_that_was_cut_off_is_recognized_in_every_format() {
+        for ([chat, gemini, messages, responses], expected) in [
+            (["stop", "STOP", "end_turn", ""], None),
+            (
+                ["length", "MAX_TOKENS", "max_tokens", "max_output_tokens"],
+                Some("length"),
+            ),
+            (
+                ["content_filter", "SAFETY", "refusal", "content_filter"],
+                Some("content_filter"),
+            ),
+        ] {
+            for response in [
+                json!({"choices": [{"finish_reason": chat}]}),
+                json!({"candidates": [{"finishReason": gemini}]}),
+                json!({"stop_reason": messages}),
+                json!({"incomplete_details": {"reason": responses}}),
+            ] {
+                assert_eq!(cut_off_by(&response), expected, "{response}");
+            }
+        }
     }
 
     #[test]

@@ -16,7 +16,7 @@ macro_rules! call_columns {
          cut_by_cap, status_code, error, first_byte_ms, duration_ms, created_at, key_id, user_id,
          (select k.name from devart.gateway_keys k where k.id = c.key_id) as key,
          devart.gateway_key_owner(key_id) as owner,
-         nullif(tags - 'devart:customer', '{}') as tags, customer,
+         nullif(tags - 'devart:customer', '{}') as tags, customer, finish_reason,
          deployment_id, provider, request_changes, dropped_thinking, erased_at, number"
     };
 }

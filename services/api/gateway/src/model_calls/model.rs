@@ -88,6 +88,9 @@ pub struct ModelCall {
     pub output_cap: Option<i32>,
     /// The reply ended at a cap that the gateway had set or lowered.
     pub cut_by_cap: bool,
+    /// `length` or `content_filter` if the response was cut off, or else `tool_calls` if it asks
+    /// for tools. Null for any other end, and for calls before version 0.9.0.
+    pub finish_reason: Option<String>,
     /// The provider's HTTP status, or the gateway's if it refused the call.
     pub status_code: Option<i32>,
     pub error: Option<String>,
