@@ -49,6 +49,7 @@ mod steps;
 mod stops;
 mod tasks;
 mod templates;
+mod tool_calls;
 mod wake;
 mod webhooks;
 mod workflows;

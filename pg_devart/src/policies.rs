@@ -1,8 +1,7 @@
 //! Validates and evaluates policies for `sql/idempotent/policies/`.
 
 use devart_core::json::{MAX_READABLE_BYTES, MAX_TASK_BYTES};
-use devart_core::policy::{self, Facts, Policy};
-use devart_core::workflow::Work;
+use devart_core::policy::{self, Call, Facts, History, Policy};
 use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
 use serde_json::{Value, json};
@@ -13,6 +12,31 @@ use crate::pg::raw_json::RawJsonb;
 
 /// The limit of one definition.
 const MAX_DEFINITION_BYTES: usize = 32 * 1024;
+
+pub fn read_facts(plain: &RawJsonb, arguments: &str) -> Result<Facts, Error> {
+    let plain = json::read("facts", plain, MAX_READABLE_BYTES + MAX_TASK_BYTES)?;
+    let Value::Object(plain) = plain else {
+        return Err(Error::invalid("facts", "must be an object"));
+    };
+    let mut facts = Facts::new(plain);
+    facts.set_arguments(arguments);
+    Ok(facts)
+}
+
+pub fn verdict(
+    history: &mut History,
+    definition: &Value,
+    with_values: bool,
+) -> Result<Value, Error> {
+    let look = || {
+        check_for_interrupts!();
+    };
+    Ok(json!(history.judge(
+        &Policy::read(definition)?,
+        with_values,
+        &look
+    )))
+}
 
 #[pg_schema]
 mod devart_private {
@@ -28,40 +52,47 @@ mod devart_private {
         Ok(RawJsonb::of(&json!(reads.map_err(Error::from)?)))
     }
 
-    /// Returns the verdict (`devart_core::policy::Verdict`) of each definition, in their order.
+    /// Adds to each policy the members of its `definition`'s `devart_core::policy::Verdict`.
     ///
-    /// `facts` has all facts but `args` and `results`. The two arrays pair each earlier result,
-    /// oldest first, with its tool. A null result means that the tool's results are too large.
+    /// `facts` has all facts but `args`, `results` and `calls`. The arrays have the fields of each
+    /// earlier `devart_core::policy::Call`. Without `reached`, all calls are reached.
     ///
     /// Errors: 22023 an invalid definition.
     #[pg_extern(immutable, parallel_safe)]
-    fn evaluate_policies(
-        definitions: RawJsonb,
+    #[allow(clippy::too_many_arguments)]
+    fn judge_policies(
+        policies: RawJsonb,
         facts: RawJsonb,
         arguments: &str,
-        result_tools: Vec<Option<String>>,
-        results: Vec<Option<String>>,
+        tools: Option<Vec<Option<String>>>,
+        outcomes: Option<Vec<Option<String>>>,
+        results: Option<Vec<Option<String>>>,
+        details: Option<Vec<Option<String>>>,
+        reached: Option<Vec<Option<i64>>>,
+        with_values: bool,
     ) -> Result<RawJsonb, ErrorReport> {
-        let definitions = json::read("definitions", &definitions, 4 * MAX_READABLE_BYTES)?;
-        let plain = json::read("facts", &facts, MAX_READABLE_BYTES + MAX_TASK_BYTES)?;
-        let mut facts = Facts::new(match plain {
-            Value::Object(members) => members,
-            _ => return Err(Error::invalid("facts", "must be an object").into()),
-        });
-        facts.set_arguments(arguments);
-        for (tool, result) in result_tools.iter().zip(&results) {
-            check_for_interrupts!();
-            facts.add_result(tool.as_deref().unwrap_or_default(), result.as_deref());
-        }
-        let look = || {
-            check_for_interrupts!();
+        let columns = [tools, outcomes, results, details].map(Option::unwrap_or_default);
+        let call = |index: usize| {
+            let [tool, outcome, result, details] =
+                columns.each_ref().map(|it| it.get(index)?.as_deref());
+            Call {
+                tool: tool.unwrap_or_default(),
+                outcome: outcome.unwrap_or_default(),
+                result,
+                details,
+                reached: reached.as_ref().map_or(Some(0), |it| *it.get(index)?),
+            }
         };
-        let mut verdicts = Vec::new();
-        for definition in definitions.as_array().into_iter().flatten() {
-            let policy = Policy::read(definition).map_err(Error::from)?;
-            verdicts.push(policy.judge(&mut facts, &Work::of_a_call(&look)));
+        let calls: Vec<Call> = (0..columns[0].len()).map(call).collect();
+        let mut history = History::new(read_facts(&facts, arguments)?, &calls);
+        let mut policies = json::read("policies", &policies, 8 * MAX_READABLE_BYTES)?;
+        for entry in policies.as_array_mut().into_iter().flatten() {
+            let verdict = verdict(&mut history, &entry["definition"], with_values)?;
+            if let (Value::Object(entry), Value::Object(members)) = (entry, verdict) {
+                entry.extend(members);
+            }
         }
-        Ok(RawJsonb::of(&json!(verdicts)))
+        Ok(RawJsonb::of(&policies))
     }
 
     /// A tool's recorded result as policies read it, as JSON text. Null if they cannot read it.

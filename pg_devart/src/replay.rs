@@ -1,7 +1,7 @@
 //! The comparisons of `devart_core::replay`, for `sql/idempotent/replay/`.
 
 use devart_core::replay::contexts::{self, Context};
-use devart_core::replay::{arguments, calls, guard, messages, misses, requests};
+use devart_core::replay::{arguments, calls, messages, misses, requests};
 use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
 use serde_json::json;
@@ -102,12 +102,5 @@ mod devart_private {
     #[pg_extern(immutable, parallel_safe)]
     fn number_after_skipped(number: i32, skipped: Vec<Option<i32>>) -> i32 {
         calls::number_in_task(number, skipped.into_iter().flatten().collect())
-    }
-
-    /// Returns the `guard::Verdict` for an array of `guard::Run`.
-    #[pg_extern(immutable, parallel_safe)]
-    fn judge_runs(runs: RawJsonb) -> Result<RawJsonb, ErrorReport> {
-        let runs: Vec<guard::Run> = typed!(runs);
-        Ok(RawJsonb::of(&json!(guard::judge(&runs))))
     }
 }

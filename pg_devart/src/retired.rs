@@ -3,13 +3,18 @@
 //! version.
 
 use devart_core::outlier::Method;
+use devart_core::policy::History;
+use devart_core::replay::guard;
 use pgrx::AllocatedByPostgres;
 use pgrx::heap_tuple::PgHeapTuple;
 use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
+use serde_json::{Value, json};
 
 use crate::error::Error;
 use crate::pg::new_row::NewRow;
+use crate::pg::raw_json::RawJsonb;
+use crate::{json, policies};
 
 /// The trigger that validated task payloads in 0.1.0. Later versions use a domain.
 #[pg_trigger(sql = false)]
@@ -34,4 +39,32 @@ fn usual_costs(
     let usual = method.usual(&costs, deviations);
     let row = usual.map(|it| (it.center, it.spread, it.most));
     Ok(TableIterator::new(row))
+}
+
+/// The guard of 0.8.0. Later versions use `judge_tool_call`.
+#[pg_extern(immutable, parallel_safe, sql = false)]
+fn judge_runs(runs: RawJsonb) -> Result<RawJsonb, ErrorReport> {
+    let runs: Vec<guard::Run> = serde_json::from_value(json::read("runs", &runs, 64 << 20)?)
+        .map_err(|problem| Error::invalid("runs", problem.to_string()))?;
+    Ok(RawJsonb::of(&json!(guard::judge(&runs))))
+}
+
+/// The policies of 0.8.0. Later versions use `judge_policies`.
+#[pg_extern(immutable, parallel_safe, sql = false)]
+fn evaluate_policies(
+    definitions: RawJsonb,
+    facts: RawJsonb,
+    arguments: &str,
+    result_tools: Vec<Option<String>>,
+    results: Vec<Option<String>>,
+) -> Result<RawJsonb, ErrorReport> {
+    let mut facts = policies::read_facts(&facts, arguments)?;
+    for (tool, result) in result_tools.iter().zip(&results) {
+        facts.add_result(tool.as_deref().unwrap_or_default(), result.as_deref());
+    }
+    let mut history = History::new(facts, &[]);
+    let definitions = json::read("definitions", &definitions, 64 << 20)?;
+    let definitions = definitions.as_array().into_iter().flatten();
+    let verdicts = definitions.map(|it| policies::verdict(&mut history, it, false));
+    Ok(RawJsonb::of(&verdicts.collect::<Result<Value, _>>()?))
 }

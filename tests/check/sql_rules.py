@@ -14,7 +14,7 @@
   cannot be told without a database; the pinned path bounds what else they could be.)
 - Each `update` and `delete` has a `where`: Supabase refuses others in the sessions of
   `authenticator`, within functions too. (Released files run in no such session.)
-- `replay/` uses no function of `tools/`.
+- `replay/` and `policies/` use no function of `tools/`.
 """
 
 from __future__ import annotations
@@ -248,6 +248,7 @@ def findings() -> Iterator[Finding]:
     for path in files("pg_devart/src/*.rs"):
         yield from in_rust(path, read(path) or "")
     yield from in_layers("sql/idempotent/replay/", "sql/idempotent/tools/")
+    yield from in_layers("sql/idempotent/policies/", "sql/idempotent/tools/")
 
 
 if __name__ == "__main__":

@@ -61,6 +61,7 @@ pub mod status;
 pub mod status_change;
 pub mod step;
 pub mod template;
+pub mod tool_call;
 pub mod traceparent;
 pub mod usd;
 pub mod workflow;

@@ -1,17 +1,6 @@
 -- A customer's confirmation of a tool call. It is an approval with a key of its own, so it never
 -- replaces one that a user must give.
 
-create or replace function devart_private.for_customer(p_request devart.approvals)
-returns devart.approvals language plpgsql immutable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    p_request.key := p_request.key || ':customer';
-    p_request.quorum := 1;
-    p_request.detail := p_request.detail || '{"approver": "customer"}';
-    return p_request;
-end
-$$;
-
 -- Gives a confirmation its tool's own text. A second line warns of the latest earlier call, in the
 -- words in which that was confirmed. Any other request keeps its summary.
 create or replace function devart_private.word_confirmation(
@@ -44,32 +33,6 @@ begin
             coalesce(v_earlier, 'Its details: ' || v_run.arguments)), 500);
     end if;
     return p_request;
-end
-$$;
-
--- Adds the customer's confirmation to p_decision, the verdict that the call would get without one.
--- Only users decide whether a call runs a second time, and they decide before the customer if the
--- call may repeat an effect.
-create or replace function devart_private.require_confirmation(
-    p_call devart.tool_calls, p_decision jsonb
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_approval devart.approvals;
-begin
-    if p_decision ->> 'verdict' not in ('run', 'ask') or p_decision ?| '{effect,repeats}' then
-        return p_decision;
-    end if;
-    v_approval := devart_private.answer_to(
-        devart_private.for_customer(devart_private.tool_approval_request(p_call)));
-    if v_approval.id is null or v_approval.consumed_at is not null then
-        return '{"verdict": "ask", "approver": "customer"}';
-    elsif v_approval.status <> 'APPROVED' then
-        return devart_private.reject_tool_call(p_call, v_approval);
-    end if;
-    return jsonb_build_object('approval_id', v_approval.id, 'confirmation_id', v_approval.id)
-        || p_decision;
 end
 $$;
 

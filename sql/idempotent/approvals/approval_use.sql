@@ -17,7 +17,7 @@ $$;
 
 -- Whether a decision is still valid for its task. An approval expires, and needs enough voters who
 -- are still eligible, or a standing grant that is still in force. An approval from before a restore
--- is invalid, since it may have been used after the backup. For tool calls, doubt_restored_call
+-- is invalid, since it may have been used after the backup. For tool calls, decide_tool_call
 -- handles that case.
 create or replace function devart_private.still_counts(p_approval devart.approvals)
 returns boolean language plpgsql stable

@@ -43,7 +43,7 @@ end
 $$;
 
 -- Locks the counts of these verdicts, and creates the missing ones. Returns the verdicts as
--- with_count does, each with its count_id.
+-- with_count does, each with its count_id, and with the count among its parts if it is exceeded.
 create or replace function devart_private.lock_counts(p_project_id uuid, p_verdicts jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -51,6 +51,7 @@ set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 a
 declare
     v_now constant timestamptz := clock_timestamp();
     v_verdict jsonb;
+    v_checked jsonb;
     v_key devart_private.policy_counts;
     v_id uuid;
     v_used numeric;
@@ -74,8 +75,17 @@ begin
             on conflict on constraint policy_counts_key do update set used = c.used
             returning c.id, c.used into v_id, v_used;
         end if;
-        p_verdicts[v_index] := devart_private.with_count(v_verdict, v_used)
-            || jsonb_build_object('count_id', v_id);
+        v_checked := devart_private.with_count(v_verdict, v_used);
+        if v_checked -> 'reason' is distinct from v_verdict -> 'reason' then
+            -- Members can read objections, and a digest without a key would confirm a guess.
+            v_checked['parts'] := v_checked -> 'parts' || (
+                select to_jsonb('count ' || left(encode(sha256(k.secret || sha256(
+                    'count'::bytea || k.secret || uuid_send(p_project_id)
+                    || uuid_send(v_key.per_digest) || timestamptz_send(v_key.window_end)
+                )), 'hex'), 16))
+                from devart_private.lease_key k);
+        end if;
+        p_verdicts[v_index] := v_checked || jsonb_build_object('count_id', v_id);
     end loop;
     return p_verdicts;
 end

@@ -51,15 +51,17 @@ begin
     v_known := devart_private.facts_of_call(
         v_call, '["task", "agent", "results"]', v_call.created_at);
     return devart.readable_json(v_known.facts || jsonb_build_object(
-        'args', devart_private.jsonb_or_null(v_call.arguments), 'results', (
+        'args', devart_private.jsonb_or_null(coalesce(v_call.full_arguments, v_call.arguments)),
+        'results', (
             select coalesce(jsonb_object_agg(l.tool, jsonb_build_array(coalesce(
                 case when octet_length(l.result) <= 16384
                     then devart_private.result_for_policies(l.tool, l.result)::jsonb end,
                 '"(too large to show)"'))), '{}')
             from (
                 select distinct on (r.tool) r.tool, r.result
-                from devart_private.earlier_results(v_known.task_ids, null, v_call.created_at) e,
+                from devart_private.earlier_calls(v_known.task_ids, null, v_call.created_at) e,
                     unnest(e.tools, e.results) with ordinality r (tool, result, place)
+                where e.outcomes[r.place] = 'succeeded'
                 order by r.tool, r.place desc limit 20) l)));
 end
 $$;

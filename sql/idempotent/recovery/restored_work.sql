@@ -40,25 +40,3 @@ begin
     end if;
 end
 $$;
-
--- The last check before a `once` tool call runs. p_decision: the verdict of decide_tool_call.
-create or replace function devart_private.doubt_restored_call(
-    p_call devart.tool_calls, p_decision jsonb
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_second jsonb;
-begin
-    if p_decision ->> 'verdict' <> 'run' or p_call.effect <> 'once'
-       -- If an approver rejected this call, the rejection still applies after a release.
-       or devart_private.restored_at(p_call.task_id) is null and not exists (
-           select from devart.task_steps s
-           where s.task_id = p_call.task_id and s.key = devart_private.tool_step_key(p_call)
-             and s.tries = 0 and s.status = 'ASKED') then
-        return p_decision;
-    end if;
-    v_second := devart_private.authorize_second_run(p_call);
-    return case when v_second ->> 'verdict' = 'run' then p_decision else v_second end;
-end
-$$;

@@ -124,7 +124,7 @@ drop function if exists devart_private.is_about_other_item,
     devart_private.decision_about_run(uuid, uuid, int),
     devart_private.decision_about_run(devart.tool_calls, jsonb, devart.tool_calls, text, int);
 
--- The decisions that users have made about a run, as judge_runs takes them.
+-- The decisions that users have made about a run, for suspects_of_call.
 create or replace function devart_private.decisions_about_run(
     p_call devart.tool_calls, p_context jsonb, p_run devart.tool_calls
 )
@@ -181,45 +181,21 @@ begin
 end
 $$;
 
--- Returns null if the call repeats nothing, else the verdict replay, running or ask. An ask verdict
--- has the members of the approval's detail: repeats (the runs to decide about), their reason, and
--- how the most similar one (closest) differs.
-create or replace function devart_private.guard_tool_call(p_call devart.tool_calls, p_options jsonb)
-returns jsonb language plpgsql
+-- The runs that a call may repeat, as pg_devart/core/src/replay/guard.rs takes them.
+create or replace function devart_private.suspects_of_call(
+    p_call devart.tool_calls, p_options jsonb
+)
+returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-declare
-    v_context constant jsonb := p_options -> 'context';
-    v_verdict constant jsonb := jsonb_strip_nulls(devart_private.judge_runs((
-        select jsonb_strip_nulls(jsonb_agg(jsonb_build_object(
-            'id', c.id, 'reason', u.reason,
-            'similarity', devart_private.shared_arguments(c.arguments, p_call.arguments),
-            'decisions', devart_private.decisions_about_run(p_call, v_context, c)
-        ) order by c.created_at))
-        from devart_private.suspect_runs(p_call, p_options) u
-        join devart.tool_calls c on c.id = u.id)));
-    v_run devart.tool_calls;
 begin
-    select c.* into v_run from devart.tool_calls c where c.id = (v_verdict ->> 'closest')::uuid;
-    if not found then
-        return null;
-    elsif v_verdict ->> 'verdict' = 'ask' then
-        return v_verdict || jsonb_strip_nulls(jsonb_build_object(
-            'fields', nullif(
-                (devart_private.differing_fields(v_run, p_call.task_id, v_context))[:50], '{}'),
-            'has_other_message', nullif(
-                devart_private.follow_other_messages(v_run.asked_by, p_call.asked_by), false)))
-            || case when devart_private.shows_prompts(p_call.task_id)
-                then devart_private.differing_messages(v_run.asked_by, p_call.asked_by)
-                else '{}' end;
-    elsif v_run.outcome = 'running' and v_run.server is not null then
-        return jsonb_build_object('verdict', 'running', 'call_id', v_run.id);
-    end if;
-    p_call.approval_id := v_verdict ->> 'approval_id';
-    if v_verdict ? 'reason' then
-        return devart_private.succeed_in_place_of(p_call, v_run);
-    elsif v_run.outcome in ('running', 'unknown') then
-        v_run := devart_private.confirm_tool_run(v_run.id, p_call, null);
-    end if;
-    return devart_private.reuse_tool_run(p_call, v_run);
+    return (
+        select coalesce(jsonb_agg(jsonb_build_object(
+            'id', c.id, 'reason', u.reason,
+            'is_in_flight', c.outcome = 'running' and c.server is not null,
+            'similarity', devart_private.shared_arguments(c.arguments, p_call.arguments),
+            'decisions', devart_private.decisions_about_run(p_call, p_options -> 'context', c)
+        ) order by c.created_at), '[]')
+        from devart_private.suspect_runs(p_call, p_options) u
+        join devart.tool_calls c on c.id = u.id);
 end
 $$;

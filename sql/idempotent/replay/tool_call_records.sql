@@ -29,6 +29,35 @@ begin
 end
 $$;
 
+-- The latest run of the call's step, or the call whose result the step was given.
+create or replace function devart_private.last_tool_run(p_call devart.tool_calls)
+returns devart.tool_calls language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select o from devart.tool_calls o where o.id = (
+            select case when c.result is null then coalesce(c.replay_of, c.id) else c.id end
+            from devart.tool_calls c
+            where c.task_id = p_call.task_id and c.digest = p_call.digest
+              and c.occurrence = p_call.occurrence
+              and c.outcome in ('running', 'succeeded', 'failed', 'unknown')
+            order by c.created_at desc limit 1));
+end
+$$;
+
+-- Whether the task was suspended inside this run. The call's next run continues it, and is neither
+-- checked nor counted again.
+create or replace function devart_private.was_suspended(p_run devart.tool_calls)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_run.yielded is true and p_run.outcome = 'unknown' and exists (
+        select from devart.task_events e
+        where e.task_id = p_run.task_id and e.attempt = p_run.attempt
+          and e.to_status in ('AWAITING_APPROVAL', 'WAITING'));
+end
+$$;
+
 -- Inserts the call, and returns the verdict with call_id, error and approval_id.
 create or replace function devart_private.record_tool_call(
     p_call devart.tool_calls, p_verdict text, p_outcome text, p_error text default null
@@ -47,6 +76,7 @@ begin
        or p_call.task_id is null and devart_private.setting('record_model_bodies') <> 'true' then
         p_call.arguments := null;
     end if;
+    p_call.full_arguments := case when p_call.arguments is not null then p_call.full_arguments end;
     insert into devart.tool_calls values (p_call.*);
     return jsonb_build_object(
         'verdict', p_verdict, 'call_id', p_call.id, 'error', p_error,

@@ -23,9 +23,11 @@ $$;
 --   digest, after a space, that ignores any current time in the field.
 -- untrusted: the tool's result is untrusted input.
 -- question: the text of the customer's confirmation.
--- denied says that a policy has just denied the call. The verdict is one of:
+-- full_arguments: the arguments with their defaults, which policies and approvers see.
+-- denied says that a policy has just denied the call, and by_code that no model will read a new or
+-- replayed denial. The verdict is one of:
 --   run       run it, then call finish_tool_call
---   replay    an earlier attempt ran it, with this result or error; see also raise_for_code
+--   replay    an earlier attempt ran it, with this result or error
 --   rejected  it must not run; error says why
 --   busy      it needs a user, but other steps are running: call again when they have finished
 --   pending   only with wait: approval_id is not decided yet, so call again soon
@@ -41,33 +43,43 @@ drop function if exists devart.begin_tool_call(
     uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb);
 drop function if exists devart.begin_tool_call(
     uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb, boolean);
+drop function if exists devart.begin_tool_call(
+    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb, boolean,
+    text);
 create or replace function devart.begin_tool_call(
     task_id uuid, lease_token uuid, tool text, arguments text default '{}',
     occurrence int default 1, effect text default 'idempotent', approval boolean default false,
     wait int default null, replay boolean default true, nested_in text[] default null,
     replayed_steps text[] default null, approver text default null, context jsonb default null,
-    untrusted boolean default false, question text default null
+    untrusted boolean default false, question text default null, full_arguments text default null
 )
 returns table (
     verdict text, call_id uuid, result text, error text, approval_id uuid, extra text,
-    task_occurrence int, streamed boolean, denied boolean
+    task_occurrence int, streamed boolean, denied boolean, by_code boolean
 )
 language plpgsql security definer
 set search_path = pg_catalog, pg_temp set jit = off as $$
 #variable_conflict use_variable
 declare
     v_call devart.tool_calls;
-    v_changed jsonb;
+    v_options jsonb;
+    v_decided record;
     v_decision jsonb;
-    v_is_under_policy boolean;
+    v_written jsonb;
+    v_by_code boolean := false;
 begin
     v_call.attempt := devart_private.lock_lease(task_id, lease_token);
     perform devart_private.check_length('tool', coalesce(tool, ''), 128);
     perform devart_private.check_json_text('arguments', arguments);
+    if full_arguments is not null then
+        perform devart_private.check_json_text('full_arguments', full_arguments);
+    end if;
     if tool ~ '[/[:space:]]' then
         perform devart_private.refuse_argument('tool', 'must not contain a slash or a space');
     elsif left(arguments, 1) is distinct from '{' then
         perform devart_private.refuse_argument('arguments', 'must be a JSON object');
+    elsif left(full_arguments, 1) <> '{' then
+        perform devart_private.refuse_argument('full_arguments', 'must be a JSON object');
     elsif coalesce(occurrence, 0) < 1 then
         perform devart_private.refuse_argument('occurrence', 'must be 1 or more');
     elsif coalesce(effect, '') not in ('pure', 'idempotent', 'once') then
@@ -94,8 +106,7 @@ begin
     v_call.tool := tool;
     v_call.arguments := arguments;
     v_call.untrusted := untrusted;
-    v_call.digest := devart_private.tool_digest(v_call);
-    v_call.asked_by := devart_private.asking_response(v_call);
+    v_call.full_arguments := nullif(full_arguments, arguments);
     v_call.attempt_occurrence := occurrence;
     if cardinality(nested_in) > 0 then
         v_call.nested_in := array(
@@ -105,59 +116,50 @@ begin
             left join devart.tool_calls c on c.task_id = task_id and c.id::text = n.key);
     end if;
     v_call.effect := case when approval then 'once' else effect end;
-    if v_call.effect = 'once' then
-        perform devart_private.inherit_effects(task_id);
-    end if;
-    v_call.occurrence := devart_private.occurrence_in_task(v_call, occurrence, replayed_steps);
-    select p.occurrence, p.changed into v_call.occurrence, v_changed
-    from devart_private.place_tool_call(v_call, context, replayed_steps) p;
-    if v_changed is not null then
-        v_decision := devart_private.ask_about_changes(task_id, v_changed, wait is not null);
-        return query select v_decision ->> 'verdict', null::uuid, null::text, null::text,
-            (v_decision ->> 'approval_id')::uuid, null::text, occurrence, false, false;
-        return;
-    end if;
+    v_options := jsonb_strip_nulls(jsonb_build_object(
+        'needs_approval', approval and approver is null, 'approver', approver, 'replay', replay,
+        'replayed_steps', coalesce(replayed_steps, '{}'), 'context', context, 'wait', wait,
+        'question', question));
+    v_decided := devart_private.decide_tool_call(v_call, v_options);
+    v_call := v_decided.tool_call;
+    v_decision := v_decided.decision;
 
-    v_is_under_policy := devart_private.is_under_policy(
-        v_call.project_id, null, tool, task_id, v_call.digest);
-    v_decision := coalesce(
-        case when v_is_under_policy then devart_private.replay_denial(v_call) end,
-        devart_private.decide_tool_call(
-            v_call, approval and approver is null, jsonb_strip_nulls(jsonb_build_object(
-                'replay', replay, 'replayed_steps', coalesce(replayed_steps, '{}'),
-                'context', context, 'approver', approver))));
-    if v_is_under_policy then
-        v_decision := devart_private.apply_policies(v_call, v_decision, replay is not false);
-        if v_decision ->> 'verdict' = 'rejected' and not approval then
-            v_decision := devart_private.raise_for_code(v_call, v_decision);
-        end if;
-    end if;
-    if approver is not null then
-        v_decision := devart_private.require_confirmation(v_call, v_decision);
-    end if;
-    v_decision := devart_private.doubt_restored_call(v_call, v_decision);
-    if v_decision ->> 'verdict' <> 'ask' and (v_call.effect = 'once' or v_is_under_policy) then
+    if (v_decision ->> 'verdict' <> 'ask' or v_decision ->> 'kind' = 'second_run')
+       and (v_call.effect = 'once' or v_decided.is_under_policy) then
         perform devart_private.withdraw_tool_request(task_id, devart_private.tool_step_key(v_call));
     end if;
-    if v_decision ->> 'verdict' = 'run' and devart_private.has_unused_waits(v_call) then
-        v_decision := devart_private.fail_without_progress(v_call, lease_token, 'waits');
-    elsif v_decision ->> 'verdict' = 'run' then
-        v_decision := devart_private.start_tool_call(v_call, v_decision);
-    elsif v_decision ->> 'verdict' in ('ask', 'ask_again') then
-        v_decision := devart_private.ask_about_tool_call(
-            v_call, v_decision || jsonb_build_object('question', question), wait);
-    elsif v_decision ->> 'verdict' = 'running' then
+    v_written := case
+        when v_decision ->> 'verdict' = 'run' and devart_private.has_unused_waits(v_call)
+        then devart_private.fail_without_progress(v_call, lease_token, 'waits')
+        else devart_private.write_tool_decision(v_call, v_decision, v_decided.verdicts, v_options)
+    end;
+    if v_written ->> 'verdict' = 'running' then
         -- The response to the first request was lost.
-        v_decision := v_decision || '{"verdict": "run"}';
+        v_written['verdict'] := '"run"';
+    elsif v_written ->> 'verdict' = 'rejected' and v_decided.is_under_policy then
+        v_by_code := exists (select from unnest(v_call.nested_in) n where n like 'tool:%')
+            or not exists (
+                select from devart.model_calls m
+                where m.id = v_call.asked_by and (m.outcome = 'running'
+                    or devart_private.times_called(m.turn, null, tool) > 0));
     end if;
-    if context <> '{}' and v_decision ->> 'call_id' is not null then
+    if v_by_code and not approval then
+        -- Code that expects no rejection would continue as if the call had run. Every SDK raises a
+        -- replayed error. TypeScript's reads the name, and Python's the other members.
+        v_written := v_written || jsonb_build_object(
+            'verdict', 'replay', 'result', jsonb_build_object(
+                'name', 'ToolRejected', 'classes', jsonb '[["devart", "ToolRejected"]]',
+                'args', jsonb_build_array(v_written -> 'error'),
+                'repr', format('ToolRejected(%s)', v_written -> 'error'))::text);
+    end if;
+    if context <> '{}' and v_written ->> 'call_id' is not null then
         insert into devart_private.tool_contexts (call_id, fields)
-        values ((v_decision ->> 'call_id')::uuid, context) on conflict do nothing;
+        values ((v_written ->> 'call_id')::uuid, context) on conflict do nothing;
     end if;
-    return query select d.*, v_call.occurrence,
+    return query select d.*, coalesce(v_call.occurrence, occurrence),
         d.verdict = 'replay' and devart_private.has_streamed(task_id, d.call_id::text),
-        v_decision ? 'denied'
-    from jsonb_to_record(v_decision)
+        v_written ? 'denied', v_by_code and v_decision ->> 'kind' in ('policies', 'denied')
+    from jsonb_to_record(v_written)
         as d (verdict text, call_id uuid, result text, error text, approval_id uuid, extra text);
 end
 $$;

@@ -1,72 +1,11 @@
 -- Admits a call to a tool server. Called by the gateway.
 
--- Returns the attempt's previous identical call, from which p_call gets its number. With p_resumed
--- the agent continues a session instead of starting over, so all attempts count. A call that was
--- not sent, or whose outcome is unknown, is skipped, so the next call reuses its number.
-create or replace function devart_private.previous_tool_call(
-    p_call devart.tool_calls, p_resumed boolean
-)
-returns devart.tool_calls language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return (
-        select c from devart.tool_calls c
-        where c.task_id = p_call.task_id and c.digest = p_call.digest
-          and (p_resumed or c.attempt = p_call.attempt)
-          and c.outcome in ('running', 'succeeded', 'failed', 'rejected')
-        order by case when p_resumed then c.occurrence else c.attempt_occurrence end
-            desc nulls last, c.created_at desc limit 1);
-end
-$$;
-
--- Answers a client that repeats a call which is still running, or whose result it did not wait for.
--- The repetition becomes a step of its own, so that no later attempt sends it either. Null if this
--- call is not a repetition.
-create or replace function devart_private.repeat_tool_call(
-    p_call devart.tool_calls, p_previous devart.tool_calls, p_awaited_id uuid
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    if p_previous.outcome = 'running' then
-        return jsonb_build_object('verdict', 'running', 'call_id', p_previous.id);
-    elsif p_previous.abandoned or p_awaited_id in (p_previous.id, p_previous.replay_of) then
-        return devart_private.reuse_tool_run(p_call, devart_private.last_tool_run(p_previous));
-    end if;
-    return null;
-end
-$$;
-
--- Records a refusal, bounded so that a client in a loop cannot fill the disk: without large
--- arguments, and only the latest 1,000 of a task, agent or key.
-create or replace function devart_private.refuse_server_call(
-    p_call devart.tool_calls, p_reason text
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    if octet_length(p_call.arguments) > 8192 then
-        p_call.arguments := null;
-    end if;
-    delete from devart.tool_calls c where c.id = any (array(
-        select l.id from devart.tool_calls l
-        where l.id = any (array(
-            select o.id from devart.tool_calls o
-            where o.outcome = 'refused' and coalesce(o.task_id, o.agent_id, o.key_id)
-                = coalesce(p_call.task_id, p_call.agent_id, p_call.key_id)
-            order by o.id desc offset 999 limit 10))
-        for update skip locked));
-    return devart_private.record_tool_call(
-        p_call, case when p_call.approval_id is null then 'refused' else 'waiting' end, 'refused',
-        format('The tool %s did not run: %s', p_call.tool, p_reason));
-end
-$$;
-
 -- Reserves the price of the call and starts it. Over budget, its task waits as for a model call.
-drop function if exists devart_private.pay_for_tool_call(devart.tool_calls, jsonb, uuid, float8);
+drop function if exists devart_private.pay_for_tool_call(devart.tool_calls, jsonb, uuid, float8),
+    devart_private.pay_for_tool_call(devart.tool_calls, jsonb, uuid, float8, boolean);
 create or replace function devart_private.pay_for_tool_call(
-    p_call devart.tool_calls, p_decision jsonb, p_service_id uuid, p_hold_seconds float8,
-    p_may_wait boolean
+    p_call devart.tool_calls, p_decision jsonb, p_verdicts jsonb, p_service_id uuid,
+    p_hold_seconds float8, p_may_wait boolean
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -75,7 +14,7 @@ declare
 begin
     if (v_hold ->> 'admitted')::boolean then
         p_call.id := v_hold ->> 'call_id';
-        return devart_private.start_tool_call(p_call, p_decision);
+        return devart_private.write_tool_decision(p_call, p_decision, p_verdicts);
     elsif v_hold ? 'rate_limit' then
         perform devart_private.note_rate_limited(
             p_call.task_id, p_call.attempt, p_call.digest, v_hold);
@@ -139,13 +78,11 @@ declare
     v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
     v_tool record;
     v_call devart.tool_calls;
-    v_previous devart.tool_calls;
-    v_decision jsonb := '{"verdict": "run"}';
-    v_changed jsonb;
+    v_decided record;
+    v_decision jsonb;
     v_connect jsonb;
     v_unknown constant text := format('the server %s has no such tool.', p_server);
     v_problem text;
-    v_is_under_policy boolean;
 begin
     if v_caller.project_id is null then
         return '{"verdict": "unauthenticated"}';
@@ -194,45 +131,16 @@ begin
         return devart_private.refuse_server_call(v_call, v_problem);
     end if;
 
-    v_call.digest := case when p_task_id is not null then devart_private.tool_digest(v_call) end;
-    v_is_under_policy := devart_private.is_under_policy(
-        v_call.project_id, p_server, v_call.tool, p_task_id, v_call.digest);
-    if p_task_id is not null then
-        if v_call.effect = 'once' then
-            perform devart_private.inherit_effects(p_task_id);
-        end if;
-        if p_state ->> 'url_digest' is not null then
-            perform devart_private.void_approvals_of_other_urls(v_call, p_state ->> 'url_digest');
-        end if;
-        v_previous := devart_private.previous_tool_call(v_call, p_state @> '{"resumed": true}');
-        v_call.asked_by := devart_private.asking_response(v_call);
-        v_call.occurrence := coalesce(v_previous.occurrence, 0) + 1;
-        if not p_state @> '{"resumed": true}' then
-            v_call.attempt_occurrence :=
-                coalesce(v_previous.attempt_occurrence, v_previous.occurrence, 0) + 1;
-            if v_previous.id is null then
-                v_call.occurrence := devart_private.occurrence_in_task(v_call, 1, null);
-            end if;
-            select p.occurrence, p.changed into v_call.occurrence, v_changed
-            from devart_private.place_tool_call(v_call, null, null) p;
-        end if;
-        if v_changed is not null then
-            return devart_private.ask_about_changes_for_gateway(p_task_id, v_changed, false);
-        end if;
-        v_decision := coalesce(
-            devart_private.repeat_tool_call(v_call, v_previous, (p_state ->> 'awaited_id')::uuid),
-            case when v_is_under_policy then devart_private.replay_denial(v_call) end,
-            devart_private.decide_tool_call(v_call, v_tool.action = 'ask', jsonb_build_object(
-                'replay', v_tool.replay, 'resumed', p_state -> 'resumed')));
+    if p_task_id is not null and p_state ->> 'url_digest' is not null then
+        perform devart_private.void_approvals_of_other_urls(v_call, p_state ->> 'url_digest');
     end if;
-    if v_is_under_policy then
-        v_decision := devart_private.apply_policies(v_call, v_decision, v_tool.replay);
-    end if;
-    if p_task_id is not null then
-        v_decision := devart_private.doubt_restored_call(v_call, v_decision);
-    end if;
-    if p_state ->> 'account' is not null
-       and v_decision ->> 'verdict' in ('run', 'ask', 'ask_again') then
+    v_decided := devart_private.decide_tool_call(v_call, jsonb_build_object(
+        'needs_approval', v_tool.action = 'ask', 'replay', v_tool.replay,
+        'resumed', p_state -> 'resumed', 'awaited_id', p_state -> 'awaited_id'));
+    v_call := v_decided.tool_call;
+    v_decision := v_decided.decision;
+    if p_state ->> 'account' is not null and v_decision ->> 'verdict' in ('run', 'ask')
+       and not v_decision ? 'changes' then
         v_connect := devart_private.connect_for_call(v_call, p_state);
         if v_connect ->> 'verdict' <> 'connect' or v_decision ->> 'verdict' = 'run'
            and v_connect -> 'grant_id' is distinct from p_state -> 'grant_id' then
@@ -241,8 +149,7 @@ begin
         -- The server's entry may have changed since name_account.
         if exists (
             select from devart.approvals a
-            where a.id in (
-                (v_decision ->> 'approval_id')::uuid, (v_decision #>> '{policy,approval_id}')::uuid)
+            where a.subject_id = p_task_id and v_decision -> 'consumes' ? a.id::text
               and split_part(a.detail ->> 'account', ' ', 1) <> p_state ->> 'account'
         ) then
             return devart_private.refuse_server_call(
@@ -250,18 +157,18 @@ begin
         end if;
         v_call.connection_id := v_connect ->> 'connection_id';
     end if;
-    if v_decision ->> 'verdict' in ('ask', 'ask_again') then
+    if v_decision ->> 'verdict' = 'ask' then
         return devart_private.as_devart(
-            'select devart_private.ask_about_tool_call(
+            'select devart_private.write_tool_decision(
                  jsonb_populate_record(null::devart.tool_calls, $1 -> 0), $1 -> 1, null)',
             jsonb_build_array(v_call, v_decision));
     elsif v_decision ->> 'verdict' <> 'run' then
-        return v_decision;
+        return devart_private.write_tool_decision(v_call, v_decision, v_decided.verdicts);
     elsif not p_state @> '{"connected": true}' then
         return '{"verdict": "connect"}';
     end if;
     return devart_private.pay_for_tool_call(
-        v_call, v_decision, v_tool.id, (p_state ->> 'hold_seconds')::float8,
+        v_call, v_decision, v_decided.verdicts, v_tool.id, (p_state ->> 'hold_seconds')::float8,
         p_state @> '{"may_wait": true}');
 end
 $$;

@@ -92,17 +92,31 @@ begin
 end
 $$;
 
+-- Whether a step of the agent's code is running that may enclose the call. Only a function tool
+-- says which steps enclose it.
+create or replace function devart_private.is_inside_step(p_call devart.tool_calls)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart_private.plain_steps(p_call.task_id) s
+        where s.status = 'RUNNING' and case when p_call.server is null
+            then s.key = any (p_call.nested_in)
+            else s.attempt = p_call.attempt and s.hold_id is null end)
+$$;
+
 -- Builds the approval request for a call. It lists the earlier calls of the same tool in this task,
 -- and in turns of its conversation that did not finish or were replaced.
+drop function if exists devart_private.described_tool_request(devart.tool_calls, jsonb);
 create or replace function devart_private.described_tool_request(
-    p_call devart.tool_calls, p_decision jsonb
+    p_call devart.tool_calls, p_decision jsonb, p_context jsonb
 )
 returns devart.approvals language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_request devart.approvals := devart_private.tool_approval_request(p_call);
+    v_kind constant text := p_decision ->> 'kind';
+    v_request devart.approvals := devart_private.tool_approval_request(p_call, v_kind);
     v_runs uuid[] := array(
-        select devart_private.runs_of_earlier_turns(p_call) where p_decision ? 'approver' order by 1
+        select devart_private.runs_of_earlier_turns(p_call) where v_kind = 'confirmation' order by 1
     ) || array(
         select c.id from devart.tool_calls c
         where c.task_id = p_call.task_id and c.tool = p_call.tool and c.replay_of is null
@@ -115,21 +129,26 @@ declare
     v_times text := case cardinality(v_runs)
         when 1 then 'once' else cardinality(v_runs) || ' times' end;
 begin
-    if p_decision ? 'approver' then
-        v_request := devart_private.for_customer(v_request);
-    elsif p_call.policies is not null then
-        v_request := devart_private.for_policies(v_request, p_call.policies);
-    end if;
     if v_run.id is null then
         return v_request;
+    elsif v_kind = 'repetition' then
+        v_request.detail := v_request.detail || (p_decision - '{verdict,kind}'::text[])
+            || jsonb_strip_nulls(jsonb_build_object(
+                'fields', nullif(
+                    (devart_private.differing_fields(v_run, p_call.task_id, p_context))[:50], '{}'),
+                'has_other_message', nullif(
+                    devart_private.follow_other_messages(v_run.asked_by, p_call.asked_by), false)))
+            || case when devart_private.shows_prompts(p_call.task_id)
+                then devart_private.differing_messages(v_run.asked_by, p_call.asked_by)
+                else '{}' end;
     end if;
-    v_request.detail := v_request.detail || (p_decision - 'verdict')
+    v_request.detail := v_request.detail
         || jsonb_build_object('earlier_calls', v_runs[cardinality(v_runs) - 19:]);
     v_request.summary := case
-        when p_decision ? 'repeats' then devart_private.repetition_in_words(p_decision, v_run)
-        when p_call.policies is not null then left(format(
+        when v_kind = 'repetition' then devart_private.repetition_in_words(p_decision, v_run)
+        when v_kind = 'policies' then left(format(
             '%s The tool was already called %s in this task.', v_request.summary, v_times), 500)
-        when not p_decision ? 'approver'
+        when v_kind <> 'confirmation'
         then format('%s, which was already called %s in this task', v_request.summary, v_times)
         when v_run.task_id = p_call.task_id then v_request.summary || ' again'
         else format('%s again. An earlier message already led to a call with %s',
@@ -138,35 +157,29 @@ begin
 end
 $$;
 
--- Returns the deadline for waiting in place, or null. A fifth of the attempt's timeout is left for
--- its work.
-create or replace function devart_private.in_place_until(p_task devart.tasks, p_seconds int)
-returns timestamptz language sql
-set search_path = pg_catalog, pg_temp as $$
-    select w.until from least(
-        clock_timestamp() + make_interval(secs => p_seconds),
-        p_task.claimed_at + make_interval(secs => p_task.timeout_seconds * 0.8)) as w (until)
-    where p_seconds > 0 and w.until > clock_timestamp()
-$$;
-
--- Acts on the verdict ask or ask_again. p_wait: the seconds for which the client waits in place, or
--- null if it cannot. The verdict is pending (the lease continues), waiting (the task is suspended),
--- or busy while other steps of the attempt run, whose results would be lost.
-drop function if exists devart_private.ask_about_tool_call(devart.tool_calls, text);
+-- Writes the decision ask. p_options has wait, context and question, as for begin_tool_call. The
+-- verdict is pending (the lease continues), waiting (the task is suspended), or busy while other
+-- steps of the attempt run, whose results would be lost.
+drop function if exists devart_private.ask_about_tool_call(devart.tool_calls, text),
+    devart_private.ask_about_tool_call(devart.tool_calls, jsonb, int),
+    devart_private.in_place_until;
 create or replace function devart_private.ask_about_tool_call(
-    p_call devart.tool_calls, p_decision jsonb, p_wait int
+    p_call devart.tool_calls, p_decision jsonb, p_options jsonb
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_kind constant text := p_decision ->> 'kind';
+    v_wait constant int := p_options ->> 'wait';
     v_task devart.tasks := (select t from devart.tasks t where t.id = p_call.task_id);
     v_lease_token uuid := devart_private.unseal_lease_token(v_task.lease_token);
     v_key text := devart_private.tool_step_key(p_call);
     v_is_busy boolean := devart_private.running_step(p_call.task_id) is not null;
     v_request devart.approvals;
-    v_joined jsonb := devart_private.join_pending_request(v_task, v_key, p_wait is not null);
+    v_joined jsonb := devart_private.join_pending_request(v_task, v_key, v_wait is not null);
     v_unused int := 0;
     v_is_inside_step boolean := false;
+    v_seconds int;
     v_until timestamptz;
     v_expires_in interval :=
         make_interval(secs => devart_private.setting_number('approval_expiry_seconds')::float8);
@@ -174,19 +187,22 @@ begin
     if v_joined is not null then
         return v_joined;
     end if;
-    p_call.policies := p_decision #> '{policy,objections}';
-    p_call.had_untrusted_input := p_decision #>> '{policy,untrusted}';
-    if p_decision ->> 'verdict' = 'ask' then
-        v_unused := devart_private.unused_approvals(p_call, p_wait is not null);
-        v_is_inside_step := p_wait is not null
-            and (p_decision ? 'repeats' or p_call.policies is not null)
+    if v_kind <> 'second_run' then
+        v_unused := devart_private.unused_approvals(p_call, v_wait is not null);
+        v_is_inside_step := v_wait is not null
+            and v_kind in ('repetition', 'policies')
             and devart_private.is_inside_step(p_call);
-        v_until := devart_private.in_place_until(v_task, case
+        v_seconds := case
             -- A task cannot be suspended inside a step, and its program cannot foresee the guard
             -- or a policy.
-            when v_unused < 2 and v_is_inside_step then greatest(p_wait, 3600)
-            when v_unused = 0 then p_wait
-            when v_unused = 1 and p_wait is not null then greatest(p_wait, 3600) end);
+            when v_unused < 2 and v_is_inside_step then greatest(v_wait, 3600)
+            when v_unused = 0 then v_wait
+            when v_unused = 1 and v_wait is not null then greatest(v_wait, 3600) end;
+        -- A fifth of the attempt's timeout is left for its work.
+        select w.until into v_until from least(
+            clock_timestamp() + make_interval(secs => v_seconds),
+            v_task.claimed_at + make_interval(secs => v_task.timeout_seconds * 0.8)) as w (until)
+        where v_seconds > 0 and w.until > clock_timestamp();
     end if;
     if v_until is null and v_is_busy then
         return '{"verdict": "busy"}';
@@ -196,12 +212,12 @@ begin
     p_call.id := devart.uuid_v7();
     p_call.effect := 'once';
     v_request := devart_private.word_confirmation(devart_private.described_tool_request(
-        p_call, p_decision - '{policy,effect,question}'::text[]), p_decision ->> 'question');
+        p_call, p_decision, p_options -> 'context'), p_options ->> 'question');
     v_request := devart_private.after_change(v_request);
     if p_call.policies is not null and v_is_inside_step then
         v_expires_in := least(v_expires_in, v_until - now());
     end if;
-    if p_decision ->> 'verdict' = 'ask_again' then
+    if v_kind = 'second_run' then
         p_call.approval_id := devart_private.ask_about_step(p_call.task_id, v_lease_token, v_key);
         update devart.approvals a
         set detail = a.detail || v_request.detail, summary = format(

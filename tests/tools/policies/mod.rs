@@ -3,6 +3,7 @@
 mod conditions;
 mod history;
 mod race;
+mod reached;
 mod requests;
 mod servers;
 mod totals;

@@ -198,3 +198,29 @@ async fn inside_a_step_a_call_waits_in_place_and_then_expires() -> Result<()> {
     assert!(permit["error"].to_string().contains("expired"), "{permit}");
     Ok(())
 }
+
+#[tokio::test]
+async fn an_approval_does_not_cover_a_total_that_filled_while_it_waited() -> Result<()> {
+    let mut policy = ask("args.dollars <= 50");
+    policy["total"] = json!({"sum": "args.dollars", "per": "customer", "max": 200});
+    let shop = Shop::with(json!({"a": policy})).await?;
+    let mut tasks = Vec::new();
+    for _ in 0..3 {
+        let mut work = shop.task("customer => 'grace'").await?;
+        assert_eq!(work.refund("B-1", 120).await?, "waiting");
+        tasks.push(work);
+    }
+    // The last two requests show the limit, so a higher count does not ask a third time.
+    for (index, verdict, used) in [
+        (0, "run", 120),
+        (1, "waiting", 120),
+        (2, "waiting", 120),
+        (1, "run", 240),
+        (2, "run", 360),
+    ] {
+        tasks[index].decide("approve").await?;
+        assert_eq!(tasks[index].refund("B-1", 120).await?, verdict);
+        assert_eq!(shop.used("a").await?, used);
+    }
+    Ok(())
+}

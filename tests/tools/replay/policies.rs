@@ -74,3 +74,37 @@ async fn a_model_gets_a_denial_as_a_rejection_and_other_code_as_an_error() -> Re
     assert!(inner["result"].to_string().contains("ToolRejected"));
     Ok(())
 }
+
+#[tokio::test]
+async fn a_lookup_counts_only_for_a_conversation_that_contains_it() -> Result<()> {
+    let world = start().await?;
+    set_policies(&world.db, look_up_first()).await?;
+    let prompt = |text: &str| vec![json!({"role": "user", "content": text})];
+    for uses_server in [false, true] {
+        for resumes_at in ["start", "request", "call"] {
+            let mut attempt = Attempt::first(&world, uses_server).await?;
+            let mut messages = prompt("Apologize.");
+            step(&mut attempt, &mut messages, "look_up").await?;
+            if resumes_at == "call" {
+                let reply = tool_call("send_email", &json!({}));
+                ask_scripted(&attempt, &messages, &["send_email"], reply).await?;
+            }
+            attempt.fail(true).await?;
+            let result = match resumes_at {
+                "start" => step(&mut attempt, &mut prompt("Be sorry."), "send_email").await?,
+                "request" => step(&mut attempt, &mut messages, "send_email").await?,
+                _ => attempt
+                    .call("send_email", &json!({}))
+                    .await?
+                    .context("a result")?,
+            };
+            assert_eq!(
+                result.contains("a policy denies"),
+                resumes_at == "start",
+                "{resumes_at}: {result}"
+            );
+            attempt.complete().await?;
+        }
+    }
+    Ok(())
+}

@@ -38,14 +38,8 @@ async fn play(
             is_streamed: dice.roll(2) == 0,
             ..deployed.clone()
         };
-        let mut has_sent = false;
         'attempt: loop {
             let response = talk.ask(attempt).await?;
-            // The mock follows its plan, whereas a model would repeat only an email that did not run.
-            if has_sent && response.tool.as_deref() == Some("send_email") {
-                talk.answer(&response, "It has been sent already.");
-                continue;
-            }
             let fault = if faults > 0 { dice.roll(14) } else { 4 };
             if fault < 4 {
                 faults -= 1;
@@ -97,8 +91,6 @@ async fn play(
                     break 'attempt;
                 }
             }
-            let result = json!(talk.messages.last()).to_string();
-            has_sent |= tool == "send_email" && !result.contains("did not run");
         }
     }
     anyhow::bail!("the task did not end in 30 attempts")

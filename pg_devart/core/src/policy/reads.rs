@@ -11,7 +11,7 @@ use crate::argument_error::ArgumentError;
 use crate::workflow::Work;
 use crate::workflow::expression::{self, ExpressionError};
 
-const FACTS: [&str; 8] = [
+const FACTS: [&str; 9] = [
     "args",
     "tool",
     "agent",
@@ -20,6 +20,7 @@ const FACTS: [&str; 8] = [
     "untrusted",
     "now",
     "results",
+    "calls",
 ];
 const TASK_FIELDS: [&str; 3] = ["id", "title", "payload"];
 
@@ -52,7 +53,9 @@ impl Policy {
         for (name, text) in &self.with {
             let field = format!("with.{name:.100}");
             let is_name = expression::paths(name).is_ok_and(|paths| paths.iter().eq([name]));
-            if !is_name || name.contains('.') || FACTS.contains(&name.as_str()) {
+            // Policies could define `calls` before it became a fact.
+            let is_fact = FACTS.contains(&name.as_str()) && name != "calls";
+            if !is_name || name.contains('.') || is_fact {
                 let facts = FACTS.join(", ");
                 let problem =
                     format!("must be a name of letters, digits and _, and none of {facts}");
@@ -66,7 +69,7 @@ impl Policy {
             if let Some(name @ ("sum" | "max")) = field.strip_prefix("total.") {
                 if uses.facts.is_empty() && uses.names.is_empty() {
                     check_constant(field, text)?;
-                } else if !uses.results.is_empty() {
+                } else if !uses.results.is_empty() || uses.facts.contains("calls") {
                     reads.private.insert(name);
                 }
             }
@@ -154,6 +157,10 @@ fn check_fact(root: &str, member: Option<&str>) -> Result<(), String> {
             TASK_FIELDS.join(", ")
         )),
         ("args" | "results" | "task", _) => Ok(()),
+        ("calls", Some(name)) if name.parse::<usize>().is_err() => Err(format!(
+            "reads calls.{name:.100}, but calls is a list. Use selectattr('tool', 'eq', NAME)"
+        )),
+        ("calls", _) => Ok(()),
         _ if !FACTS.contains(&root) => Err(format!(
             "reads the unknown name {root:.100}. The names are {}, and those under `with`",
             FACTS.join(", ")

@@ -262,11 +262,7 @@ fn a_result_is_its_json_in_every_format() {
             json!({"structuredContent": {"result": order.to_string()}}),
             order.clone(),
         ),
-        (
-            "s/t",
-            json!({"structuredContent": {"result": 5}}),
-            json!({"result": 5}),
-        ),
+        ("s/t", json!({"structuredContent": {"result": 5}}), json!(5)),
     ] {
         assert_eq!(result_value(tool, &result.to_string()), Ok(expected));
     }

@@ -1,5 +1,7 @@
 //! Evaluates a policy for one call.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use rust_decimal::Decimal;
 use serde::Serialize;
 use serde_json::{Number, Value};
@@ -14,6 +16,7 @@ use crate::workflow::expression::{self, ExpressionError};
 const AMOUNT_END: i64 = 1_000_000_000_000_000_000;
 /// The length at which a value of `per` is cut for display.
 const MAX_LABEL_CHARS: usize = 200;
+const MAX_VALUE_CHARS: usize = 2_000;
 
 /// The outcome of a policy, apart from the current count of its total. Amounts are decimal text.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -23,6 +26,13 @@ pub struct Verdict {
     /// Why the policy does not hold. It quotes the policy, but no value of the call.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
+    /// Which of `require` and `total` the reason is about.
+    pub parts: BTreeSet<&'static str>,
+    /// The policy holds on the whole record, but not on the calls that the attempt has reached.
+    pub is_premature: bool,
+    /// The values of `with` as JSON text, if they were requested.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub values: Option<BTreeMap<String, String>>,
     /// Whether an expression failed.
     pub is_error: bool,
     /// Missing if the policy has no total, or the call cannot be counted.
@@ -68,8 +78,10 @@ impl Policy {
                 }
             }
         }
+        let mut parts = BTreeSet::from_iter((!reasons.is_empty()).then_some("require"));
         let count = self.total.as_ref().and_then(|total| {
             let (count, problem) = evaluation.total(total);
+            parts.extend(problem.is_some().then_some("total"));
             if let Some(problem) = problem.filter(|it| Some(it) != failure.as_ref()) {
                 reasons.push(format!("The total cannot be checked: {problem}."));
                 failure = Some(problem);
@@ -82,9 +94,29 @@ impl Policy {
             action: self.action,
             version: self.version.clone(),
             reason: (!reasons.is_empty()).then(|| storable(&reasons.join(" "))),
+            parts,
+            is_premature: false,
+            values: None,
             is_error,
             count,
         }
+    }
+
+    /// The values of `with`, for an approver. A name without a value is null.
+    pub(super) fn values(&self, facts: &mut Facts, work: &Work) -> BTreeMap<String, String> {
+        let mut evaluation = Evaluation {
+            policy: self,
+            facts,
+            work,
+            evaluated: Vec::new(),
+        };
+        let shown = |name: &String| {
+            let text = evaluation.value(name, name).unwrap_or_default().to_string();
+            (name.clone(), format!("{text:.MAX_VALUE_CHARS$}"))
+        };
+        let values = self.with.keys().map(shown).collect();
+        evaluation.forget_names();
+        values
     }
 }
 

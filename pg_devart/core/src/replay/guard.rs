@@ -14,6 +14,8 @@ pub struct Run {
     pub reason: Option<String>,
     /// The number of arguments that it shares with the call.
     pub similarity: u32,
+    /// Whether a tool server is still running it.
+    pub is_in_flight: bool,
     /// Newest first.
     pub decisions: Vec<Decision>,
 }

@@ -103,6 +103,15 @@ pub fn check_condition(text: &str, sample: &Value) -> Result<(), ExpressionError
     }
 }
 
+/// The paths from whose values, or parts of them, a valid expression reads a field of this name.
+pub fn paths_to_field(text: &str, field: &str) -> BTreeSet<Vec<String>> {
+    let mut paths = BTreeSet::new();
+    if let Ok(expression) = syntax::parse(text) {
+        syntax::paths_to_field(&expression, field, &mut paths);
+    }
+    paths
+}
+
 /// Checks that a precondition can evaluate to a boolean. At run time, any other result counts as
 /// not met.
 ///

@@ -60,6 +60,27 @@ pub fn paths(expression: &Expr, found: &mut BTreeSet<Vec<String>>) {
     }
 }
 
+/// Collects the paths in each operation that names this field, as in `x.name`, `x['name']` and
+/// `x | map(attribute='name')`.
+pub fn paths_to_field(expression: &Expr, field: &str, found: &mut BTreeSet<Vec<String>>) {
+    fn is_named(literal: &Expr, field: &str) -> bool {
+        match literal {
+            Expr::Const(it) => it.value.as_str().and_then(|it| it.split('.').next()) == Some(field),
+            Expr::Map(it) => it.keys.iter().any(|key| is_named(key, field)),
+            _ => false,
+        }
+    }
+    let parts = parts(expression);
+    if matches!(expression, Expr::GetAttr(it) if it.name == field)
+        || parts.iter().any(|it| is_named(it, field))
+    {
+        return paths(expression, found);
+    }
+    for part in parts {
+        paths_to_field(part, field, found);
+    }
+}
+
 /// Returns the segments of the path, if the expression is just a constant path.
 pub fn path<'e>(expression: &'e Expr) -> Option<Vec<Cow<'e, str>>> {
     let mut steps = Vec::new();

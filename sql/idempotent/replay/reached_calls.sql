@@ -1,0 +1,139 @@
+-- Which recorded tool calls an attempt has reached. The record also has calls that only an earlier
+-- attempt made, or that this attempt has yet to repeat.
+
+-- The calls that an attempt has not made, but builds on: those inside a replayed step or tool, and
+-- those in a session or checkpoint that it continues. p_steps: the replayed steps, or null if they
+-- are unknown, in which case every finished step counts.
+create or replace function devart_private.skipped_calls(
+    p_task_id uuid, p_attempt int, p_until timestamptz, p_steps text[]
+)
+returns setof devart.tool_calls language plpgsql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_responses constant uuid[] := devart_private.resumed_responses(p_task_id, p_attempt);
+begin
+    return query
+    with own as materialized (
+        select c.server, c.attempt_occurrence,
+            case when c.replay_of is not null and c.server is null
+                then devart_private.tool_step_key(c) end as replayed_key
+        from devart.tool_calls c
+        where c.task_id = p_task_id and c.attempt = p_attempt and c.created_at <= p_until
+          and c.occurrence is not null
+    ), steps as materialized (
+        select s.key, s.started_at, s.finished_at, s.key ^@ 'tool:' as is_tool
+        from devart.task_steps s
+        where s.task_id = p_task_id and s.attempt < p_attempt and s.effect <> 'wait'
+          and (s.key in (select o.replayed_key from own o)
+               or s.status = 'DONE' and not s.key ^@ 'tool:')
+    )
+    select c.* from devart.tool_calls c
+    where c.task_id = p_task_id and c.attempt < p_attempt and (
+        c.asked_by = any (v_responses)
+        or c.asked_by is null and c.created_at < (
+            select max(m.created_at) from devart.model_calls m where m.id = any (v_responses))
+        -- Only the calls of a continued session have no number within their attempt.
+        or exists (select from own o where o.server is not null and o.attempt_occurrence is null)
+        or exists (
+            select from steps s
+            where case when c.nested_in is not null
+                then s.key = any (c.nested_in)
+                    and (s.is_tool or p_steps is null or s.key = any (p_steps))
+                -- A server's call, or a client without an SDK, does not name its steps.
+                else c.created_at between s.started_at and s.finished_at and case
+                    when s.is_tool then c.server is not null
+                    else coalesce(p_steps, '{}') = '{}' or s.key = any (p_steps) end end));
+end
+$$;
+
+-- Whether an attempt goes on where the one before it ended, from a checkpoint that no model request
+-- shows. It either begins with the tool calls of an earlier response, or follows a wait and does
+-- not repeat the task's first call. p_call is its next call, if any.
+create or replace function devart_private.continues_attempt(
+    p_task_id uuid, p_attempt int, p_call devart.tool_calls
+)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case
+        when p_call.server is not null and p_call.attempt_occurrence is null then true
+        when p_call.asked_by is not null then not exists (
+            select from devart.model_calls m where m.task_id = p_task_id and m.attempt = p_attempt)
+        else exists (
+            select from devart.task_events e
+            where e.task_id = p_task_id and e.attempt = p_attempt - 1
+              and e.to_status in ('AWAITING_APPROVAL', 'WAITING')
+        ) and not exists (
+            select from (
+                select c.digest from devart.tool_calls c
+                where c.task_id = p_task_id and c.nested_in is null and c.attempt < p_attempt
+                order by c.created_at limit 1) f
+            where f.digest = p_call.digest or exists (
+                select from devart.tool_calls c
+                where c.task_id = p_task_id and c.digest = f.digest and c.attempt = p_attempt)) end
+$$;
+
+-- The calls that an attempt had reached at p_until, and the runs that they replay. made_at is null
+-- for a call that it did not make itself.
+create or replace function devart_private.calls_of_attempt(
+    p_task_id uuid, p_attempt int, p_until timestamptz, p_steps text[], p_call devart.tool_calls
+)
+returns table (id uuid, made_at timestamptz) language plpgsql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+begin
+    for v_attempt in reverse p_attempt..1 loop
+        return query
+        select unnest(array[c.id, c.replay_of]),
+            case when c.attempt = p_attempt then c.created_at end
+        from (
+            select o.* from devart.tool_calls o
+            where o.task_id = p_task_id and o.attempt = v_attempt and o.created_at <= p_until
+            union all
+            select s.* from devart_private.skipped_calls(
+                p_task_id, v_attempt, p_until, case when v_attempt = p_attempt then p_steps end) s
+        ) c;
+        exit when not devart_private.continues_attempt(p_task_id, v_attempt, p_call);
+    end loop;
+end
+$$;
+
+-- The calls of p_task_id that p_call builds on at p_at:
+-- - In its own task, those of its attempt, and those that it had reached when a user decided on it.
+-- - In an ancestor, those of the attempts since the one that created its branch.
+-- - In an earlier turn, those of the last attempt.
+create or replace function devart_private.reached_calls(
+    p_call devart.tool_calls, p_task_id uuid, p_at timestamptz, p_steps text[]
+)
+returns table (id uuid, made_at timestamptz) language plpgsql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_created_at timestamptz;
+    v_first int;
+    v_last int;
+begin
+    if p_task_id = p_call.task_id then
+        return query
+        -- The SDKs send only their last 1,000 steps.
+        select r.* from devart_private.calls_of_attempt(p_task_id, p_call.attempt, p_at,
+            case when cardinality(p_steps) < 1000 then p_steps end, p_call) r
+        union all
+        select r.id, null
+        from devart.tool_calls w join devart.approvals a on a.id = w.approval_id,
+            devart_private.calls_of_attempt(p_task_id, w.attempt, w.created_at, null, w) r
+        where w.task_id = p_task_id and w.digest = p_call.digest and w.outcome = 'waiting'
+          and w.occurrence = p_call.occurrence and w.attempt < p_call.attempt
+          and a.decision is not null and a.voided_at is null;
+        return;
+    end if;
+    select t.created_at into v_created_at
+    from devart_private.line_of_work(null, p_call.task_id) l
+    join devart.tasks t on t.id = any (l.task_ids) and t.parent_task_id = p_task_id;
+    select max(e.attempt) filter (where e.at <= v_created_at),
+        coalesce(max(e.attempt), (select t.attempt from devart.tasks t where t.id = p_task_id))
+    into v_first, v_last from devart.task_events e where e.task_id = p_task_id and e.at <= p_at;
+    v_first := coalesce(v_first, v_last);
+    return query
+    select r.id, case when a = v_first then r.made_at end
+    from generate_series(v_first, v_last) a,
+        devart_private.calls_of_attempt(p_task_id, a, p_at, null, null) r;
+end
+$$;
