@@ -33,7 +33,7 @@ const QUESTIONS: [&str; 8] = [
 ];
 
 /// The requests must not expire as the dump grows older.
-const RENEW_REQUESTS: &str = "
+pub const RENEW_REQUESTS: &str = "
     set local session_replication_role = replica;
     update devart.approvals set expires_at = now() + interval '1 day' where status = 'PENDING'";
 

@@ -9,6 +9,7 @@ mod bodies;
 mod from_0_5;
 mod from_0_6;
 mod from_0_7;
+mod from_0_8;
 
 use std::path::Path;
 use std::process::Command;
