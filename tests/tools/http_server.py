@@ -88,6 +88,9 @@ class Handler(BaseHTTPRequestHandler):
 
     def call(self, request_id: int, arguments: dict[str, Any]) -> None:
         """Run the tool, which never returns without arguments."""
+        if "limited" in arguments:
+            self.send(429, "Slow down")
+            return
         log("send", request_id)
         if not arguments:
             threading.Event().wait()

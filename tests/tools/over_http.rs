@@ -55,6 +55,11 @@ async fn instructions_and_cancellations_pass_but_only_through_safe_redirects() -
         fails(call(&client, tool, json!({"n": 1})).await?, cause);
     }
 
+    // A call that is rate-limited has not run, so the next one needs no user.
+    let limited = call(&client, "team-x/send", json!({"limited": true})).await?;
+    assert!(limited.contains("did not run"), "{limited}");
+    fails(limited, "429");
+
     let held = world.held_call(&client, "team-x/send").await?;
     world
         .sql("select devart.cancel_task(id) from devart.tasks")

@@ -57,7 +57,7 @@ begin
 end
 $$;
 
--- Withdraws a call whose token the server rejected, so that it can be retried with the same
+-- Withdraws a call that reached no tool, so that it can be retried with the same
 -- approval and at no cost. Calling it again changes nothing.
 create or replace function devart_private.withdraw_server_call(p_id uuid, p_reason text)
 returns void language plpgsql security definer

@@ -3,13 +3,14 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use rmcp::model::{CallToolRequestParams, CallToolResult, ErrorCode, JsonObject};
+use rmcp::model::{CallToolRequestParams, CallToolResult, JsonObject};
 use rmcp::service::ServiceError;
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
 use super::http;
+use super::no_effect::{is_about_arguments, refuses_request};
 use super::secrets::Secrets;
 use super::server::Server;
 use super::session::Session;
@@ -194,7 +195,7 @@ impl Call {
             }
             Err(ServiceError::McpError(error)) => {
                 let mut reply = Reply::error(secrets.redact(&error.message));
-                reply.had_no_effect = error.code == ErrorCode::INVALID_PARAMS;
+                reply.had_no_effect = refuses_request(&error);
                 ("failed", reply)
             }
             Err(ServiceError::TransportClosed) => {
@@ -240,16 +241,6 @@ fn received(result: &CallToolResult, secrets: &Secrets) -> (&'static str, Reply)
             error,
         },
     )
-}
-
-/// Whether an error is about invalid arguments, which the official SDKs for TypeScript and Python
-/// report as the tool's own error.
-fn is_about_arguments(error: &str) -> bool {
-    let first_line = error.lines().next().unwrap_or_default();
-    first_line.starts_with("MCP error -32602: Input validation error")
-        || first_line.starts_with("Error executing tool ")
-            && first_line.contains(" validation error")
-            && first_line.ends_with("Arguments")
 }
 
 fn too_large() -> (&'static str, Reply) {

@@ -106,10 +106,17 @@ pub fn is_unauthorized(error: &Error) -> bool {
     }
 }
 
-/// Whether a request reached no tool, because it had no token that the server accepts.
+/// Whether a request reached no tool, because it had no token that the server accepts, or because
+/// the endpoint responded with 429.
 pub fn was_turned_away(error: &ServiceError) -> bool {
-    matches!(error, ServiceError::TransportSend(it)
-        if matches!(it.error.downcast_ref(), Some(Error::Auth(_))))
+    let ServiceError::TransportSend(sent) = error else {
+        return false;
+    };
+    match sent.error.downcast_ref::<Error>() {
+        Some(Error::Auth(_)) => true,
+        Some(Error::HttpStatus(it)) => it.status == StatusCode::TOO_MANY_REQUESTS.as_u16(),
+        _ => false,
+    }
 }
 
 /// The redirect policy: only 307 and 308 within the origin. Another origin must not get the

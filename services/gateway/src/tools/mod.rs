@@ -13,6 +13,7 @@ mod handler;
 mod http;
 mod jsonc;
 mod listing;
+mod no_effect;
 mod oauth;
 mod routes;
 mod secrets;
