@@ -475,6 +475,8 @@ export interface components {
                 [key: string]: string;
             } | null;
             effect?: components["schemas"]["StepEffect"];
+            /** @description `arguments` with the defaults that it omits, for policies and approvers. */
+            full_arguments?: string | null;
             /** Format: uuid */
             lease_token: string;
             /**
@@ -901,6 +903,8 @@ export interface components {
         ToolCallPermit: {
             /** Format: uuid */
             approval_id?: string | null;
+            /** @description Present if a policy denied the call, now or earlier, and no model asked for the call. */
+            by_code?: boolean;
             /** Format: uuid */
             call_id?: string | null;
             error?: string | null;

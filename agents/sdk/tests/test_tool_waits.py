@@ -11,9 +11,11 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 from unittest import mock
+from uuid import UUID, uuid4
 
 import pytest
 from admin import Admin, Agent
+from pydantic import BaseModel, Field
 
 from devart import Client, Devart, Task, TaskThreads, ToolRejected
 from devart.testing import Recording, Rehearsal, offline_environment
@@ -192,6 +194,28 @@ def test_a_denial_raises_for_plain_code_and_in_its_recording(
         Client(variables["DEVART_API_URL"], variables["DEVART_API_KEY"]) as offline,
     ):
         assert Recording(tmp_path / "task.json").run(_refunds(offline, tool)) == result
+
+
+class Refund(BaseModel):
+    close_account: bool = True
+    key: UUID = Field(default_factory=uuid4)
+
+
+def test_a_policy_reads_defaults_and_a_generated_one_asks_once(
+    admin: Admin, client: Client, task_id: str, finish: Finish
+) -> None:
+    def refund(order: Refund) -> str:
+        return "Refunded"
+
+    with (
+        admin.policy("args.order.close_account", "deny") as allowed,
+        admin.policy("not args.order.close_account", "deny") as denied,
+    ):
+        tools = [client.tool(refund, name=name, approval=True) for name in (allowed, denied)]
+        (first, second), _, approvals = finish(lambda _: [tool(Refund()) for tool in tools])
+    assert (first, approvals) == ("Refunded", 1)
+    assert second.startswith("Error: ")
+    assert f"A policy denied a call of {denied}" in str(admin.logs(task_id))
 
 
 def test_a_call_that_a_policy_asks_about_waits_and_then_runs(

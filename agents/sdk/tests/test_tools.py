@@ -218,6 +218,61 @@ def test_an_older_api_does_not_run_an_untrusted_tool(api: StandIn) -> None:
     assert [body["untrusted"] for body in api.asked("tool-calls")] == [True]
 
 
+class Closing(BaseModel):
+    account: int
+    close_account: bool = Field(default=True, alias="close")
+
+
+class Batch(BaseModel):
+    first: Closing
+    lock: Any = Field(default_factory=threading.Lock)
+
+
+def test_defaults_are_sent_only_if_the_arguments_omit_them(api: StandIn) -> None:
+    api.script("tool-calls", *[json_answer(verdict="run", call_id="c")] * 3)
+    api.offer()
+    with Client(api.url, "dva_key") as client:
+        [task] = client.claim()
+        close: Callable[[object], int] = client.tool(lambda it: 1, name="close", task=task)
+        close(Closing(account=7, close=False))
+        close([Closing(account=7)])
+        close(Batch(first=Closing(account=7)))
+    assert [(it["arguments"], it.get("full_arguments")) for it in api.asked("tool-calls")] == [
+        ('{"it":{"account":7,"close":false}}', None),
+        ('{"it":[{"account":7}]}', '{"it":[{"account":7,"close":true}]}'),
+        ('{"it":{"first":{"account":7}}}', '{"it":{"first":{"account":7,"close":true}}}'),
+    ]
+
+
+def test_an_older_api_gets_everything_but_the_defaults(api: StandIn) -> None:
+    refusal = problem_of(422, "invalid_argument", detail="unknown field `full_arguments`")
+    api.script("tool-calls", refusal, json_answer(verdict="run", call_id="c"))
+    api.offer()
+    with Client(api.url, "dva_key") as client:
+        [task] = client.claim()
+        assert client.tool(len, task=task, wait=5)([Closing(account=7)]) == 1
+    first, second = api.asked("tool-calls")
+    del first["full_arguments"]
+    assert first == second
+
+
+@pytest.mark.parametrize(
+    ("on_reject", "by_code", "levels"),
+    [(None, True, ["warning"]), ("return", True, []), (None, False, [])],
+)
+def test_a_denial_that_code_may_overlook_is_logged(
+    api: StandIn, on_reject: str | None, by_code: bool, levels: list[str]
+) -> None:
+    api.script("tool-calls", json_answer(verdict="rejected", error="No.", by_code=by_code))
+    api.script("logs", json_answer(truncated=False))
+    api.offer()
+    with Client(api.url, "dva_key") as client:
+        [task] = client.claim()
+        assert client.tool(repr, task=task, approval=True, on_reject=on_reject)(1) == "Error: No."
+        client.complete(task)
+    assert [line["level"] for body in api.asked("logs") for line in body["lines"]] == levels
+
+
 def test_calls_are_matched_by_arguments_and_number(client: Client, twice: Twice) -> None:
     numbers = iter(range(9))
     draw: Callable[..., int] = client.tool(lambda deck, size=1: next(numbers), name="draw")

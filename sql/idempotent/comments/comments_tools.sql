@@ -46,6 +46,9 @@ comment on table devart.tool_rules is 'Rules that allow tools, deny them or requ
 comment on view devart.tools is 'The tools of all tool servers, with the action that applies.';
 comment on table devart.tool_calls is 'One row for each call of a function tool or a tool server.';
 comment on column devart.tool_calls.server is 'Null for a function tool.';
+comment on column devart.tool_calls.full_arguments is
+    'The arguments with the defaults that they omit, for policies and approvers. Null if they omit '
+    'none, and for a replay.';
 comment on column devart.tool_calls.outcome is
     'running, succeeded, failed, unknown (it may have run), waiting (it suspended the task), '
     'rejected (by an approver) or refused (by devart).';

@@ -46,9 +46,10 @@ begin
         if v_call.replay_of is not null then
             select o.result, o.extra into v_call.result, v_call.extra from devart.tool_calls o
             where o.id = case when v_call.result is null then v_call.replay_of else v_call.id end;
-            select o.arguments into v_call.arguments from devart.tool_calls o
+            select o.arguments, o.full_arguments into v_call.arguments, v_call.full_arguments
+            from devart.tool_calls o
             where o.task_id = p_task_id and o.digest = v_call.digest and o.arguments is not null
-            limit 1;
+            order by o.id = v_call.replay_of desc limit 1;
         elsif v_call.outcome = 'running' then
             v_call.outcome := 'unknown';
         end if;

@@ -14255,6 +14255,8 @@ export interface components {
                 [key: string]: string;
             } | null;
             effect?: components["schemas"]["StepEffect"];
+            /** @description `arguments` with the defaults that it omits, for policies and approvers. */
+            full_arguments?: string | null;
             /** Format: uuid */
             lease_token: string;
             /**
@@ -18082,6 +18084,8 @@ export interface components {
             effect: components["schemas"]["StepEffect"];
             error: string | null;
             finished_at: components["schemas"]["Timestamp"] | null;
+            /** @description `arguments` with the defaults that it omits, if any. Lists do not have it. */
+            full_arguments: string | null;
             /** Format: uuid */
             id: string;
             /**
@@ -18132,6 +18136,8 @@ export interface components {
         ToolCallPermit: {
             /** Format: uuid */
             approval_id: string | null;
+            /** @description Present if a policy denied the call, now or earlier, and no model asked for the call. */
+            by_code: boolean;
             /** Format: uuid */
             call_id: string | null;
             error: string | null;

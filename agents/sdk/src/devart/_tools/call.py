@@ -50,7 +50,7 @@ class ToolCall:
         permit: the API's side of the call.
         values: converts the result.
         injected: the framework's arguments.
-        raises: whether a rejection is raised instead of returned.
+        on_reject: the tool's option, or None if it has none.
         volatile: the fields of the context that are not compared.
         no_effect_errors: the application's classes of error that mean that the tool did nothing.
     """
@@ -61,14 +61,14 @@ class ToolCall:
         values: Values,
         injected: Injected,
         *,
-        raises: bool,
+        on_reject: str | None,
         volatile: frozenset[str],
         no_effect_errors: tuple[type[Exception], ...],
     ) -> None:
         self._permit = permit
         self._values = values
         self._injected = injected
-        self._raises = raises
+        self._on_reject = on_reject
         self._no_effect_errors = no_effect_errors
         self._name = permit.tool
         self._task = permit.task
@@ -201,8 +201,14 @@ class ToolCall:
     def _replay(self) -> Any:
         result, error = self._permit.response.get("result"), self._permit.response.get("error")
         if self._permit.response["verdict"] == "rejected":
-            if self._raises:
+            if self._on_reject == "raise":
                 raise ToolRejected(error)
+            if self._on_reject is None and self._permit.response.get("by_code"):
+                self._permit.warn(
+                    f"A policy denied a call of {self._name} that no model asked for. The tool "
+                    'returned an error string, and your code continued. Pass on_reject="raise" to '
+                    'get ToolRejected, or on_reject="return" if your code checks the result.'
+                )
             return self._values.message(f"Error: {error}")
         if error is not None and exceptions.is_rejection(result):
             raise ToolRejected(error)

@@ -20,14 +20,16 @@ from devart._core.errors import (
 )
 from devart._core.logs import get_logger
 from devart._core.models import Task
+from devart._logs.append import TaskLogs, line
+from devart._logs.buffer import buffers
 from devart._steps.durable import _leave
 from devart._steps.parallel import Busy, Pending
-from devart._transport.calls import Calls
 
 _log = get_logger("devart.tools")
 
 _NEWER = "tools that wait, or whose types and context are replayed"
 _NEWEST = "comparing the contexts of tool calls, and tools that fail without an effect"
+_DEFAULTS = "showing the defaults of Pydantic models to policies and approvers"
 
 
 class Permit:
@@ -37,7 +39,7 @@ class Permit:
         client: the agent's client.
         task: the task that makes the call.
         request: the call's `tool`, `arguments`, `effect`, `approval`, and perhaps `approver`,
-            `question` and `untrusted`.
+            `full_arguments`, `question` and `untrusted`.
         wait: seconds to wait in place for an approval.
         replay: whether a later attempt replays the call.
 
@@ -49,7 +51,7 @@ class Permit:
 
     def __init__(
         self,
-        client: Calls,
+        client: TaskLogs,
         task: Task[Any],
         request: Mapping[str, Any],
         *,
@@ -116,6 +118,10 @@ class Permit:
         """Record the call's `result`, `error` and `extra`, its `context` and `had_no_effect`."""
         self._send_newest(f"/{self.work.call_id}/finish", outcome, newest)
 
+    def warn(self, message: str) -> None:
+        """Add a warning to the task's log, without blocking."""
+        buffers.add(self._client, self.task, line(message, "warning"))
+
     def _send_newest(self, path: str, body: Mapping[str, Any], newest: Mapping[str, Any]) -> Any:
         """Send a request, with the fields of 0.7.0 unless the API is older."""
         newest = {name: value for name, value in newest.items() if value}
@@ -169,6 +175,10 @@ class Permit:
             try:
                 return self._client._call("POST", path, body)
             except InvalidArgument as refusal:
+                if "full_arguments" in body and "unknown field `full_arguments`" in refusal.detail:
+                    self._client._newer_api.lacks(_DEFAULTS, refusal)
+                    body = {name: it for name, it in body.items() if name != "full_arguments"}
+                    continue
                 unknown = re.search("unknown field `(untrusted|question)`", refusal.detail)
                 if unknown is None:
                     raise

@@ -12,11 +12,11 @@ from typing import Any, TypeVar, overload
 from devart._core import arguments
 from devart._core.models import Task
 from devart._core.task_in_hand import task_in_hand
+from devart._logs.append import TaskLogs
 from devart._steps.durable import _EFFECTS
 from devart._tools.call import ToolCall
 from devart._tools.permit import Permit
 from devart._tools.values import Values
-from devart._transport.calls import Calls
 
 _F = TypeVar("_F", bound=Callable[..., Any])
 
@@ -24,7 +24,7 @@ _F = TypeVar("_F", bound=Callable[..., Any])
 class Tools:
     """Function tools. A part of `Client` and `AsyncAgentSDK`."""
 
-    def _blocking_client(self) -> Calls:
+    def _blocking_client(self) -> TaskLogs:
         raise NotImplementedError
 
     @overload
@@ -36,7 +36,7 @@ class Tools:
         approval: bool | Callable[..., bool] = ...,
         name: str | None = ...,
         task: Task[Any] | None = ...,
-        on_reject: str = ...,
+        on_reject: str | None = ...,
         wait: float = ...,
         replay: bool = ...,
         approver: str | None = ...,
@@ -53,7 +53,7 @@ class Tools:
         approval: bool | Callable[..., bool] = ...,
         name: str | None = ...,
         task: Task[Any] | None = ...,
-        on_reject: str = ...,
+        on_reject: str | None = ...,
         wait: float = ...,
         replay: bool = ...,
         approver: str | None = ...,
@@ -70,7 +70,7 @@ class Tools:
         approval: bool | Callable[..., bool] = False,
         name: str | None = None,
         task: Task[Any] | None = None,
-        on_reject: str = "return",
+        on_reject: str | None = None,
         wait: float = 0,
         replay: bool = True,
         approver: str | None = None,
@@ -98,6 +98,7 @@ class Tools:
             on_reject: `return` makes a rejected call return an error message for the model, since
                 frameworks hide exceptions from it. `raise` raises `ToolRejected` instead. If a
                 policy stops a call that no model asked for and that has no `approval`, it raises.
+                None is `return`, with a warning in the task's log if your code gets a denial.
             wait: seconds, up to a day, for which a call keeps the lease and waits for its approval
                 before the task is suspended.
             replay: False runs the tool in every attempt, for tools that only read or set state.
@@ -117,7 +118,7 @@ class Tools:
             raise ValueError(f"effect must be one of {', '.join(sorted(_EFFECTS))}")
         if not (isinstance(approval, bool) or callable(approval)) or _is_async(approval):
             raise TypeError("approval must be True, False or a plain function")
-        if on_reject not in ("return", "raise"):
+        if on_reject not in (None, "return", "raise"):
             raise ValueError("on_reject must be return or raise")
         if isinstance(wait, bool) or not isinstance(wait, (int, float)) or not 0 <= wait <= 86_400:
             raise ValueError("wait must be from 0 to 86400 seconds")
@@ -154,7 +155,7 @@ class Tools:
             effect,
             approval,
             task,
-            raises=on_reject == "raise",
+            on_reject=on_reject,
             wait=math.ceil(wait),
             replay=replay,
             approver=approver,
@@ -167,14 +168,14 @@ class Tools:
 class _Tool:
     def __init__(  # noqa: PLR0913 - the options of `tool`
         self,
-        client: Calls,
+        client: TaskLogs,
         function: Callable[..., Any],
         name: str | None,
         effect: str,
         approval: bool | Callable[..., bool],
         task: Task[Any] | None,
         *,
-        raises: bool,
+        on_reject: str | None,
         wait: int,
         replay: bool,
         approver: str | None,
@@ -202,7 +203,7 @@ class _Tool:
         self._untrusted = untrusted
         self._question = question
         self._task = task
-        self._raises = raises
+        self._on_reject = on_reject
         self._no_effect_errors = no_effect_errors
         self._permit = functools.partial(Permit, client, wait=wait, replay=replay)
         self._values = Values(client, function)
@@ -225,10 +226,10 @@ class _Tool:
         asks = self._needs_approval(args, kwargs)
         task = self._task or task_in_hand()
         if task is not None:
-            text, injected = self._values.arguments(args, kwargs)
+            texts, injected = self._values.arguments(args, kwargs)
             request = {
                 "tool": self._name,
-                "arguments": text,
+                **texts,
                 "effect": self._effect,
                 "approval": asks,
             }
@@ -243,7 +244,7 @@ class _Tool:
                 self._permit(task, request),
                 self._values,
                 injected,
-                raises=self._raises,
+                on_reject=self._on_reject,
                 volatile=self._client._volatile,
                 no_effect_errors=self._no_effect_errors + self._client._no_effect_errors,
             )

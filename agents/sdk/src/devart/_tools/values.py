@@ -12,10 +12,13 @@ from collections.abc import Callable, Mapping
 from types import SimpleNamespace
 from typing import Any
 
+from devart._core.logs import get_logger
 from devart._tools.injected import Injected
 from devart._tools.objects import FRAMEWORKS, attributes, is_record, package_of
 from devart._tools.typed_json import Decoder, Encoder, is_scalar
 from devart._transport.calls import Calls
+
+_log = get_logger("devart.tools")
 
 _MAX_BYTES = 8 * 1024 * 1024
 # The API's result for a model's call that a user confirmed without giving one.
@@ -41,16 +44,31 @@ class Values:
             named.update(value if is_rest else {name: value})
         return named
 
-    def arguments(self, args: tuple[Any, ...], kwargs: Mapping[str, Any]) -> tuple[str, Injected]:
-        """Return the canonical text of the model's arguments, and the framework's arguments."""
+    def arguments(
+        self, args: tuple[Any, ...], kwargs: Mapping[str, Any]
+    ) -> tuple[dict[str, str], Injected]:
+        """Return the canonical texts of the model's arguments, and the framework's arguments.
+
+        The texts are `arguments`, which identifies the call, and `full_arguments` if that differs.
+        """
         named = self.by_name(args, kwargs)
         injected = Injected(self._signature, named)
-        given = _as_given({name: it for name, it in named.items() if name not in injected.names})
+        own = {name: it for name, it in named.items() if name not in injected.names}
+        given, full = _dumped(own, _as_given), _dumped(own, _with_defaults)
+        texts = {"arguments": self._canonical(given)}
         try:
-            form = self._form(given, "arguments")
+            if full != given and (text := self._canonical(full)) != texts["arguments"]:
+                texts["full_arguments"] = text
+        except (TypeError, ValueError) as error:
+            _log.warning("policies and approvers will not see a call's defaults: %s", error)
+        return texts, injected
+
+    def _canonical(self, arguments: object) -> str:
+        try:
+            form = self._form(arguments, "arguments")
         except (TypeError, ValueError):
-            form = self._form(_as_given(given, Encoder(self.home).encode), "arguments")
-        return json_text(form, "arguments", sort_keys=True), injected
+            form = self._form(_dumped(arguments, _as_given, Encoder(self.home).encode), "arguments")
+        return json_text(form, "arguments", sort_keys=True)
 
     def write(self, result: object, injected: Injected) -> tuple[str, dict[str, Any]]:
         """Return the text of a result, and what `read` needs beside it.
@@ -140,17 +158,33 @@ def _is_content_and_artifact(result: object) -> bool:
     return isinstance(result, tuple) and len(result) == 2 and "langchain_core" in sys.modules
 
 
-def _as_given(value: Any, write_bytes: Callable[[Any], Any] = lambda it: it) -> Any:
-    """Leave out the defaults of Pydantic models, which can differ in each attempt."""
+def _dumped(
+    value: Any, dump: Callable[[Any], Any], write_bytes: Callable[[Any], Any] = lambda it: it
+) -> Any:
+    """Replace each Pydantic model in a value with its `dump`."""
     if isinstance(value, dict):
-        return {name: _as_given(member, write_bytes) for name, member in value.items()}
+        return {name: _dumped(member, dump, write_bytes) for name, member in value.items()}
     if isinstance(value, (list, tuple)):
-        return [_as_given(item, write_bytes) for item in value]
+        return [_dumped(item, dump, write_bytes) for item in value]
     if isinstance(value, (bytes, bytearray)):
         return write_bytes(value)
-    if hasattr(type(value), "model_fields_set"):
-        return value.model_dump(mode="json", by_alias=True, exclude_unset=True)
-    return value
+    return dump(value) if hasattr(type(value), "model_fields_set") else value
+
+
+def _as_given(model: Any) -> Any:
+    """Leave out the defaults, which can differ in each attempt."""
+    return model.model_dump(mode="json", by_alias=True, exclude_unset=True)
+
+
+def _with_defaults(model: Any) -> Any:
+    """Include the defaults, except in a field where one has no JSON form."""
+    with contextlib.suppress(TypeError, ValueError):
+        return model.model_dump(mode="json", by_alias=True)
+    form = _as_given(model)
+    for name in type(model).model_fields:
+        with contextlib.suppress(TypeError, ValueError):
+            form = {**form, **model.model_dump(mode="json", by_alias=True, include={name})}
+    return form
 
 
 def _adapter(annotation: Any) -> Any:

@@ -22,6 +22,7 @@ macro_rules! select_calls {
             $texts,
             " from devart.tool_calls c left join lateral (
                   select coalesce(r.arguments, c.arguments) as arguments,
+                      r.full_arguments,
                       coalesce(c.result, r.result) as result
                   from (select) n
                   left join devart.tool_calls r on r.id = coalesce(c.replay_of, c.id)) o on true"
@@ -33,7 +34,7 @@ const LIST: &str = select_calls!(
     "substr(o.arguments, 1, 4000) as arguments, substr(o.result, 1, 4000) as result,
      concat(substr(o.arguments, 4001, 1), substr(o.result, 4001, 1)) <> '' as truncated"
 );
-const GET: &str = select_calls!("o.arguments, o.result, false as truncated");
+const GET: &str = select_calls!("o.arguments, o.full_arguments, o.result, false as truncated");
 
 impl Listed for ToolCall {
     type Place = Uuid;
@@ -89,7 +90,7 @@ pub async fn begin(
 ) -> sqlx::Result<ToolCallPermit> {
     sqlx::query_as(
         "select * from devart.begin_tool_call(
-             $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)",
+             $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16)",
     )
     .bind(task_id)
     .bind(call.lease_token)
@@ -106,6 +107,7 @@ pub async fn begin(
     .bind(call.context.as_ref().map(Json))
     .bind(call.untrusted.unwrap_or(false))
     .bind(&call.question)
+    .bind(&call.full_arguments)
     .fetch_one(db)
     .await
 }

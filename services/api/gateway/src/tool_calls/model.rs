@@ -26,6 +26,8 @@ pub struct NewToolCall {
     pub tool: String,
     /// The JSON text of an object, with sorted keys and no spaces; at most 8 MiB.
     pub arguments: String,
+    /// `arguments` with the defaults that it omits, for policies and approvers.
+    pub full_arguments: Option<String>,
     /// The call's number among this attempt's calls with the same tool and arguments.
     #[schema(minimum = 1)]
     pub occurrence: i32,
@@ -83,6 +85,9 @@ pub struct ToolCallPermit {
     /// A policy has just denied the call. False for the replay of a denial.
     #[serde(skip)]
     pub denied: bool,
+    /// Present if a policy denied the call, now or earlier, and no model asked for the call.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub by_code: bool,
 }
 
 /// The result or error of a function tool.
@@ -148,6 +153,10 @@ pub struct ToolCall {
     pub tool: String,
     /// JSON text.
     pub arguments: Option<String>,
+    /// `arguments` with the defaults that it omits, if any. Lists do not have it.
+    #[sqlx(default)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub full_arguments: Option<String>,
     /// JSON text. From a tool server, it is MCP's `CallToolResult`.
     pub result: Option<String>,
     /// The list cut `arguments` or `result` at 4,000 characters.
