@@ -8,6 +8,7 @@ import json
 import os
 import runpy
 from collections.abc import Callable, Iterator, Mapping
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -17,7 +18,7 @@ import httpx
 import pytest
 from admin import Admin
 
-from devart import AsyncAgentSDK, DevartError, Task
+from devart import AsyncAgentSDK, DevartError, Task, TaskThreads
 from devart.testing import Recording, RecordMismatch, Rehearsal, offline_environment
 
 _Tool = Callable[[], object]
@@ -145,6 +146,29 @@ def test_a_swallowed_mismatch_fails_the_test_and_stops_later_tools(exports: Path
         with pytest.raises(RecordMismatch, match=message):
             Recording(exports / "support").run(handle, tools=["look_up"], title=message)
     assert app.ran == []
+
+
+def test_a_tool_in_a_thread_without_the_task_is_refused(app: Any, tmp_path: Path) -> None:
+    call = {"tool": "pay", "arguments": "{}", "occurrence": 1, "outcome": "succeeded"}
+    record = {
+        "format": "devart-task-record",
+        "version": 1,
+        "task": {"id": "01890000-0000-7000-8000-000000000001", "title": "Pay", "payload": {}},
+        "model_calls": [],
+        "tool_calls": [{**call, "result": '"Paid"'}],
+        "steps": [],
+        "approvals": [],
+    }
+    (tmp_path / "task.json").write_text(json.dumps(record))
+    recording = Recording(tmp_path / "task.json")
+    pay = app.sdk.tool(lambda: app.ran.append("pay"), name="pay", effect="once")
+    with ThreadPoolExecutor() as plain, pytest.raises(RuntimeError, match="task=task"):
+        recording.run(lambda _: plain.submit(pay).result())
+    with TaskThreads() as threads:
+        assert recording.run(lambda _: threads.submit(pay).result()) == "Paid"
+    assert app.ran == []
+    pay()
+    assert app.ran == ["pay"]
 
 
 def test_mistakes_in_a_test_are_explained(exports: Path, app: Any) -> None:

@@ -6,7 +6,7 @@ import contextlib
 import copy
 import os
 import re
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -15,9 +15,10 @@ from devart._core.task_in_hand import in_hand
 from devart._logs.buffer import buffers
 from devart._streams.streams import flush_stream_before
 from devart._transport.transport import Patience
+from devart._worker.at_work import of_agent
 from devart._worker.handler import HandlerRunner
 from devart.testing._comparison import Comparison
-from devart.testing._loopback import listener
+from devart.testing._loopback import KEY, listener
 from devart.testing._playback import Playback, RecordMismatch
 from devart.testing._record_file import read_record
 from devart.testing._sample_task import make_task
@@ -100,6 +101,7 @@ class Recording:
         playback = Playback(self._record, comparison, tools, steps, input_files or {})
         with (
             listener().serving(playback.respond),
+            _as_worker(),
             contextlib.closing(HandlerRunner(handler)) as runner,
             in_hand(task),
         ):
@@ -118,3 +120,14 @@ class Recording:
                 "it in tools= or steps=, or pass allow_unused=True"
             )
         return result
+
+
+@contextlib.contextmanager
+def _as_worker() -> Iterator[None]:
+    """Make the agent's clients refuse a tool in a thread without a task, which would really run."""
+    at_work = of_agent(listener().url, KEY)
+    at_work.begin()
+    try:
+        yield
+    finally:
+        at_work.end()
