@@ -130,12 +130,18 @@ test("a policy is tested and saved, and then asks, counts and denies", async () 
   const [task, first] = begin();
   assert.equal(await first.tool(refund(150), "Refunded"), "run");
   assert.equal(await first.tool(refund(120)), "waiting");
+  sql(`select devart.set_policy('per-order', '{"tools": ["refund"], "with": {"paid": "400 + 44"},
+    "total": {"sum": "args.dollars", "per": "args.order", "max": "paid"}, "else": "deny"}')`);
   await page.goto("/inbox");
   const request = page.getByRole("article", { name: "refund: 120, B-7001, for grace" });
   await request.getByText("The policy monthly asks for approval").waitFor();
   await request.getByRole("img", { name: "grace: 150 of 200 used, and this call adds 120" }).waitFor();
   assert.equal(await request.getByRole("button", { name: "standing" }).count(), 0);
   await inspect(page, "inbox-policy");
+  await request.getByText("444", { exact: true }).waitFor();
+  await request.getByRole("img", { name: "B-7001: 0 of 444 used, and this call adds 120" }).scrollIntoViewIfNeeded();
+  await inspect(page, "inbox-policy-evidence");
+  sql("select devart.delete_policy('per-order')");
   await decide("Approve");
   await isQueued(task);
 
@@ -381,6 +387,20 @@ test("an admin's own task shows both invoices first, also on a phone, and has al
   assert.equal(sql(`select status from devart.tasks where id = '${task}'`), "CANCELLED");
   await page.goto(`/tasks/${task}`);
   await timeline.getByText(/stop/i).waitFor();
+
+  // After "other work", the call's new request still has both invoices.
+  await page.setViewportSize(desktop);
+  const next = sql("select id from devart.create_task('Pay another invoice')");
+  for (const [invoice, decision] of [["INV-2001", "approve"], ["INV-2002", "other_work"]]) {
+    assert.equal(await pay(invoice), "waiting");
+    const id = sql(`select id from devart.approvals where subject_id = '${next}' and status = 'PENDING'`);
+    assert.equal((await ask(page, "POST", `/api/approvals/${id}/decision`, { decision })).status, 200);
+  }
+  assert.equal(await pay("INV-2002"), "waiting");
+  await page.goto("/inbox");
+  await request.getByText(/It was approved before.*INV-2001.*INV-2002/s).waitFor();
+  await inspect(page, "inbox-after-other-work");
+  sql(`select devart.cancel_task('${next}')`);
 });
 
 test("an answer that would approve the user's own call is disabled, and says why", async () => {

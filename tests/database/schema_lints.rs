@@ -192,7 +192,8 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     ),
     (
         DEFINER,
-        "devart.approval_policies devart.policy_totals devart.policy_warnings devart.tool_activity",
+        "devart.approval_policies devart.policy_evidence devart.policy_totals \
+         devart.policy_warnings devart.tool_activity",
         "refuses all but members, and hides the values that need the right to read prompts",
     ),
     (

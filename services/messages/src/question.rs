@@ -17,7 +17,10 @@ const LONGEST_EXCERPT: usize = 400;
 /// The limit for the action of an open approval. The database sends no more than this.
 const LONGEST_ACTION: usize = 1000;
 
-/// The limit for notes, summaries and capabilities, and for all fields of a decided approval.
+/// The limits for the summary of an open approval. The first with which the message fits applies.
+const SUMMARY_LIMITS: [usize; 5] = [2500, 2000, 1500, 1000, 500];
+
+/// The limit for notes and capabilities, and for all fields of a decided approval.
 const SHORT_EXCERPT: usize = 200;
 
 /// A message drops evidence until it is this short, in UTF-16 units. Telegram allows 4,096.
@@ -58,7 +61,7 @@ pub struct Question {
     pub service: Option<String>,
     /// The task's required capabilities.
     pub capabilities: Option<String>,
-    /// The agent's summary of its action.
+    /// The agent's summary of its action, or the reasons and messages of the policies that ask.
     pub summary: Option<String>,
     /// The exact action that the agent wants to perform.
     pub action: Option<String>,
@@ -82,9 +85,15 @@ pub struct Question {
 impl Question {
     /// Describes the request and its current status.
     pub fn describe(&self) -> Text {
+        let limits = SUMMARY_LIMITS.into_iter().filter(|_| self.is_open);
+        let longest = limits.map(|most| self.with_summary(most)).find(fits);
+        longest.unwrap_or_else(|| self.with_summary(SHORT_EXCERPT))
+    }
+
+    fn with_summary(&self, of_summary: usize) -> Text {
         let text = match &self.replay_question {
             Some(question) => self.with_evidence(question),
-            None => self.what(self.headline()),
+            None => self.what(self.headline(), of_summary),
         };
         let text = match (&self.usd, &self.service) {
             (Some(amount), Some(service)) => text
@@ -123,7 +132,6 @@ impl Question {
                 label.quote(call, LONGEST_ACTION)
             }))
         };
-        let fits = |it: &Text| it.markdown().encode_utf16().count() <= LONGEST_WITH_EVIDENCE;
         let mut longest_first = (1..=question.evidence.len()).rev().map(with);
         longest_first.find(fits).unwrap_or_else(|| with(0))
     }
@@ -165,7 +173,7 @@ impl Question {
         text.code(&self.subject_id.to_string())
     }
 
-    fn what(&self, text: Text) -> Text {
+    fn what(&self, text: Text, of_summary: usize) -> Text {
         let text = self.about(text);
         let (most, of_action) = match self.is_open {
             true => (LONGEST_EXCERPT, LONGEST_ACTION),
@@ -175,7 +183,7 @@ impl Question {
             (&self.reason, most),
             (&self.description, most),
             (&self.payload, most),
-            (&self.summary, SHORT_EXCERPT),
+            (&self.summary, of_summary),
             (&self.action, of_action),
         ]
         .into_iter()
@@ -226,4 +234,8 @@ impl Question {
                 false => text.plain(" ").code(&format!("user:{voter}")),
             })
     }
+}
+
+fn fits(text: &Text) -> bool {
+    text.markdown().encode_utf16().count() <= LONGEST_WITH_EVIDENCE
 }

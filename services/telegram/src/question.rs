@@ -190,6 +190,16 @@ mod tests {
         assert!(text.ends_with("self-approved by"), "{text}");
     }
 
+    #[test]
+    fn a_long_reason_is_shown_in_full_until_the_request_is_decided() {
+        let summary = format!("{}Call the bank first.", "A reason. ".repeat(150));
+        let mut asked = question(json!({"action": "refund {}", "summary": summary}));
+        assert!(asked.text().to_string().contains(&summary));
+        assert!(asked.describe().slack().to_string().contains(&summary));
+        asked.is_open = false;
+        assert!(!asked.text().to_string().contains("the bank"));
+    }
+
     fn replay_question(kind: &str, evidence: &str) -> serde_json::Value {
         let answer = |name: &str, decision: Option<&str>| json!({"name": name, "label": name, "effect": "It follows.", "decision": decision});
         json!({

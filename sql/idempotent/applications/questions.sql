@@ -46,7 +46,7 @@ begin
             union all
             select a.id, a.subject_id, 'approval', a.summary, '{"type": "boolean"}',
                 a.detail ->> 'tool', (
-                    select c.arguments::json from devart.tool_calls c
+                    select coalesce(c.full_arguments, c.arguments)::json from devart.tool_calls c
                     where c.id = (a.detail ->> 'tool_call_id')::uuid), a.expires_at, null
             from devart.approvals a
             where a.subject = 'command' and a.subject_id = p_task_id and a.status = 'PENDING'

@@ -24,20 +24,41 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     end
 $$;
 
+-- A request's summary, followed by the messages of its policies, and by the warning and the reasons
+-- for which its 500 characters had no room.
+create or replace function devart_private.full_summary(p_approval devart.approvals)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select nullif(left(concat_ws(e'\n', p_approval.summary,
+        case when strpos(p_approval.summary, p_approval.detail ->> 'after_change') = 0
+            then p_approval.detail ->> 'after_change' end,
+        string_agg(format('Policy %s: %s', o ->> 'name', w.words), e'\n' order by o ->> 'name')
+    ), 3000), '')
+    from jsonb_path_query(p_approval.detail, '$.policies[*]') o,
+        concat_ws(' ', o ->> 'message',
+            case when strpos(p_approval.summary, o ->> 'reason') = 0 then o ->> 'reason' end
+        ) w (words)
+    where w.words <> ''
+$$;
+
 -- The summary of an action approval. is_whole means that the action is shown in full and
 -- faithfully; otherwise a chat button may not approve it. It is also false for characters that look
--- like a space, and for a Cyrillic or Greek letter next to a Latin one.
+-- like a space, and for a Cyrillic or Greek letter next to a Latin one. A tool call is shown with
+-- its defaults.
 create or replace function devart_private.action_in_words(p_approval devart.approvals)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select jsonb_build_object(
-        'summary', p_approval.summary, 'action', left(t.text, 1000),
+        'summary', devart_private.full_summary(p_approval), 'action', left(t.text, 1000),
         'is_whole', devart_private.is_shown_as_it_is(t.text, 1000)
             and t.text !~ ('[\t\r\u00A0\u1680\u2000-\u200A\u202F\u205F\u3000]'
                 '|[A-Za-z][\u0370-\u052F]|[\u0370-\u052F][A-Za-z]'),
         'usd', p_approval.cost_usd::text)
     from (
         select coalesce(
+            (select c.tool || ' ' || c.full_arguments from devart.tool_calls c
+             where c.id = (p_approval.detail ->> 'tool_call_id')::uuid and c.outcome = 'waiting'
+               and c.task_id = p_approval.subject_id),
             devart_private.as_text(p_approval.action), encode(p_approval.action, 'hex'))
     ) as t (text)
 $$;
@@ -149,6 +170,7 @@ begin
     select c.* into v_call from devart.tool_calls c
     where c.id = (p_approval.detail ->> 'tool_call_id')::uuid and c.outcome = 'waiting'
       and c.task_id = p_approval.subject_id;
+    v_call.arguments := coalesce(v_call.full_arguments, v_call.arguments);
     select string_agg(case
             when jsonb_typeof(v.item) = 'boolean' then a.key || ' ' || v.item::text
             when char_length(w.words) > 40 then left(w.words, 39) || '…' else w.words end,

@@ -23,6 +23,10 @@ comment on function devart.policy_totals is
 comment on function devart.approval_policies is
     'Lists the policies that ask in an approval request, with their reasons. While the request is '
     'pending, a total also has the call''s amount and the current count.';
+comment on function devart.policy_evidence is
+    'Returns, for a pending request of policies, the customer''s last messages, the values of '
+    'with, and the other totals that cover the call. The first two require the right to read '
+    'prompts.';
 comment on function devart.tool_activity is
     'Lists function tools and the tools of servers, with their runs, approvals, rejections and '
     'denials of the last seven days, and the policies that cover them.';

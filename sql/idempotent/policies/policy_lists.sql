@@ -57,6 +57,33 @@ begin
 end
 $$;
 
+-- The totals of these verdicts, each with the call's amount and its count as it is now.
+create or replace function devart_private.shown_totals(
+    p_project_id uuid, p_verdicts jsonb, p_reads_prompts boolean
+)
+returns table (
+    name text, value text, amount numeric, used numeric, max numeric, resets_at timestamptz
+)
+language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select v ->> 'name', case when p_reads_prompts then v #>> '{count,per}' end,
+        case when s.shows_sum then (v #>> '{count,amount}')::numeric end,
+        case when s.shows_sum then coalesce((
+            select c.used from devart_private.policy_counts c
+            where (c.project_id, c.policy, c.per_digest, c.window_end)
+                = (p_project_id, v ->> 'name', (v #>> '{count,digest}')::uuid, s.window_end)
+        ), 0) end,
+        case when p_reads_prompts or not v #> '{reads,private}' ? 'max'
+            then (v #>> '{count,max}')::numeric end,
+        nullif(s.window_end, 'infinity')
+    from jsonb_array_elements(p_verdicts) v
+    cross join lateral (
+        select p_reads_prompts or not v #> '{reads,private}' ? 'sum',
+            devart_private.end_of_total(v #> '{definition,total}', now())
+    ) s (shows_sum, window_end)
+    where v ? 'count'
+$$;
+
 -- The policies that ask in a request, each with its reason. While the request is pending, a policy
 -- with a total also has the call's amount and its count as it is now. Errors: 42501.
 create or replace function devart.approval_policies(approval_id uuid)
@@ -84,22 +111,10 @@ begin
     end if;
     return query
     select o ->> 'name', o ->> 'reason', o ->> 'message', o ? 'is_uncounted',
-        case when v_reads_prompts then v #>> '{count,per}' end,
-        case when s.shows_sum then (v #>> '{count,amount}')::numeric end,
-        case when s.shows_sum then coalesce((
-            select c.used from devart_private.policy_counts c
-            where (c.project_id, c.policy, c.per_digest, c.window_end)
-                = (v_call.project_id, v ->> 'name', (v #>> '{count,digest}')::uuid, s.window_end)
-        ), 0) end,
-        case when v_reads_prompts or not v #> '{reads,private}' ? 'max'
-            then (v #>> '{count,max}')::numeric end,
-        nullif(s.window_end, 'infinity')
+        t.value, t.amount, t.used, t.max, t.resets_at
     from jsonb_array_elements(v_approval.detail -> 'policies') o
-    left join jsonb_array_elements(v_verdicts) v on v -> 'name' = o -> 'name' and v ? 'count'
-    cross join lateral (
-        select v ? 'count' and (v_reads_prompts or not v #> '{reads,private}' ? 'sum'),
-            devart_private.end_of_total(v #> '{definition,total}', now())
-    ) s (shows_sum, window_end)
+    left join devart_private.shown_totals(v_call.project_id, v_verdicts, v_reads_prompts) t
+        on t.name = o ->> 'name'
     order by 1;
 end
 $$;

@@ -2,18 +2,22 @@
 
 -- The tools of the project's servers, and those among its latest 100,000 calls of the last 30 days.
 -- effect is that of the latest call that no approval made `once`, and null without such a call.
+-- last_id is the latest call that is not a replay.
+drop function if exists devart_private.known_tools(uuid);
 create or replace function devart_private.known_tools(p_project_id uuid)
 returns table (
-    server text, tool text, effect devart.step_effect, first_at timestamptz, last_at timestamptz
+    server text, tool text, effect devart.step_effect, first_at timestamptz, last_at timestamptz,
+    last_id uuid
 )
 language sql stable
 set search_path = pg_catalog, pg_temp set jit = off as $$
     select k.server, k.tool, (array_agg(k.effect order by k.effect is null, k.last_at desc))[1],
-        min(k.first_at), max(k.last_at)
+        min(k.first_at), max(k.last_at), max(k.last_id)::uuid
     from (
-        select c.server, c.tool, c.effect, min(c.created_at), max(c.created_at)
+        select c.server, c.tool, c.effect, min(c.created_at), max(c.created_at),
+            max(c.id::text collate "C") filter (where c.replay_of is null)
         from (
-            select l.server, l.tool, l.created_at,
+            select l.id, l.replay_of, l.server, l.tool, l.created_at,
                 case when l.approval_id is null and l.replay_of is null then l.effect end as effect
             from devart.tool_calls l
             where l.project_id = p_project_id and (l.outcome <> 'refused' or l.denied)
@@ -21,10 +25,10 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
             order by l.id desc limit 100000) c
         group by c.server, c.tool, c.effect
         union all
-        select s.name, t.name, null, null, null
+        select s.name, t.name, null, null, null, null
         from devart.server_tools t join devart.tool_servers s on s.id = t.server_id
         where devart_private.service_usable(s.id, p_project_id)
-    ) k (server, tool, effect, first_at, last_at)
+    ) k (server, tool, effect, first_at, last_at, last_id)
     group by k.server, k.tool
 $$;
 
@@ -34,7 +38,7 @@ returns table (policy text, message text) language sql stable
 set search_path = pg_catalog, pg_temp set jit = off as $$
     with known as materialized (
         select coalesce(k.server || '/' || k.tool, k.tool) as name, k.effect, k.first_at, k.last_at,
-            devart_private.policy_subject(k.server, k.tool) as subject
+            devart_private.policy_subject(k.server, k.tool) as subject, k.last_id
         from devart_private.known_tools(p_project_id) k
     ), pattern as materialized (
         select p.key as policy, p.value ? 'total' as has_total, t as written,
@@ -48,10 +52,19 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
     union all
     select p.policy, format(
         'no call has matched the pattern %s since the first call of %s, which no policy covers. '
-        'Check whether the tool was renamed', p.written, left(string_agg(n.name, ', '), 200))
-    from pattern p join known n on n.effect is distinct from 'pure'
-        and n.first_at > (select max(k.last_at) from known k where k.subject like p.pattern)
-    where not exists (select from pattern o where n.subject like o.pattern)
+        'Check whether the tool was renamed', p.written,
+        left(string_agg(distinct n.name, ', '), 200))
+    from pattern p join (
+        -- A tool has one former name: the best match, or without any evidence the last one called.
+        select u.name, u.first_at, o.subject, rank() over (partition by u.name
+            order by s.score desc, case when s.score = 0 then o.last_at end desc) as place
+        from known u join known o on o.last_at < u.first_at,
+            devart_private.rename_score(o.last_id, u.last_id) s (score)
+        where u.effect is distinct from 'pure' and s.score is not null
+          and not u.subject like any (array(select c.pattern from pattern c))
+          and o.subject like any (array(select c.pattern from pattern c))
+    ) n on n.place = 1 and n.subject like p.pattern
+    where n.first_at > (select max(k.last_at) from known k where k.subject like p.pattern)
     group by p.policy, p.written
     union all
     select p.key, format(

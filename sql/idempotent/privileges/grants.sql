@@ -472,7 +472,7 @@ grant select on devart.policies to authenticated;
 grant execute on function
     devart.set_policy, devart.delete_policy, devart.reset_policy_counts, devart.policy_totals,
     devart.approval_policies, devart.tool_activity, devart.policy_warnings, devart.policy_facts,
-    devart.test_policies, devart.continue_policy_test
+    devart.test_policies, devart.continue_policy_test, devart.policy_evidence
     to authenticated;
 
 -- Tools and their calls

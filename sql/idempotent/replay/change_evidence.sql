@@ -132,12 +132,14 @@ end
 $$;
 
 -- Tells approvers what has changed if an answer has voided their approval of the same call. They
--- would otherwise take the request for a duplicate.
+-- would otherwise take the request for a duplicate. The warning ends the summary, and is also the
+-- member after_change of the detail.
 create or replace function devart_private.after_change(p_request devart.approvals)
 returns devart.approvals language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_question devart.approvals;
+    v_warning text;
 begin
     select q.* into v_question
     from devart.approvals a
@@ -146,15 +148,17 @@ begin
       and q.detail ? 'changed'
     order by q.id desc limit 1;
     if found and not p_request.detail ?| '{approver,repeats}' then
-        select left(format('%s. It was approved before, but the task has changed. %s',
-            rtrim(p_request.summary, '.'), string_agg(case l ->> 'label'
+        select format('It was approved before, but the task has changed. %s',
+            string_agg(case l ->> 'label'
                 when 'What changed' then devart_private.change_in_words(
                     v_question.detail #> '{changed,0}')
-                else format('%s: "%s"', l ->> 'label', left(l ->> 'text', 100)) end, ' ')), 500)
-        into p_request.summary
+                else format('%s: "%s"', l ->> 'label', left(l ->> 'text', 100)) end, ' '))
+        into v_warning
         from jsonb_array_elements(devart_private.approval_evidence_change(
             v_question, devart_private.shows_prompts(p_request.subject_id)) -> 'evidence') l
         where l ->> 'label' !~ '^(Not shown|Done|Approv)';
+        p_request.summary := left(format('%s. %s', rtrim(p_request.summary, '.'), v_warning), 500);
+        p_request.detail := p_request.detail || jsonb_build_object('after_change', v_warning);
     end if;
     return p_request;
 end

@@ -377,7 +377,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("devart_agent", "select devart.yield_tool_call('{message}', '{token}', c.call_id), devart.finish_tool_call('{message}', '{token}', c.call_id, '1')
         from devart.begin_tool_call('{message}', '{token}', 't') c"),
     ("authenticated", "select devart.policy_totals(), devart.policy_warnings(), devart.tool_activity(),
-        devart.policy_facts('*'), devart.approval_policies('{message}')"),
+        devart.policy_facts('*'), devart.approval_policies('{message}'), devart.policy_evidence('{message}')"),
     ("authenticated", "select devart.test_policies(pg_catalog.jsonb_object_agg(p.name, p.definition)) from devart.policies p"),
     ("authenticated", "select devart.reset_policy_counts('p', 't')"),
     ("authenticated", "select devart.delete_policy((devart.set_policy('q', p.definition)).name) from devart.policies p"),

@@ -1146,6 +1146,7 @@ pub const MAY: &[(&str, &str)] = &[
         "select devart.approval_policies('{approval}')",
         "-+++----++-",
     ),
+    ("select devart.policy_evidence('{approval}')", "-+++----++-"),
     ("select devart.policy_facts('*')", "-+++----++-"),
     (
         "select devart.test_policies('{\"p\": {\"tools\": [\"t\"], \"require\": true, \"else\": \"ask\"}}')",

@@ -125,6 +125,23 @@ async fn a_policy_is_applied_explained_tested_reset_and_removed() -> Result<()> 
         let parts = ["refund: 50, for grace", "policy monthly asks", figures];
         assert_has(&shown, &parts);
     }
+    let defaults = r#"{"close_account":true,"dollars":50}"#;
+    sqlx::query("update devart.tool_calls set full_arguments = $1 where outcome = 'waiting'")
+        .bind(defaults)
+        .execute(&db.owner)
+        .await?;
+    let daily = json!({
+        "tools": ["refund"], "with": {"most": "7"}, "else": "ask",
+        "total": {"max": "most", "period": "day"},
+    });
+    let set = sqlx::query("select devart.set_policy('daily', $1)").bind(daily);
+    set.execute(&db.owner).await?;
+    for shown in [admin.ok(&inbox)?, direct(&inbox)?] {
+        let total = "amount 1, used 0, max 7";
+        assert_has(&shown, &[defaults, total, "daily reads most = 7"]);
+    }
+    let delete = sqlx::query("select devart.delete_policy('daily')");
+    delete.execute(&db.owner).await?;
     let why = admin.ok(&format!("why {}", work.task))?;
     assert_has(&why, &["no-wires denied a call of wire in attempt 1: "]);
     let reject = format!("reject {} Much", text(&request["id"]));

@@ -1,6 +1,7 @@
 //! Policies. `../replay/policies.rs` has the tests that need a model.
 
 mod conditions;
+mod evidence;
 mod history;
 mod race;
 mod requests;

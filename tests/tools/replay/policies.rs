@@ -43,6 +43,9 @@ async fn a_denial_is_replayed_only_for_the_response_that_received_it() -> Result
         }
         assert!(results[0].contains("a policy denies"), "{}", results[0]);
         assert_eq!(results[..3], results[3..]);
+        let shown = "select devart_private.messages_before(c) from devart.tool_calls c
+            where task_id = TASK order by created_at desc limit 1";
+        assert_eq!(attempt.value(shown).await?, json!(["Apologize."]));
 
         // The model is asked anew, and its first call is the email that was sent.
         let mut messages = prompt("Apologize.");

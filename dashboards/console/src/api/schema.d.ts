@@ -11953,6 +11953,7 @@ export interface components {
         };
         /** @description The policies that ask in an approval request. */
         ApprovalPolicies: {
+            evidence: components["schemas"]["PolicyEvidence"];
             items: components["schemas"]["ApprovalPolicy"][];
         };
         /**
@@ -15836,6 +15837,8 @@ export interface components {
                 effect: components["schemas"]["StepEffect"];
                 error: string | null;
                 finished_at: components["schemas"]["Timestamp"] | null;
+                /** @description `arguments` with the defaults that it omits, if any. */
+                full_arguments: string | null;
                 /** Format: uuid */
                 id: string;
                 /**
@@ -15857,7 +15860,7 @@ export interface components {
                 /** Format: uuid */
                 task_id: string | null;
                 tool: string;
-                /** @description The list cut `arguments` or `result` at 4,000 characters. */
+                /** @description The list cut `arguments`, `full_arguments` or `result` at 4,000 characters. */
                 truncated: boolean;
             }[];
             /** @description Pass it as `cursor` for the next page; null on the last one. */
@@ -16161,6 +16164,33 @@ export interface components {
             with?: {
                 [key: string]: components["schemas"]["PolicyExpression"];
             };
+        };
+        /** @description The context of a request of policies. Its lists are empty unless the request is pending. */
+        PolicyEvidence: {
+            /** @description The customer's last three messages, oldest first. Requires the right to read prompts. */
+            messages: string[];
+            other_totals: components["schemas"]["PolicyEvidenceTotal"][];
+            /** @description Requires the right to read prompts. */
+            values: components["schemas"]["PolicyEvidenceValue"][];
+        };
+        /** @description The total of a policy that covers the call and does not ask. See `ApprovalPolicy`. */
+        PolicyEvidenceTotal: {
+            /** Format: double */
+            amount: number;
+            /** Format: double */
+            max: number | null;
+            name: string;
+            resets_at: components["schemas"]["Timestamp"] | null;
+            /** Format: double */
+            used: number;
+            value: string | null;
+        };
+        /** @description A value of `with` in a policy that covers the call. */
+        PolicyEvidenceValue: {
+            name: string;
+            policy: string;
+            /** @description JSON text, cut at 2,000 characters. */
+            value: string;
         };
         /** @description A recorded call that a policy would ask about or deny. */
         PolicyExample: {
@@ -18084,7 +18114,7 @@ export interface components {
             effect: components["schemas"]["StepEffect"];
             error: string | null;
             finished_at: components["schemas"]["Timestamp"] | null;
-            /** @description `arguments` with the defaults that it omits, if any. Lists do not have it. */
+            /** @description `arguments` with the defaults that it omits, if any. */
             full_arguments: string | null;
             /** Format: uuid */
             id: string;
@@ -18107,7 +18137,7 @@ export interface components {
             /** Format: uuid */
             task_id: string | null;
             tool: string;
-            /** @description The list cut `arguments` or `result` at 4,000 characters. */
+            /** @description The list cut `arguments`, `full_arguments` or `result` at 4,000 characters. */
             truncated: boolean;
         };
         /** @description The result or error of a function tool. */

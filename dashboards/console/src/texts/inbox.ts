@@ -179,6 +179,9 @@ export const texts = {
   exactlyTask: "Task to approve",
   exactlyTool: "Call to approve",
   toolAgain: "Call that may have run",
+  withDefaults: "These arguments include defaults. A generated one, such as an id, can differ when the call runs.",
+  afterRestore: "This call may have run",
+  afterChange: "This is not a duplicate request",
   toolAgainHint:
     "Check whether the call took effect. “Request changes” skips it and gives your comment to the model. Rejecting cancels the task.",
   inTask: (title: string) => `Task: ${title}`,

@@ -100,6 +100,10 @@ else: ask
 
   whyAsked: "Why this needs approval",
   asks: (name: string) => `The policy ${name} asks for approval`,
+  lastMessages: "The customer's last messages",
+  valuesRead: "Values that the policies read",
+  otherTotals: "Other totals that count this call",
+  inPolicy: (name: string) => `Policy ${name}`,
   totalNow: (value: string | null) => (value === null ? "Total so far" : `Total so far for ${value}`),
   uncounted: "If you approve this call, it will not count toward the total.",
 

@@ -61,7 +61,7 @@ function EarlierCall({ id, taskId }: { id: string; taskId: string }) {
             )}
             <Time at={call.created_at} className="text-muted" />
           </p>
-          <ToolArguments json={call.arguments} />
+          <ToolArguments json={call.full_arguments ?? call.arguments} />
           {call.error && <ErrorText isFolded error={call.error} />}
           {call.result !== null && (
             <div className="flex flex-col gap-1 border-t pt-3">

@@ -16,6 +16,7 @@ import { PoliciesAsking } from "./PoliciesAsking";
 import { ReplayAsked } from "./ReplayAsked";
 import type { Answer } from "./send";
 import { useToolCall } from "./use-tool-call";
+import { warningsOf } from "./warnings";
 
 interface ItemPaneProps {
   item: InboxItem;
@@ -34,6 +35,7 @@ export function ItemPane({ item, isBusy, answer }: ItemPaneProps) {
   const call = useToolCall(tool?.callId);
   const blocked = byTask ?? (tool && !call.data ? texts.argumentsNotRead : null);
   const question = item.replay_question;
+  const warnings = tool && !question && item.approval ? warningsOf(item.approval) : [];
   const noApprovers = item.lacks_approvers && <NoApprovers quorum={item.approval?.quorum ?? 1} />;
   const drawer = useOpen();
   // What lies over it hides what would be decided.
@@ -63,6 +65,11 @@ export function ItemPane({ item, isBusy, answer }: ItemPaneProps) {
       <div ref={scroller} className="scroll-slim min-h-0 grow overflow-y-auto">
         <div className="flex max-w-3xl flex-col gap-6 px-4 py-5 sm:px-6">
           <Head item={item} />
+          {warnings.map(({ title, text }) => (
+            <Callout key={title} tone="person" title={title}>
+              <p className="wrap-anywhere">{spelledOut(text)}</p>
+            </Callout>
+          ))}
           {question && item.approval && <ReplayAsked question={question} approval={item.approval} />}
           {/* In the footer, it would cover the evidence on a phone. */}
           {choices.some(({ objection }) => objection) && noApprovers}

@@ -1,23 +1,16 @@
-import { apiQuery, type Schemas, useQuery } from "@/api";
+import type { Schemas } from "@/api";
 import { spelledOut } from "@/lib/hidden";
 import { texts } from "@/texts/policies";
 import { Callout, ErrorState, Time } from "@/ui";
 import { TotalBar } from "@/ui/total-bar";
 import { policiesOf } from "@/ui/waiting";
+import { usePolicies } from "./use-policies";
 
 type Asking = Schemas["ApprovalPolicy"];
 
-/** Other calls change a total while the request waits. */
-const POLL_MS = 10_000;
-
 /** The policies that ask about a call, each with its reason and its total as it is now. */
 export function PoliciesAsking({ approval }: { approval: Schemas["Approval"] }) {
-  const now = useQuery({
-    ...apiQuery("/api/approvals/{id}/policies", { path: { id: approval.id } }),
-    refetchInterval: POLL_MS,
-    // Approving one request changes the totals of the next, so none is shown from the cache.
-    gcTime: 0,
-  });
+  const now = usePolicies(approval.id);
   const policies: Partial<Asking>[] = now.data?.items ?? policiesOf({ approval });
   return (
     <section aria-label={texts.whyAsked} className="flex flex-col gap-2">
@@ -36,7 +29,8 @@ export function PoliciesAsking({ approval }: { approval: Schemas["Approval"] }) 
   );
 }
 
-function Total({ value, used, amount, max, resets_at }: Partial<Asking>) {
+/** A count as it is now, and what the call would add. */
+export function Total({ value, used, amount, max, resets_at }: Partial<Asking>) {
   if (used == null || amount == null) return null;
   const label = texts.totalNow(value == null ? null : spelledOut(value));
   return (

@@ -10,6 +10,7 @@ import { ToolArguments } from "@/ui/tool-arguments";
 import { policiesOf } from "@/ui/waiting";
 import { repeatedCalls } from "./differences";
 import { EarlierCalls } from "./EarlierCalls";
+import { PolicyEvidence } from "./PolicyEvidence";
 import { useToolCall } from "./use-tool-call";
 
 interface ToolAskedProps {
@@ -30,6 +31,7 @@ export function ToolAsked(props: ToolAskedProps) {
         <Call {...props} isRepeat={isRepeat} />
         <EarlierCalls title={texts.repeated} ids={repeats} taskId={taskId} />
       </div>
+      {policiesOf(props).length > 0 && <PolicyEvidence approvalId={props.approval.id} />}
       <EarlierCalls
         title={isRepeat ? texts.otherCalls : texts.earlierCalls}
         ids={earlier?.filter((id) => !repeats.includes(id)) ?? []}
@@ -70,7 +72,8 @@ function Call({ approval, name, callId, isRepeat }: ToolAskedProps & { isRepeat:
           last_error && [texts.lastError, <ErrorText error={last_error} />],
         ]}
       />
-      <Async query={call}>{(found) => <ToolArguments json={found.arguments} />}</Async>
+      <Async query={call}>{(found) => <ToolArguments json={found.full_arguments ?? found.arguments} />}</Async>
+      {call.data?.full_arguments && <p className="text-sm text-muted">{texts.withDefaults}</p>}
       {approval.subject === "step" && <p className="text-sm text-muted">{texts.toolAgainHint}</p>}
       {isGranting && (
         <GrantForm tool={{ name, agentId: approval.requested_by ?? null }} onClose={() => setGranting(false)} />

@@ -84,7 +84,7 @@ function Whole({ call }: { call: Call }) {
         ]}
       />
       <Section title={texts.arguments}>
-        <ToolArguments json={call.arguments} />
+        <ToolArguments json={call.full_arguments ?? call.arguments} />
       </Section>
       {call.error && (
         <Section title={call.denied ? policyTexts.toldToAgent : texts.error}>

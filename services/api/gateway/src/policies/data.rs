@@ -6,7 +6,7 @@ use uuid::Uuid;
 
 use super::model::{
     ApprovalPolicy, GivenDefinition, NewPolicyTest, Policy, PolicyCount, PolicyCountFilter,
-    PolicyFacts, PolicyReset, PolicyTest, PolicyWarning, ToolActivity,
+    PolicyEvidence, PolicyFacts, PolicyReset, PolicyTest, PolicyWarning, ToolActivity,
 };
 
 const LIST: &str =
@@ -100,4 +100,10 @@ pub async fn tool_activity(db: &mut PgConnection) -> sqlx::Result<Vec<ToolActivi
 
 pub async fn of_approval(db: &mut PgConnection, id: Uuid) -> sqlx::Result<Vec<ApprovalPolicy>> {
     sqlx::query_as(OF_APPROVAL).bind(id).fetch_all(db).await
+}
+
+pub async fn evidence(db: &mut PgConnection, id: Uuid) -> sqlx::Result<PolicyEvidence> {
+    let query = sqlx::query_scalar("select devart.policy_evidence($1)");
+    let evidence: Json<PolicyEvidence> = query.bind(id).fetch_one(db).await?;
+    Ok(evidence.0)
 }

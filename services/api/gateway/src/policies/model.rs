@@ -291,6 +291,40 @@ pub struct ApprovalPolicy {
 #[derive(Debug, Serialize, ToSchema)]
 pub struct ApprovalPolicies {
     pub items: Vec<ApprovalPolicy>,
+    pub evidence: PolicyEvidence,
+}
+
+/// The context of a request of policies. Its lists are empty unless the request is pending.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct PolicyEvidence {
+    /// The customer's last three messages, oldest first. Requires the right to read prompts.
+    pub messages: Vec<String>,
+    /// Requires the right to read prompts.
+    pub values: Vec<PolicyEvidenceValue>,
+    pub other_totals: Vec<PolicyEvidenceTotal>,
+}
+
+/// A value of `with` in a policy that covers the call.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct PolicyEvidenceValue {
+    pub policy: String,
+    pub name: String,
+    /// JSON text, cut at 2,000 characters.
+    pub value: String,
+}
+
+/// The total of a policy that covers the call and does not ask. See `ApprovalPolicy`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct PolicyEvidenceTotal {
+    pub name: String,
+    pub value: Option<String>,
+    #[schema(value_type = f64)]
+    pub amount: Number,
+    #[schema(value_type = f64)]
+    pub used: Number,
+    #[schema(value_type = Option<f64>)]
+    pub max: Option<Number>,
+    pub resets_at: Option<Timestamp>,
 }
 
 /// A policy that asked about a recorded call or denied it.

@@ -197,6 +197,8 @@ async fn list_tool_activity(session: Session) -> ApiResult<Json<ToolActivities>>
     responses((status = 200, body = ApprovalPolicies), Problems),
 )]
 async fn list_approval_policies(session: Session, Id(id): Id) -> ApiResult<Json<ApprovalPolicies>> {
-    let items = data::of_approval(&mut *session.begin().await?, id).await?;
-    Ok(Json(ApprovalPolicies { items }))
+    let mut db = session.begin().await?;
+    let items = data::of_approval(&mut db, id).await?;
+    let evidence = data::evidence(&mut db, id).await?;
+    Ok(Json(ApprovalPolicies { items, evidence }))
 }

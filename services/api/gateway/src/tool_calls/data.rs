@@ -32,7 +32,9 @@ macro_rules! select_calls {
 
 const LIST: &str = select_calls!(
     "substr(o.arguments, 1, 4000) as arguments, substr(o.result, 1, 4000) as result,
-     concat(substr(o.arguments, 4001, 1), substr(o.result, 4001, 1)) <> '' as truncated"
+     substr(o.full_arguments, 1, 4000) as full_arguments,
+     concat(substr(o.arguments, 4001, 1), substr(o.full_arguments, 4001, 1),
+         substr(o.result, 4001, 1)) <> '' as truncated"
 );
 const GET: &str = select_calls!("o.arguments, o.full_arguments, o.result, false as truncated");
 

@@ -153,13 +153,12 @@ pub struct ToolCall {
     pub tool: String,
     /// JSON text.
     pub arguments: Option<String>,
-    /// `arguments` with the defaults that it omits, if any. Lists do not have it.
-    #[sqlx(default)]
+    /// `arguments` with the defaults that it omits, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub full_arguments: Option<String>,
     /// JSON text. From a tool server, it is MCP's `CallToolResult`.
     pub result: Option<String>,
-    /// The list cut `arguments` or `result` at 4,000 characters.
+    /// The list cut `arguments`, `full_arguments` or `result` at 4,000 characters.
     pub truncated: bool,
     pub error: Option<String>,
     #[schema(value_type = StepEffect)]

@@ -15,7 +15,7 @@ use time::OffsetDateTime;
 use uuid::Uuid;
 
 use self::answers::ReplayQuestion;
-use self::policies::AskingPolicy;
+use self::policies::Policies;
 use crate::ids::GivenId;
 use crate::remote::Remote;
 use crate::table::Format;
@@ -119,7 +119,9 @@ struct Waiting {
     call: Option<String>,
     /// Read only for the approval that is shown in full.
     #[sqlx(skip)]
-    policies: Vec<AskingPolicy>,
+    policies: Policies,
+    /// The arguments of its tool call, if the action omits defaults. Read as `policies` is.
+    full_arguments: Option<String>,
     #[sqlx(json(nullable))]
     replay_question: Option<ReplayQuestion>,
     action: Option<Vec<u8>>,
@@ -140,7 +142,9 @@ struct Waiting {
 const WAITING: &str = "
     select a.id, a.subject::text, a.subject_id,
            devart.approval_trust(a) = 'external' as is_from_outside, about.title::text, a.summary,
-           devart_private.call_in_words(a) as call,
+           devart_private.call_in_words(a) as call, (
+               select c.full_arguments from devart.tool_calls c
+               where c.id = (a.detail ->> 'tool_call_id')::uuid and a.id = $1) as full_arguments,
            devart_private.replay_question(a, true) as replay_question,
            a.action, coalesce(a.cost_usd, (a.detail ->> 'needed_usd')::numeric) as cost_usd,
            jsonb_pretty(devart.readable_json(a.detail)) as detail,
@@ -460,6 +464,7 @@ impl Waiting {
             if let Some(call) = self.action.as_ref().filter(|_| question.kind == "repeats") {
                 say!("\nThe new call:\n    {}", shown(call));
             }
+            self.print_defaults();
             return question.print_answers(self.id);
         }
         if let Some(cost) = &self.cost_usd {
@@ -468,15 +473,23 @@ impl Waiting {
         for condition in &self.preconditions {
             say!("    only if {}", shown(condition.as_bytes()));
         }
-        self.policies.iter().for_each(AskingPolicy::print);
+        self.policies.print();
         for (name, text) in self.texts() {
             say!("\n{name}:\n{}", shown(text.as_bytes()));
         }
         if let Some(action) = &self.action {
             say!("\n{}", shown(action));
         }
+        self.print_defaults();
         say!("\ndevart approve {}", self.id);
         say!("devart reject {} WHY", self.id);
+    }
+
+    fn print_defaults(&self) {
+        if let Some(arguments) = &self.full_arguments {
+            say!("\nthe arguments with their defaults:");
+            say!("{}", shown(arguments.as_bytes()));
+        }
     }
 
     /// The full texts of the approval, which the list truncates.

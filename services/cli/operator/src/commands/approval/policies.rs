@@ -10,14 +10,41 @@ use super::shown;
 use crate::remote::Remote;
 
 const OF_APPROVAL: &str = "
-    select coalesce(jsonb_agg(to_jsonb(p) || jsonb_build_object('used', trim_scale(p.used))), '[]')
-    from devart.approval_policies($1) p";
+    select jsonb_build_object('evidence', devart.policy_evidence($1), 'items', array(
+        select to_jsonb(p) || jsonb_build_object('used', trim_scale(p.used))
+        from devart.approval_policies($1) p))";
 
-/// A row of `devart.approval_policies`.
+/// The policies that ask, and the context of their request.
+#[derive(Default, Deserialize)]
+pub(super) struct Policies {
+    items: Vec<Policy>,
+    /// An API before 0.9.0 has none.
+    #[serde(default)]
+    evidence: Evidence,
+}
+
+/// The result of `devart.policy_evidence`.
+#[derive(Default, Deserialize)]
+struct Evidence {
+    messages: Vec<String>,
+    values: Vec<NamedValue>,
+    other_totals: Vec<Policy>,
+}
+
 #[derive(Deserialize)]
-pub(super) struct AskingPolicy {
+struct NamedValue {
+    policy: String,
     name: String,
-    reason: String,
+    value: String,
+}
+
+/// A policy that covers the call. It asks if it has a reason.
+#[derive(Deserialize)]
+struct Policy {
+    name: String,
+    reason: Option<String>,
+    message: Option<String>,
+    #[serde(default)]
     is_uncounted: bool,
     value: Option<String>,
     amount: Option<Number>,
@@ -25,21 +52,48 @@ pub(super) struct AskingPolicy {
     max: Option<Number>,
 }
 
-pub(super) async fn from_api(remote: &Remote, id: Uuid) -> Result<Vec<AskingPolicy>> {
-    let mut list = remote.get(&format!("/api/approvals/{id}/policies")).await?;
-    Ok(serde_json::from_value(list["items"].take())?)
+pub(super) async fn from_api(remote: &Remote, id: Uuid) -> Result<Policies> {
+    let policies = remote.get(&format!("/api/approvals/{id}/policies")).await?;
+    Ok(serde_json::from_value(policies)?)
 }
 
-pub(super) async fn from_database(db: &mut PgConnection, id: Uuid) -> Result<Vec<AskingPolicy>> {
-    let items = sqlx::query_scalar(OF_APPROVAL).bind(id).fetch_one(db).await;
-    let items: Value = items.context("reading the request's policies")?;
-    Ok(serde_json::from_value(items)?)
+pub(super) async fn from_database(db: &mut PgConnection, id: Uuid) -> Result<Policies> {
+    let policies = sqlx::query_scalar(OF_APPROVAL).bind(id).fetch_one(db).await;
+    let policies: Value = policies.context("reading the request's policies")?;
+    Ok(serde_json::from_value(policies)?)
 }
 
-impl AskingPolicy {
+fn one_line(text: &str) -> String {
+    shown(text.as_bytes()).replace('\n', " ")
+}
+
+impl Policies {
     pub(super) fn print(&self) {
-        let reason = shown(self.reason.as_bytes()).replace('\n', " ");
-        say!("    the policy {} asks: {reason}", self.name);
+        self.items.iter().for_each(Policy::print);
+        self.evidence.other_totals.iter().for_each(Policy::print);
+        for it in &self.evidence.values {
+            let value = one_line(&format!("{} = {}", it.name, it.value));
+            say!("    the policy {} reads {value}", it.policy);
+        }
+        if !self.evidence.messages.is_empty() {
+            say!("\nthe customer's last messages:");
+        }
+        for message in &self.evidence.messages {
+            say!("    > {}", one_line(message));
+        }
+    }
+}
+
+impl Policy {
+    fn print(&self) {
+        if let Some(reason) = &self.reason {
+            say!("    the policy {} asks: {}", self.name, one_line(reason));
+        } else {
+            say!("    the policy {} also counts this call", self.name);
+        }
+        if let Some(message) = &self.message {
+            say!("        {}", one_line(message));
+        }
         let figures = [
             ("amount", &self.amount),
             ("used", &self.used),
@@ -49,8 +103,7 @@ impl AskingPolicy {
             .iter()
             .filter_map(|(name, figure)| Some(format!("{name} {}", figure.as_ref()?)))
             .collect();
-        let value = self.value.as_ref().map(|it| shown(it.as_bytes()));
-        words.extend(value.map(|it| format!("for {}", it.replace('\n', " "))));
+        words.extend(self.value.iter().map(|it| format!("for {}", one_line(it))));
         if self.is_uncounted {
             words.push("the call will not be counted if you approve it".to_owned());
         }

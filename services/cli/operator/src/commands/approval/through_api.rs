@@ -33,6 +33,10 @@ pub(super) async fn inbox(remote: &Remote, given: Option<&GivenId>, kinds: &[&st
     }
     if let ([one], Some(_)) = (&mut approvals[..], given) {
         add_task(remote, one).await?;
+        if let Some(id) = items[0]["approval"]["detail"]["tool_call_id"].as_str() {
+            let call = remote.get(&format!("/api/tool-calls/{id}")).await?;
+            one.full_arguments = optional(&call["full_arguments"]);
+        }
         if items[0]["approval"]["detail"]["policies"].is_array() {
             one.policies = policies::from_api(remote, one.id).await?;
         }

@@ -1,0 +1,13 @@
+import { texts } from "@/texts/inbox";
+
+/** How with_restore_warning, in the database, starts a summary. */
+const RESTORED = /^The database was restored[^.]*\./;
+
+/** The warnings in the summary of a tool call's request, whose title shows the call instead. */
+export function warningsOf({ summary, detail }: { summary: string | null; detail: unknown }) {
+  const { after_change } = (detail ?? {}) as { after_change?: string };
+  return [
+    { title: texts.afterRestore, text: RESTORED.exec(summary ?? "")?.[0] ?? "" },
+    { title: texts.afterChange, text: after_change ?? "" },
+  ].filter(({ text }) => text !== "");
+}
