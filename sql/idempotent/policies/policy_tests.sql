@@ -252,7 +252,8 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
             select jsonb_agg(jsonb_build_object('name', p -> 'name', 'examples', (
                     select coalesce(jsonb_agg(jsonb_build_object(
                         'call_id', c.id, 'task_id', c.task_id, 'tool', devart_private.tool_name(c),
-                        'arguments', left(c.arguments, 500), 'at', c.created_at,
+                        'arguments', left(coalesce(c.full_arguments, c.arguments), 500),
+                        'at', c.created_at,
                         'reason', e -> 'reason') order by c.id), '[]')
                     from jsonb_array_elements(p_test.examples) e
                     join devart.tool_calls c on c.id = (e ->> 'call_id')::uuid

@@ -76,6 +76,7 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("authorize_tool.user_id", "null"),
     ("connection_id", "<tool connection.id>"),
     ("rule_id", "<tool rule.id>"),
+    ("begin_tool_call.full_arguments", "'{}'"),
     ("begin_tool_call.tool", "'t'"),
     ("begin_tool_call.arguments", "'{}'"),
     (
