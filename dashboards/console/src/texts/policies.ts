@@ -57,7 +57,7 @@ else: ask
   facts: "Facts of a recent call",
   factsHint: "Expressions can read these. Only each tool's latest result is shown.",
   noFacts: (pattern: string) =>
-    `${pattern ? `No call of ${pattern} in the last 30 days.` : "List a tool to see one of its calls."} Expressions can read args, tool, agent, customer, task, untrusted, now and results.`,
+    `${pattern ? `No call of ${pattern} in the last 30 days.` : "List a tool to see one of its calls."} Expressions can read args, tool, agent, customer, task, untrusted, now, results and calls.`,
 
   test: "Test on past calls",
   report: "What it would have done in the last 30 days",
