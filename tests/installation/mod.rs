@@ -10,6 +10,7 @@ mod doctor;
 mod doctor_of_machine;
 mod life;
 mod reload;
+mod simultaneous_starts;
 mod taken_port;
 
 use std::fs::Permissions;

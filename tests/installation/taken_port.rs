@@ -1,4 +1,4 @@
-//! Two clones that start at the same time can choose the same port. The loser must say so.
+//! Another program can take a service's port while it restarts. The stack must say so.
 
 use std::io::{Read, Write};
 use std::net::TcpListener;

@@ -1,5 +1,4 @@
-//! Which process listens on a port. A response from a port does not show whose server sent it: two
-//! clones that start at the same time can choose the same one.
+//! Which process listens on a port. A response from a port does not show whose server sent it.
 
 use std::fs;
 

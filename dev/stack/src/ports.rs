@@ -2,8 +2,9 @@
 //!
 //! A port named in the environment is taken at its word; else the port recorded on the first run;
 //! else the default, or the next free one above it. So a second clone on the same machine just
-//! works, and addresses stay the same.
+//! works, even if both start at once, and addresses stay the same.
 
+mod reservations;
 mod spare;
 
 use std::borrow::Cow;
@@ -21,6 +22,7 @@ use crate::listeners;
 use crate::mocks;
 use crate::rabbitmq::NodePorts;
 use crate::realtime;
+pub use reservations::Reservations;
 pub use spare::any_free;
 
 /// The ports of one installation, all on 127.0.0.1.
@@ -97,9 +99,26 @@ fn parts() -> Vec<(&'static str, Port)> {
 }
 
 impl Ports {
-    /// The ports recorded in `file`, overridden by the environment, completed with free ones.
-    pub fn settle(file: &Path, chosen: &BTreeMap<String, String>) -> Result<Self> {
-        Self::choose(chosen, &env_file::read(file)?, is_free)
+    /// The ports recorded in `file`, overridden by the environment, completed with free ones,
+    /// which it reserves.
+    pub fn settle(
+        file: &Path,
+        chosen: &BTreeMap<String, String>,
+        reservations: &mut Reservations,
+    ) -> Result<Self> {
+        Self::choose(chosen, &env_file::read(file)?, |port| {
+            reservations.add_if_free(port)
+        })
+    }
+
+    /// Reserves all these ports. Fails if another stack is starting on one of them.
+    pub fn reserve(&self, reservations: &mut Reservations) -> Result<(), Taken> {
+        for (port, number) in self.known() {
+            if !reservations.add(number) {
+                return Err(port.taken(number));
+            }
+        }
+        Ok(())
     }
 
     /// Records the ports in `file`.
@@ -142,7 +161,7 @@ impl Ports {
     pub(crate) fn choose(
         environment: &BTreeMap<String, String>,
         recorded: &BTreeMap<String, String>,
-        free: impl Fn(u16) -> bool,
+        mut free: impl FnMut(u16) -> bool,
     ) -> Result<Self> {
         let mut taken = Vec::new();
         let mut pick = |port: &Port| -> Result<u16> {
@@ -273,7 +292,7 @@ impl Port {
         &self,
         environment: &BTreeMap<String, String>,
         recorded: &BTreeMap<String, String>,
-        free: impl Fn(u16) -> bool,
+        mut free: impl FnMut(u16) -> bool,
     ) -> Result<u16> {
         let (variable, default) = (&*self.variable, self.default);
         if let Some(text) = environment.get(variable).or_else(|| recorded.get(variable)) {
@@ -377,6 +396,27 @@ mod tests {
         assert_eq!((of("openai"), of("realtime")), (8094, 8095));
         assert_eq!((of("github"), of("github-stand-in")), (8096, 8097));
         assert_eq!((of("sandboxes"), of("openai-stand-in")), (8098, 8099));
+    }
+
+    #[test]
+    fn stacks_that_do_not_listen_yet_never_share_a_port() -> Result<()> {
+        let no_record = Path::new("/nonexistent/ports");
+        let [mut of_first, mut of_second] = <[Reservations; 2]>::default();
+        let first = Ports::settle(no_record, &map(&[]), &mut of_first)?;
+        let second = Ports::settle(no_record, &map(&[]), &mut of_second)?;
+        for (port, number) in first.known() {
+            let is_shared = second.known().iter().any(|(_, it)| *it == number);
+            assert!(!is_shared, "{}={number}", port.variable);
+        }
+        first.reserve(&mut of_first)?;
+        second.reserve(&mut of_second)?;
+
+        // As a clone that has recorded the same ports.
+        let taken = first
+            .reserve(&mut Reservations::default())
+            .expect_err("refused");
+        assert_eq!(taken.number, first.postgres);
+        Ok(())
     }
 
     #[test]

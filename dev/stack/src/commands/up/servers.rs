@@ -13,7 +13,7 @@ use tokio::process::{Child, Command};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::cluster::{Cluster, OWNER};
-use crate::ports::Ports;
+use crate::ports::{Ports, Reservations};
 use crate::secrets::Secrets;
 use crate::setup::programs;
 use crate::supervisor::process::Process;
@@ -37,6 +37,8 @@ pub struct Servers {
     pub restarted: Vec<String>,
     foreground: bool,
     in_front: Option<InFront>,
+    /// Held until every service listens.
+    reservations: Reservations,
 }
 
 impl Servers {
@@ -53,7 +55,8 @@ impl Servers {
         if !running {
             supervisor::orphans::stop(layout)?;
         }
-        let ports = Ports::settle(&layout.ports_file(), &chosen)?;
+        let mut reservations = Reservations::default();
+        let ports = Ports::settle(&layout.ports_file(), &chosen, &mut reservations)?;
         if let Some(original) = copied_from(&recorded, layout).filter(|_| !running) {
             // Before the record is this clone's own: its addresses lead to the original's servers.
             let copy = format!("this is a copy of the clone in {}", original.display());
@@ -71,6 +74,7 @@ impl Servers {
         let tool_servers = ToolServers::resolve(layout, &chosen, &secrets.entries(&ports)?)?;
         let services = parts::services(layout, &ports, &secrets)?;
         let needed = ports.only(|name| services.iter().any(|it| it.name == name));
+        needed.reserve(&mut reservations)?;
         if running {
             // A port that is taken must not bring down a stack that works.
             needed.require_free_except(ports_in_use(layout).as_ref())?;
@@ -109,6 +113,7 @@ impl Servers {
             restarted,
             foreground,
             in_front,
+            reservations,
         })
     }
 
@@ -129,6 +134,7 @@ impl Servers {
     /// In the foreground: waits for Ctrl-C or for the supervisor's end, then for everything to have
     /// stopped.
     pub async fn stay_if_in_front(self) -> Result<()> {
+        drop(self.reservations);
         let Some(mut supervisor) = self.in_front else {
             return Ok(());
         };
