@@ -14,7 +14,7 @@ use crate::support::api::Api;
 use crate::support::gateway::{MockProvider, add_model};
 use crate::support::{Database, program};
 
-/// Runs the tests of one framework.
+/// Runs the tests of one framework, or those of the README.
 pub async fn passes(framework: &str) -> Result<()> {
     let db = Database::create().await?;
     db.set("max_held_percent", json!(100)).await?;
@@ -45,6 +45,11 @@ pub async fn passes(framework: &str) -> Result<()> {
     let [stdout, stderr] = [&output.stdout, &output.stderr].map(|it| String::from_utf8_lossy(it));
     ensure!(output.status.success(), "{stderr}\n{stdout}");
     Ok(())
+}
+
+#[tokio::test]
+async fn the_examples_of_the_readme_work() -> Result<()> {
+    passes("readme").await
 }
 
 #[tokio::test]
