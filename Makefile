@@ -22,8 +22,8 @@ down: $(if $(INSTALLED),,devart)
 demo: devart
 	$(DEVART) demo
 
-# The core rules, and one end-to-end test of each service. tests/lanes/lanes.txt has the
-# lanes. With TESTS=lease:: it runs the tests of any lane whose names contain that.
+# The core's unit tests, and tests/test_quick.rs: the main rules and each service end to end.
+# With TESTS=lease:: it runs the tests of any lane whose names contain that.
 # DEVART_PG=17 or DEVART_PG=/path/of/pg_config chooses another installed PostgreSQL than the newest of
 # Debian's packages.
 test: $(if $(TESTS),test-tools,core-tools)

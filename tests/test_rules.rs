@@ -8,6 +8,5 @@ mod erasure;
 mod marketplace;
 mod money;
 mod steps;
-mod surface;
 mod tasks;
 mod workflows;

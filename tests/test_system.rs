@@ -1,4 +1,4 @@
-//! Whole installations: the console, guides, upgrades and chaos. None is in the quick lane.
+//! Whole installations: the console, guides, upgrades and chaos.
 
 use devart_tests::support;
 

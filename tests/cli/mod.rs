@@ -1,7 +1,6 @@
 //! The `devart` command and the start of each program, without a running installation.
 
 mod backup;
-mod commands;
 mod config;
 mod help;
 mod ids;

@@ -4,7 +4,6 @@
 mod bridge;
 mod check_names;
 mod checks;
-mod docs;
 mod examples;
 mod feedback;
 mod files;

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable, Iterator
+from collections import Counter
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-LANES = ("quick", "slow", "nightly", "real")
+_LISTED = ("slow", "nightly", "real")
+LANES = ("quick", *_LISTED)
 FILE = Path(__file__).with_name("lanes.txt")
 
 # CI must run every test with one of these in its path.
@@ -18,27 +20,27 @@ class LaneError(Exception):
     """The file and the tests do not agree."""
 
 
-def assign(tests: Iterable[str], text: str, complete: Container[str] = LANES) -> dict[str, str]:
-    """Return the lane of each test: that of the longest listed path that contains it.
+def lane_of(test: str, entries: Mapping[str, str], of_program: str = "slow") -> str:
+    """Return the lane of a test, which by default is that of its program."""
+    if test.endswith(_FULL_SIZE):
+        return "nightly"
+    return entries.get(_entry_of(test, entries), of_program)
 
-    `complete` has the lanes whose tests are all given.
-    """
-    entries = _parse(text)
-    chosen = {test: next((it for it in _paths(test) if it in entries), None) for test in tests}
-    problems = [f"{test} is in no lane" for test, path in chosen.items() if path is None]
-    unused = sorted(entries.keys() - chosen.values())
-    problems += [f"{path} selects no test" for path in unused if entries[path] in complete]
-    lanes = {test: entries[path] for test, path in chosen.items() if path is not None}
-    lanes.update({test: "nightly" for test in lanes if test.endswith(_FULL_SIZE)})
-    for test, lane in lanes.items():
-        if lane == "nightly" and _NEVER_NIGHTLY.intersection(test.split("::")):
+
+def check(tests: Sequence[str], entries: Mapping[str, str]) -> None:
+    """Compare the entries with the integration tests of all programs."""
+    problems = [f"{test} is in two programs" for test, count in Counter(tests).items() if count > 1]
+    unused = entries.keys() - {_entry_of(test, entries) for test in tests}
+    problems += [f"{path} selects no test" for path in sorted(unused)]
+    for test in tests:
+        if lane_of(test, entries) == "nightly" and _NEVER_NIGHTLY.intersection(test.split("::")):
             problems.append(f"{test} cannot be nightly: CI runs money, access and upgrade tests")
     if problems:
         raise LaneError("\n".join(problems))
-    return lanes
 
 
-def _parse(text: str) -> dict[str, str]:
+def parse(text: str) -> dict[str, str]:
+    """Return the lane of each entry."""
     entries: dict[str, str] = {}
     lane = ""
     for line in text.splitlines():
@@ -46,16 +48,16 @@ def _parse(text: str) -> dict[str, str]:
         if entry.startswith("["):
             lane = entry.strip("[]")
         elif entry:
-            if lane not in LANES:
-                raise LaneError(f"{entry} is not under one of the lanes {', '.join(LANES)}")
+            if lane not in _LISTED:
+                raise LaneError(f"{entry} is not under one of the lanes {', '.join(_LISTED)}")
             if entry in entries:
                 raise LaneError(f"{entry} is listed twice")
             entries[entry] = lane
     return entries
 
 
-def _paths(test: str) -> Iterator[str]:
-    """Yield the test's name, then its modules from the innermost."""
-    while test:
-        yield test
+def _entry_of(test: str, entries: Mapping[str, str]) -> str:
+    """Return the longest entry that contains the test, or an empty string."""
+    while test and test not in entries:
         test = test.rpartition("::")[0]
+    return test

@@ -24,11 +24,6 @@ class Program(NamedTuple):
     directory: Path
     is_integration: bool
 
-    def tests(self) -> list[str]:
-        """Return the names of its tests."""
-        listed = subprocess.check_output([self.executable, "--list", "--format=terse"], text=True)
-        return [line.removesuffix(": test") for line in listed.splitlines()]
-
 
 class Result(NamedTuple):
     """How one test ended."""
@@ -46,10 +41,16 @@ class Report:
     failures: list[str] = field(default_factory=list)
 
 
-def build(profile: str, names: Sequence[str] = ()) -> list[Program]:
-    """Compile the integration tests with these names, or all test targets. Exit if cargo fails."""
+def names(executable: str) -> list[str]:
+    """Return the names of a program's tests."""
+    listed = subprocess.check_output([executable, "--list", "--format=terse"], text=True)
+    return [line.removesuffix(": test") for line in listed.splitlines()]
+
+
+def build(profile: str, targets: Sequence[str] = ()) -> list[Program]:
+    """Compile the test targets with these names, or all of them. Exit if cargo fails."""
     command = ["cargo", "test", "--locked", "--no-run", f"--profile={profile}"]
-    command += [f"--test={name}" for name in names]
+    command += [f"--test={name}" for name in targets]
     command.append("--message-format=json-render-diagnostics")
     cargo = subprocess.run(command, check=False, stdout=subprocess.PIPE, text=True)
     if cargo.returncode:
@@ -59,7 +60,8 @@ def build(profile: str, names: Sequence[str] = ()) -> list[Program]:
             name=message["target"]["name"],
             executable=message["executable"],
             directory=Path(message["manifest_path"]).parent,
-            is_integration=message["target"]["kind"] == ["test"],
+            is_integration=message["target"]["kind"] == ["test"]
+            and message["target"]["name"] != "core",
         )
         for message in map(json.loads, cargo.stdout.splitlines())
         if message.get("executable") and message["profile"]["test"]

@@ -33,7 +33,7 @@ _EXCLUSIVE_TESTS = (
 )
 
 # The quick lane compiles only these programs.
-_QUICK_PROGRAMS = ("api", "rules", "services")
+_QUICK_PROGRAMS = ("core", "quick")
 # Programs with long tests start first, so that short tests fill the end of the run.
 _LONGEST_FIRST = ("system", "services", "api", "kubernetes", "rules")
 
@@ -61,17 +61,17 @@ def main() -> int:
     programs = libtest.build(arguments.profile, _QUICK_PROGRAMS if is_quick else ())
     print(f"Compiled the tests in {time.monotonic() - started:.0f} s.", flush=True)
     programs.sort(key=lambda it: (*_LONGEST_FIRST, it.name).index(it.name))
-    lane_of = lanes.assign(
-        [test for it in programs if it.is_integration for test in it.tests()],
-        lanes.FILE.read_text(),
-        ["quick"] if is_quick else lanes.LANES,
-    )
+    entries = lanes.parse(lanes.FILE.read_text())
+    names = {it: libtest.names(it.executable) for it in programs}
+    if not is_quick:
+        lanes.check([test for it in programs if it.is_integration for test in names[it]], entries)
     for program in programs:
+        lane = "quick" if program.name in _QUICK_PROGRAMS else "slow"
         if not program.is_integration:
-            tests = [it for it in program.tests() if is_selected(it, "slow")]
+            tests = [it for it in names[program] if is_selected(it, lane)]
             side_queue.append((program, tests, _CORES))
             continue
-        tests = [it for it in program.tests() if is_selected(it, lane_of[it])]
+        tests = [it for it in names[program] if is_selected(it, lanes.lane_of(it, entries, lane))]
         browser_tests = [it for it in tests if it.startswith(_BROWSER_TESTS)]
         exclusive_tests = [it for it in tests if it.startswith(_EXCLUSIVE_TESTS)]
         deploy_tests = [it for it in tests if it.startswith(_DEPLOY_TESTS)]
@@ -90,10 +90,7 @@ def main() -> int:
     if report.failures or not any(it.outcome == "ok" for it in report.results):
         return 1
     if is_quick:
-        print(
-            "`make test-all` adds unit tests, races, access sweeps, upgrades, chaos, the console,\n"
-            "frameworks, TypeScript, poolers, Kubernetes, and the rest of the bridges and SDKs."
-        )
+        print("These were the quick tests. `make test-all` runs every test that CI runs.")
     return 0
 
 

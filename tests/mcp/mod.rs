@@ -1,6 +1,5 @@
 //! The MCP endpoint. The official clients and the conformance suite are in `tests/real/mcp`.
 
-mod agents;
 mod assistants;
 mod roles;
 mod users;

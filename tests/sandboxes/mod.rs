@@ -1,7 +1,6 @@
 //! Sandboxes as the database keeps them: who may have one, what ends it, what it costs. What makes
 //! them here is made up (`support/sandboxes.rs`).
 
-mod docs;
 mod door;
 mod egress;
 mod fencing;

@@ -7,7 +7,6 @@ use rust_decimal::Decimal;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::python;
 use crate::support::Database;
 use crate::support::api::{Api, WEBHOOK_SECRET};
 use crate::support::budget::audit;
@@ -15,6 +14,7 @@ use crate::support::gateway::{Gateway, MockProvider, add_model};
 use crate::support::github::{PAYLOAD, deliver, sign};
 use crate::support::github_bridge::GithubBridge;
 use crate::support::pull_request;
+use crate::support::python::python;
 
 /// As GitHub calls what was delivered.
 const PULL_REQUEST: &str = "Codertocat/Hello-World#2";

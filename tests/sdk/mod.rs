@@ -1,6 +1,5 @@
 //! The Python SDK's own tests, the examples' and the template's, against the real API and a real broker.
 
-mod example_agent;
 pub mod frameworks;
 mod own_login;
 mod suites;

@@ -2,23 +2,18 @@
 
 mod backlog;
 mod batches;
-mod claim_order;
 mod claim_race;
 mod claim_recall;
 mod concurrency_keys;
 mod concurrency_races;
 mod counters;
-mod creation;
-mod dependencies;
 mod dependency_chains;
 mod dependency_races;
-mod failure;
 mod history;
 mod in_hand;
 pub mod isolation;
 mod keys;
 mod lane_limits;
-mod lease;
 mod limits;
 mod lists;
 mod logs;

@@ -3,7 +3,6 @@
 pub(crate) mod below;
 mod commands;
 mod costs;
-mod documents;
 mod failure;
 mod fan_out;
 mod files;
