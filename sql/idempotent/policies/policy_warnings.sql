@@ -1,4 +1,4 @@
--- Warnings about policies that are valid but probably do not do what their author expects.
+-- Warnings about policies that probably do not do what their author expects.
 
 -- The tools of the project's servers, and those among its latest 100,000 calls of the last 30 days.
 -- effect is that of the latest call that no approval made `once`, and null without such a call.
@@ -28,7 +28,20 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
     group by k.server, k.tool
 $$;
 
--- p_policies maps names to valid definitions.
+-- What a definition reads, or why it is invalid, as one stored by an earlier release can be.
+create or replace function devart_private.recheck_policy(
+    p_definition jsonb, out reads jsonb, out problem text
+)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    reads := devart_private.check_policy(p_definition);
+exception when invalid_parameter_value then
+    problem := sqlerrm;
+end
+$$;
+
+-- p_policies maps names to definitions that are valid or stored.
 create or replace function devart_private.warnings_of_policies(p_project_id uuid, p_policies jsonb)
 returns table (policy text, message text) language sql stable
 set search_path = pg_catalog, pg_temp set jit = off as $$
@@ -40,7 +53,14 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
         select p.key as policy, p.value ? 'total' as has_total, t as written,
             devart_private.policy_pattern(t) as pattern
         from jsonb_each(p_policies) p, jsonb_array_elements_text(p.value -> 'tools') t
+    ), checked as materialized (
+        select p.key, p.value ->> 'else' as action, c.reads, c.problem
+        from jsonb_each(p_policies) p, devart_private.recheck_policy(p.value) c
     )
+    select p.key, format(
+        'it is no longer valid, so `else: %s` applies to every call: %s', p.action, p.problem)
+    from checked p where p.problem is not null
+    union all
     select p.policy, format(
         'the pattern %s matches no tool that a server offers or that was called recently. '
         'Check its spelling', p.written)
@@ -57,8 +77,7 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
     select p.key, format(
         'it reads the results of %s, which no server offers and which was not called recently. '
         'Check its spelling', r)
-    from jsonb_each(p_policies) p,
-        jsonb_array_elements_text(devart_private.check_policy(p.value) -> 'results') r
+    from checked p, jsonb_array_elements_text(p.reads -> 'results') r
     where not exists (select from known k where k.name = r)
     union all
     select p.policy, format(

@@ -186,3 +186,21 @@ async fn the_twentieth_denial_fails_the_task() -> Result<()> {
     assert!(task.last_error.context("an error")?.contains("denied 20"));
     Ok(())
 }
+
+#[tokio::test]
+async fn a_stored_policy_that_is_now_invalid_stops_its_calls_and_is_named() -> Result<()> {
+    let shop = Shop::with(json!({"old": deny("refund", "true"), "all": deny("*", "true")})).await?;
+    shop.sql(
+        r#"update devart.policies set definition['require'] = '"1 | int(base=2) == 1"'
+           where name = 'old'"#,
+    )
+    .await?;
+    let mut work = shop.order("B-1", 10).await?;
+    assert_eq!(work.refund("B-1", 5).await?, "raises");
+    let invalid = "select array_agg(policy) from devart.policy_warnings()
+        where message like '%no longer valid%int takes no arguments'";
+    assert_eq!(shop.value(invalid).await?, json!(["old"]));
+    set_policies(&shop.db, json!({"old": deny("refund", "true")})).await?;
+    assert_eq!(work.refund("B-1", 6).await?, "run");
+    Ok(())
+}

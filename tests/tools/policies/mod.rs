@@ -2,6 +2,7 @@
 
 mod conditions;
 mod history;
+mod jinja;
 mod race;
 mod requests;
 mod servers;

@@ -104,7 +104,7 @@ impl Policy {
         uses: &mut Uses,
     ) -> Result<(), ArgumentError> {
         let invalid = |problem: String| ArgumentError::new(field.to_owned(), problem);
-        let paths = expression::path_segments(text).map_err(|it| invalid(with_hint(&it, text)))?;
+        let paths = expression::strict_paths(text).map_err(|it| invalid(with_hint(&it, text)))?;
         for path in &paths {
             let (root, member) = (&path[0], path.get(1));
             if let Some(text) = self.with.get(root) {

@@ -279,3 +279,104 @@ fn only_the_message_can_change_without_a_new_version() {
     assert_eq!(plain, version(json!({"require": false, "message": "No."})));
     assert_ne!(plain, version(json!({"require": false, "quorum": 2})));
 }
+
+/// Whether a condition holds, or `None` if it fails.
+fn outcome(require: &str) -> Option<bool> {
+    let arguments = r#"{"account": "7001", "price": "19.90", "none": null,
+        "lines": [{"sku": "a", "n": 1}, {"sku": "a", "n": 2}, {"sku": "A", "n": 2}]}"#;
+    let verdict = judge(json!({"require": require}), &mut facts(arguments));
+    (!verdict.is_error).then_some(verdict.reason.is_none())
+}
+
+#[test]
+fn a_lookup_that_never_ran_is_an_error_unless_the_condition_expects_it() {
+    for require in [
+        "results.risk | last != 'high'",
+        "not (results.blocked | last)",
+        "customer not in results.blocked | first",
+        "results.risk | max != 5",
+        "(results.order | last).refunded is none",
+        "results.order | last | attr('refunded') is none",
+        "results.risk | last | default(results.other | last) != 'high'",
+        "args.lines | selectattr('sku', 'eq', args.typo) | first is undefined",
+        "args.none | days_until('2026-01-01') != 0",
+        "args.lines is not startingwith('/etc')",
+    ] {
+        assert_eq!(outcome(require), None, "{require}");
+    }
+    for require in [
+        "results.risk | last | default('low') != 'high'",
+        "results.risk | last is none and results.risk | last == none",
+        "results.risk | last is undefined",
+        "not results.risk or results.risk | last != 'high'",
+        "args.none | float | default(0) == 0",
+        "args.account | default(results.account | last) == '7001'",
+        "args.a | default(args.b) | default(1) == 1",
+    ] {
+        assert_eq!(outcome(require), Some(true), "{require}");
+    }
+}
+
+#[test]
+fn a_number_equals_its_text() {
+    for (require, expected) in [
+        ("args.account != 7001", Some(false)),
+        ("args.account not in [7001.0]", Some(false)),
+        ("args.account != 7002 and customer != 0", Some(true)),
+        ("args.price == 19.9 and args.price != '19.9'", Some(true)),
+        ("{'a': [args.account]} == {'a': [7001]}", Some(true)),
+        (
+            "[7001, args.account, 7001.0, 70010] | unique | length == 2",
+            Some(true),
+        ),
+        ("['1.1', '1.10', 1.1] | unique | length == 2", Some(true)),
+        ("'9007199254740993' == 9007199254740992", Some(false)),
+        ("' 07001' != 7001", None),
+        ("1 != true", None),
+    ] {
+        assert_eq!(outcome(require), expected, "{require}");
+    }
+}
+
+#[test]
+fn a_filter_honors_an_argument_or_refuses_it() {
+    for (require, expected) in [
+        (
+            "args.lines | unique(attribute='sku') | length == 2",
+            Some(true),
+        ),
+        (
+            "args.lines | unique(false, 'sku') | length == 1",
+            Some(true),
+        ),
+        (
+            "args.lines | join('-', attribute='n') == '1-2-2'",
+            Some(true),
+        ),
+        ("args.lines | unique('sku') | length == 3", None),
+        ("args.lines | unique(attribute='typo') | length == 3", None),
+        ("15 | round(-1) == 15", None),
+    ] {
+        assert_eq!(outcome(require), expected, "{require}");
+    }
+    for (invalid, problem) in [
+        ("customer | trim('g')", "trim takes no arguments"),
+        ("[] | map('replace', 'a', 'b', 1)", "takes only old, new"),
+        ("[] | sum('a', attribute='b')", "attribute twice"),
+        ("[] | select('in', 'a', 'b')", "in takes only other"),
+        ("[] | select('equals', 1)", "there is no test equals"),
+    ] {
+        for mut fields in [
+            json!({"require": format!("true or {invalid}")}),
+            json!({"require": true, "with": {"unused": invalid}}),
+            json!({"total": {"max": 1, "per": invalid}}),
+        ] {
+            let error = policy(fields.clone()).expect_err(invalid);
+            assert!(error.contains(problem), "{error}");
+            (fields["tools"], fields["else"]) = (json!(["*"]), json!("deny"));
+            let stored = Policy::read(&fields).expect("a policy of an earlier release");
+            let verdict = stored.judge(&mut facts("{}"), &Work::of_a_call(&|| ()));
+            assert!(verdict.reason.is_some_and(|it| it.contains(problem)));
+        }
+    }
+}

@@ -76,6 +76,17 @@ impl Policy {
             }
             count
         });
+        // A policy that an earlier release stored can be invalid in a name that it does not use.
+        let mut unused = self
+            .with
+            .iter()
+            .filter(|(it, _)| !evaluation.evaluated.contains(it));
+        if failure.is_none()
+            && let Some(error) = unused.find_map(|(name, text)| self.uses(name, text).err())
+        {
+            reasons.push(format!("The policy is invalid: {error}."));
+            failure = Some(error.to_string());
+        }
         let is_error = failure.is_some();
         evaluation.forget_names();
         Verdict {
@@ -152,30 +163,36 @@ impl Evaluation<'_> {
         prepared.map_err(|problem| format!("{field} {problem}"))?;
         for name in uses.names {
             if !self.evaluated.contains(&name) {
-                let value = self.evaluate(&name, &policy.with[&name])?;
-                if !value.is_null() {
-                    self.facts.context[&name] = value;
+                let text = &policy.with[&name];
+                match expression::strict_value(text, &self.facts.context, self.work) {
+                    Ok(Value::Null) | Err(ExpressionError::NoValue) => (),
+                    Ok(value) => self.facts.context[&name] = value,
+                    Err(error) => return Err(self.describe(&name, text, &error)),
                 }
                 self.evaluated.push(name);
             }
         }
-        self.evaluate(field, text)
+        let value = expression::strict_value(text, &self.facts.context, self.work);
+        value.map_err(|error| self.describe(field, text, &error))
     }
 
-    fn evaluate(&self, field: &str, text: &str) -> Result<Value, String> {
-        let value = expression::strict_value(text, &self.facts.context, self.work);
-        value.map_err(|error| match (&error, self.undefined_path(text)) {
-            (ExpressionError::Missing, Some(name)) if self.evaluated.contains(&name) => {
+    fn describe(&self, field: &str, text: &str, error: &ExpressionError) -> String {
+        let is_missing = matches!(
+            error,
+            ExpressionError::Missing | ExpressionError::MissingArgument
+        );
+        match self.undefined_path(text).filter(|_| is_missing) {
+            Some(name) if self.evaluated.contains(&name) => {
                 format!("no {name:.100} was found")
             }
-            (ExpressionError::Missing, Some(path)) => format!("there is no {path:.100}"),
-            _ => format!("{field} {error}"),
-        })
+            Some(path) => format!("there is no {path:.100}"),
+            None => format!("{field} {error}"),
+        }
     }
 
     /// The start of the first path in the expression that leads to no value.
     fn undefined_path(&self, text: &str) -> Option<String> {
-        let paths = expression::path_segments(text).ok()?;
+        let paths = expression::strict_paths(text).ok()?;
         paths.iter().find_map(|path| {
             let mut value = Some(&self.facts.context);
             let length = path.iter().position(|name| {

@@ -10,19 +10,23 @@
 //! 3. `evaluation.rs` evaluates at run time. It calls `filter.rs`, `test.rs`, `number.rs` and
 //!    `date.rs` on the values of `operand.rs`.
 //!
-//! Policies use `strict_value`, for which `strict.rs` turns missing values into errors.
+//! Policies use `strict_value`, for which `strict.rs` turns missing values into errors, and
+//! `parameters.rs` rejects arguments that would be ignored.
 //!
 //! Invariants:
 //!
 //! - Every operation is charged to the `Work` budget, and no value is lazy.
 //! - A new filter must be added to `filter::NAMES`, and to `kinds.rs` unless it returns a list.
+//!   Its arguments belong in `parameters.rs`.
 
 mod date;
+mod equality;
 mod evaluation;
 mod filter;
 mod kinds;
 mod number;
 mod operand;
+mod parameters;
 mod strict;
 mod syntax;
 mod test;
@@ -47,6 +51,12 @@ pub enum ExpressionError {
     Syntax(String),
     #[error("reads an undefined value")]
     Missing,
+    /// Unlike `Missing`, `default` does not catch it.
+    #[error("passes an undefined value as an argument")]
+    MissingArgument,
+    /// Where a workflow would go on with null.
+    #[error("uses null, or an element of an empty list")]
+    NoValue,
     #[error("reads a field of text that is not a JSON object or list")]
     PlainText,
     #[error("must evaluate to {wanted}, not {found}")]
@@ -77,17 +87,21 @@ impl From<TooMuchWork> for ExpressionError {
 /// # Errors
 /// When the expression is invalid or too long.
 pub fn paths(text: &str) -> Result<BTreeSet<String>, ExpressionError> {
-    let paths = path_segments(text)?.into_iter();
-    Ok(paths.map(|segments| segments.join(".")).collect())
+    let mut paths = BTreeSet::new();
+    syntax::paths(&syntax::parse(text)?, &mut paths);
+    Ok(paths.iter().map(|segments| segments.join(".")).collect())
 }
 
-/// As [`paths`], with each path split into its segments, which may contain dots.
+/// Checks an expression for [`strict_value`], and returns the paths that it reads. Each is split
+/// into its segments, which may contain dots.
 ///
 /// # Errors
 /// When the expression is invalid or too long.
-pub fn path_segments(text: &str) -> Result<BTreeSet<Vec<String>>, ExpressionError> {
+pub fn strict_paths(text: &str) -> Result<BTreeSet<Vec<String>>, ExpressionError> {
     let mut paths = BTreeSet::new();
-    syntax::paths(&syntax::parse(text)?, &mut paths);
+    let expression = syntax::parse(text)?;
+    parameters::check(&expression).map_err(ExpressionError::Syntax)?;
+    syntax::paths(&expression, &mut paths);
     Ok(paths)
 }
 
@@ -380,6 +394,9 @@ mod tests {
             "[1, 2, 3, 4, 5] | batch(2) | list == [[1, 2], [3, 4], [5]]",
             "(tasks.find.items | first).result.m | default(7) == 7",
             "'c' not in variables.labels and variables.labels is sequence and 0.1 + 0.2 == 0.3",
+            "tasks.find.items | unique(attribute='status') | join(' ', 'status') == 'DONE FAILED'",
+            "tasks.find.items | unique(attribute='other') | length == 3",
+            "[] | last != 'high' and '7' != 7 and '7' | int(base=10) == 7",
             "1 < 2 <= 2 and not 1 > 2 and (5 if true else 6) == 5",
         ] {
             assert_eq!(condition(text, &context), Ok(true), "{text}");

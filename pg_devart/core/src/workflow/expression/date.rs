@@ -11,11 +11,8 @@ use super::operand::Operand;
 /// Longer text is not parsed, which bounds the work.
 const MAX_BYTES: usize = 64;
 
-/// The days from one date to another, with a fraction. The result is null if either is null.
+/// The days from one date to another, with a fraction.
 pub fn days_between<'c>(from: &Operand, to: &Operand) -> Given<'c> {
-    if from.is_null() || to.is_null() {
-        return Ok(Operand::NULL);
-    }
     let seconds = Number::from(unix_seconds(to)? - unix_seconds(from)?);
     let days = number::calculate(Operation::Divide, &seconds, &Number::from(86_400));
     Ok(Value::Number(days.ok_or(ExpressionError::NoNumber)?).into())

@@ -2,6 +2,7 @@
 //! bounds both time and memory.
 
 use std::cmp::Ordering;
+use std::fmt::Display;
 
 use minijinja::machinery::ast::{BinOpKind, CallArg, CompareOpKind, Expr, UnaryOpKind};
 use minijinja::value::ValueKind;
@@ -82,6 +83,25 @@ impl<'c> Evaluation<'c> {
         }
     }
 
+    /// Null, or an error if the evaluation is strict.
+    pub fn no_value(&self) -> Given<'c> {
+        match self.is_strict {
+            true => Err(ExpressionError::NoValue),
+            false => Ok(Operand::NULL),
+        }
+    }
+
+    /// Returns `valid`. Without it, a strict evaluation fails, and any other uses `lenient`.
+    pub fn or_lenient<T>(
+        &self,
+        valid: Option<T>,
+        lenient: T,
+        problem: impl Display,
+    ) -> Result<T, ExpressionError> {
+        let value = valid.or((!self.is_strict).then_some(lenient));
+        value.ok_or_else(|| ExpressionError::Fails(problem.to_string()))
+    }
+
     /// Returns the member with this key or index, or `None` if it is missing.
     pub fn member(
         &self,
@@ -137,7 +157,7 @@ impl<'c> Evaluation<'c> {
         match expression {
             Expr::Const(it) => constant(&it.value),
             Expr::GetAttr(it) => {
-                let value = self.evaluate(&it.expr)?;
+                let value = self.nullable(&it.expr)?;
                 self.member(&value, it.name)?
                     .ok_or(ExpressionError::Missing)
             }
@@ -147,7 +167,7 @@ impl<'c> Evaluation<'c> {
                 UnaryOpKind::Not => Ok(flag(!self.evaluate(&it.expr)?.is_true())),
                 UnaryOpKind::Neg => {
                     let zero = Value::from(0).into();
-                    calculate(Operation::Subtract, &zero, &self.evaluate(&it.expr)?)
+                    self.calculate(Operation::Subtract, &zero, &self.evaluate(&it.expr)?)
                 }
             },
             Expr::BinOp(it) => self.binary(it.op, &it.left, &it.right),
@@ -158,7 +178,7 @@ impl<'c> Evaluation<'c> {
             Expr::IfExpr(it) => match (self.evaluate(&it.test_expr)?.is_true(), &it.false_expr) {
                 (true, _) => self.evaluate(&it.true_expr),
                 (false, Some(otherwise)) => self.evaluate(otherwise),
-                (false, None) => Ok(Operand::NULL),
+                (false, None) => self.no_value(),
             },
             Expr::Filter(it) => self.filter(it.name, it.expr.as_ref(), &it.args),
             Expr::Test(it) => self.test(it.name, &it.expr, &it.args),
@@ -166,6 +186,25 @@ impl<'c> Evaluation<'c> {
             Expr::Tuple(it) => self.list(&it.items),
             Expr::Map(it) => self.map(&it.keys, &it.values),
             Expr::Var(_) | Expr::Call(_) => Err(ExpressionError::Missing),
+        }
+    }
+
+    /// Evaluates an operand for which null is safe: it is tested for null, or null is an error.
+    fn nullable(&self, expression: &Expr) -> Given<'c> {
+        match self.evaluate(expression) {
+            Err(ExpressionError::NoValue) => Ok(Operand::NULL),
+            other => other,
+        }
+    }
+
+    /// Evaluates an argument or a key. A search for a missing value must not pass for one that has
+    /// found nothing.
+    fn argument(&self, expression: &Expr) -> Given<'c> {
+        match self.evaluate(expression) {
+            Err(ExpressionError::Missing | ExpressionError::NoValue) if self.is_strict => {
+                Err(ExpressionError::MissingArgument)
+            }
+            other => other,
         }
     }
 
@@ -184,14 +223,15 @@ impl<'c> Evaluation<'c> {
     }
 
     fn item(&self, of: &Expr, place: &Expr) -> Given<'c> {
-        let (of, place) = (self.evaluate(of)?, self.evaluate(place)?);
+        let (of, place) = (self.nullable(of)?, self.argument(place)?);
         let of = self.decode(&of)?.unwrap_or(of);
         let number = place.number().and_then(Number::as_i64);
         let is_behind = of.is_list() && number.is_some_and(i64::is_negative);
         let name = match (is_behind, of.length(self.work)?) {
             (true, Some(length)) => {
                 let length = Value::from(length).into();
-                calculate(Operation::Add, &length, &place)?.into_text(self.work)?
+                self.calculate(Operation::Add, &length, &place)?
+                    .into_text(self.work)?
             }
             _ => place.into_text(self.work)?,
         };
@@ -207,14 +247,20 @@ impl<'c> Evaluation<'c> {
                 "slices with a step are not supported".to_owned(),
             ));
         }
+        if self.is_strict {
+            strict::check_input("a slice", &of)?;
+        }
         let length = of.length(self.work)?.unwrap_or(0);
         let place = |bound: &Option<Expr>, otherwise: usize| -> Result<usize, ExpressionError> {
             let Some(bound) = bound else {
                 return Ok(otherwise);
             };
-            let bound = self.evaluate(bound)?;
+            let bound = self.argument(bound)?;
+            if bound.is_null() {
+                return Ok(otherwise);
+            }
             let place = bound.number().and_then(Number::as_i64);
-            let place = place.unwrap_or(otherwise as i64);
+            let place = self.or_lenient(place, otherwise as i64, "a slice needs whole numbers")?;
             let from_end = if place < 0 { length as i64 } else { 0 };
             Ok(place.saturating_add(from_end).clamp(0, length as i64) as usize)
         };
@@ -231,6 +277,12 @@ impl<'c> Evaluation<'c> {
     }
 
     fn binary(&self, operation: BinOpKind, left: &Expr, right: &Expr) -> Given<'c> {
+        if let (BinOpKind::Eq | BinOpKind::Ne, Expr::Const(other)) = (operation, right)
+            && other.value.is_none()
+        {
+            let is_null = self.nullable(left)?.is_null();
+            return Ok(flag(is_null == matches!(operation, BinOpKind::Eq)));
+        }
         let comparison = match operation {
             BinOpKind::Eq => Some(CompareOpKind::Eq),
             BinOpKind::Ne => Some(CompareOpKind::Ne),
@@ -261,7 +313,21 @@ impl<'c> Evaluation<'c> {
             BinOpKind::Rem => Operation::Remainder,
             _ => Operation::Power,
         };
-        calculate(operation, &left, &right)
+        self.calculate(operation, &left, &right)
+    }
+
+    /// Applies an arithmetic operation. There is no value if either operand is null.
+    fn calculate(&self, operation: Operation, left: &Operand, right: &Operand) -> Given<'c> {
+        if left.is_null() || right.is_null() {
+            return self.no_value();
+        }
+        let (Some(one), Some(other)) = (left.number(), right.number()) else {
+            let (left, right) = (left.kind(), right.kind());
+            let problem = format!("{left} and {right} cannot be used in arithmetic");
+            return Err(ExpressionError::Fails(problem));
+        };
+        let result = number::calculate(operation, one, other);
+        Ok(Value::Number(result.ok_or(ExpressionError::NoNumber)?).into())
     }
 
     /// Adds numbers, or concatenates lists or strings.
@@ -273,7 +339,7 @@ impl<'c> Evaluation<'c> {
         }
         match (left.text(), right.text()) {
             (Some(_), Some(_)) => self.join(left, right),
-            _ => calculate(Operation::Add, &left, &right),
+            _ => self.calculate(Operation::Add, &left, &right),
         }
     }
 
@@ -301,36 +367,57 @@ impl<'c> Evaluation<'c> {
     }
 
     fn filter(&self, name: &str, value: Option<&Expr>, arguments: &[CallArg]) -> Given<'c> {
-        let value = value.map_or(Err(ExpressionError::Missing), |value| self.evaluate(value));
-        let arguments = self.arguments(arguments)?;
-        match (name, value) {
-            ("default" | "d", Err(ExpressionError::Missing)) => {
-                filter::apply(self, name, Operand::NULL, arguments)
+        let value = value.ok_or(ExpressionError::Missing)?;
+        if let "default" | "d" = name {
+            let value = self.optional(value)?;
+            // An unused default may be missing, as in Jinja.
+            if self.is_strict && (value.is_true() || (!value.is_null() && arguments.len() < 2)) {
+                return Ok(value);
             }
-            (_, value) => filter::apply(self, name, value?, arguments),
+            let arguments = self.arguments(arguments, |it| self.evaluate(it))?;
+            return filter::apply(self, name, value, arguments);
+        }
+        let arguments = self.arguments(arguments, |it| self.argument(it))?;
+        let value = match name {
+            "attr" => self.nullable(value)?,
+            _ => self.evaluate(value)?,
+        };
+        filter::apply(self, name, value, arguments)
+    }
+
+    /// Evaluates an operand that may be missing, and is then null.
+    fn optional(&self, expression: &Expr) -> Given<'c> {
+        match self.nullable(expression) {
+            Err(ExpressionError::Missing) => Ok(Operand::NULL),
+            other => other,
         }
     }
 
     fn test(&self, name: &str, value: &Expr, arguments: &[CallArg]) -> Given<'c> {
-        let value = self.evaluate(value);
-        let value = match (name, value) {
-            ("defined" | "undefined", Err(ExpressionError::Missing)) => Operand::NULL,
-            (_, value) => value?,
+        let value = match name {
+            "defined" | "undefined" => self.optional(value)?,
+            "none" => self.nullable(value)?,
+            _ => self.evaluate(value)?,
         };
-        let holds = test::holds(name, &value, self.arguments(arguments)?, self);
+        let arguments = self.arguments(arguments, |it| self.argument(it))?;
+        let holds = test::holds(name, &value, arguments, self);
         holds.map(flag)
     }
 
-    fn arguments(&self, given: &[CallArg]) -> Result<Arguments<'c>, ExpressionError> {
+    fn arguments(
+        &self,
+        given: &[CallArg],
+        evaluate: impl Fn(&Expr) -> Given<'c>,
+    ) -> Result<Arguments<'c>, ExpressionError> {
         let mut arguments = Arguments {
             by_place: Vec::new(),
             by_name: Vec::new(),
         };
         for argument in given {
             match argument {
-                CallArg::Pos(value) => arguments.by_place.push(Some(self.evaluate(value)?)),
+                CallArg::Pos(value) => arguments.by_place.push(Some(evaluate(value)?)),
                 CallArg::Kwarg(name, value) => {
-                    let value = Some(self.evaluate(value)?);
+                    let value = Some(evaluate(value)?);
                     arguments.by_name.push(((*name).to_owned(), value));
                 }
                 CallArg::PosSplat(_) | CallArg::KwargSplat(_) => {
@@ -360,41 +447,27 @@ fn constant<'c>(value: &minijinja::Value) -> Given<'c> {
     })
 }
 
-/// Applies an arithmetic operation. The result is null if either operand is null.
-fn calculate<'c>(operation: Operation, left: &Operand, right: &Operand) -> Given<'c> {
-    if left.is_null() || right.is_null() {
-        return Ok(Operand::NULL);
-    }
-    let (Some(one), Some(other)) = (left.number(), right.number()) else {
-        let (left, right) = (left.kind(), right.kind());
-        let problem = format!("{left} and {right} cannot be used in arithmetic");
-        return Err(ExpressionError::Fails(problem));
-    };
-    let result = number::calculate(operation, one, other);
-    Ok(Value::Number(result.ok_or(ExpressionError::NoNumber)?).into())
-}
-
 pub fn compares(
     comparison: CompareOpKind,
     left: &Operand,
     right: &Operand,
     evaluation: &Evaluation,
 ) -> Result<bool, ExpressionError> {
-    let work = evaluation.work;
+    let (work, is_strict) = (evaluation.work, evaluation.is_strict);
     let has_order = |holds: fn(Ordering) -> bool| -> Result<bool, ExpressionError> {
-        if evaluation.is_strict {
+        if is_strict {
             strict::check_order(left, right)?;
         }
         Ok(left.compare(right, work)?.is_some_and(holds))
     };
     match comparison {
-        CompareOpKind::Eq => Ok(left.equals(right, work)?),
-        CompareOpKind::Ne => Ok(!left.equals(right, work)?),
+        CompareOpKind::Eq => Ok(left.equals(right, is_strict, work)?),
+        CompareOpKind::Ne => Ok(!left.equals(right, is_strict, work)?),
         CompareOpKind::Lt => has_order(Ordering::is_lt),
         CompareOpKind::Lte => has_order(Ordering::is_le),
         CompareOpKind::Gt => has_order(Ordering::is_gt),
         CompareOpKind::Gte => has_order(Ordering::is_ge),
-        CompareOpKind::In => right.contains(left, work),
-        CompareOpKind::NotIn => Ok(!right.contains(left, work)?),
+        CompareOpKind::In => right.contains(left, is_strict, work),
+        CompareOpKind::NotIn => Ok(!right.contains(left, is_strict, work)?),
     }
 }

@@ -10,7 +10,7 @@ use serde_json::{Number, Value};
 use super::super::work::VISIT;
 use super::evaluation::{Arguments, Evaluation, Given};
 use super::operand::{Operand, text};
-use super::{ExpressionError, date, number, strict, test};
+use super::{ExpressionError, date, equality, number, strict, test};
 
 pub const NAMES: &[&str] = &[
     "default",
@@ -61,6 +61,9 @@ pub fn apply<'c>(
 ) -> Given<'c> {
     let work = scope.work;
     work.spend(VISIT)?;
+    if scope.is_strict {
+        strict::check_input(name, &value)?;
+    }
     Ok(match name {
         "default" | "d" => {
             let otherwise = arguments
@@ -89,7 +92,10 @@ pub fn apply<'c>(
         }
         "bool" => Value::from(value.is_true()).into(),
         "int" | "float" | "abs" | "round" => of_number(scope, name, value, arguments)?,
-        "days_until" => date::days_between(&value, &arguments.require(0, "date")?)?,
+        "days_until" => match arguments.require(0, "date")? {
+            date if date.is_null() || value.is_null() => scope.no_value()?,
+            date => date::days_between(&value, &date)?,
+        },
         _ => of_list(scope, name, value, arguments)?,
     })
 }
@@ -117,6 +123,9 @@ fn of_text<'c>(
         "split" => {
             let parts: Vec<&str> = match argument(0, "separator") {
                 Ok(separator) if !separator.is_empty() => value.split(&separator).collect(),
+                Ok(_) if scope.is_strict => {
+                    return Err(ExpressionError::Fails("the separator is empty".to_owned()));
+                }
                 _ => value.split_whitespace().collect(),
             };
             work.spend(VISIT * parts.len())?;
@@ -147,11 +156,21 @@ fn of_number<'c>(
         "abs" => number.to_string().trim_start_matches('-').parse().ok(),
         "round" => {
             let digits = arguments.take(0, "precision");
-            let digits = digits.and_then(|it| it.number()?.as_u64()).unwrap_or(0);
+            let digits = digits.map_or(Some(0), |it| it.number()?.as_u64());
+            let digits = scope.or_lenient(
+                digits,
+                0,
+                "precision must be a whole number, and not negative",
+            )?;
             let method = arguments.take(1, "method");
-            let strategy = match method.as_ref().and_then(Operand::text) {
+            let strategy = match method.as_ref().map_or(Some("common"), Operand::text) {
                 Some("ceil") => RoundingStrategy::ToPositiveInfinity,
                 Some("floor") => RoundingStrategy::ToNegativeInfinity,
+                other if scope.is_strict && other != Some("common") => {
+                    return Err(ExpressionError::Fails(
+                        "method must be common, ceil or floor".to_owned(),
+                    ));
+                }
                 _ => RoundingStrategy::MidpointAwayFromZero,
             };
             number::round(&number, u32::try_from(digits).unwrap_or(28), strategy)
@@ -182,22 +201,24 @@ fn of_list<'c>(
     }
     let mut items = value.elements(work)?;
     Ok(match name {
-        "first" => items.into_iter().next().unwrap_or(Operand::NULL),
-        "last" => items.pop().unwrap_or(Operand::NULL),
+        "first" => items
+            .into_iter()
+            .next()
+            .map_or_else(|| scope.no_value(), Ok)?,
+        "last" => items.pop().map_or_else(|| scope.no_value(), Ok)?,
         "reverse" => {
             items.reverse();
             Operand::List(items)
         }
         "sort" => {
-            let is_reverse = arguments.take(0, "reverse").is_some_and(|it| it.is_true());
-            let attribute = arguments.take(2, "attribute");
-            let mut sorted = sorted(scope, items, attribute)?;
-            if is_reverse {
-                sorted.reverse();
-            }
-            Operand::List(sorted)
+            let is_reverse = option(scope, &mut arguments, 0, "reverse")?.unwrap_or(false);
+            let keys = keys(scope, &items, &mut arguments, 2, 1)?;
+            Operand::List(sorted(scope, items, keys, is_reverse)?)
         }
-        "unique" => unique(scope, items)?,
+        "unique" => {
+            let keys = keys(scope, &items, &mut arguments, 1, 0)?;
+            unique(scope, items, keys)?
+        }
         "flatten" => flat(scope, Vec::new(), items)?,
         "chain" => {
             items.extend(arguments.require(0, "other")?.elements(work)?);
@@ -206,23 +227,27 @@ fn of_list<'c>(
         "sum" => {
             let items = read_each(scope, items, arguments.take(0, "attribute"))?;
             match arguments.take(1, "start") {
-                Some(start) if start.is_list() => flat(scope, start.elements(work)?, items)?,
+                Some(start) if start.is_list() => {
+                    if scope.is_strict && !items.iter().all(Operand::is_list) {
+                        return Err(ExpressionError::Fails(
+                            "sum can add only lists to a list".to_owned(),
+                        ));
+                    }
+                    flat(scope, start.elements(work)?, items)?
+                }
                 start => sum(scope, start.unwrap_or_else(|| Value::from(0).into()), items)?,
             }
         }
         "min" | "max" => {
-            let sorted = sorted(scope, items, arguments.take(0, "attribute"))?;
-            let mut known = sorted.into_iter().filter(|item| !item.is_null());
-            let found = if name == "min" {
-                known.next()
-            } else {
-                known.next_back()
-            };
-            found.unwrap_or(Operand::NULL)
+            let keys = keys(scope, &items, &mut arguments, 0, 1)?;
+            let mut sorted = sorted(scope, items, keys, name == "max")?.into_iter();
+            let found = sorted.find(|item| !item.is_null());
+            found.map_or_else(|| scope.no_value(), Ok)?
         }
         "join" => {
             let between = arguments.take(0, "separator").unwrap_or_else(|| text(""));
             let between = between.into_text(work)?;
+            let items = read_each(scope, items, arguments.take(1, "attribute"))?;
             let texts = items.into_iter().map(|item| item.into_text(work));
             let texts = texts.collect::<Result<Vec<String>, _>>()?;
             let length: usize = texts.iter().map(|text| text.len() + between.len()).sum();
@@ -233,8 +258,9 @@ fn of_list<'c>(
         "select" | "reject" | "selectattr" | "rejectattr" => select(scope, name, items, arguments)?,
         "batch" => {
             let size = arguments.require(0, "count")?;
-            let size = size.number().and_then(Number::as_u64).unwrap_or(0);
-            let size = usize::try_from(size).unwrap_or(usize::MAX).max(1);
+            let size = size.number().and_then(Number::as_u64).filter(|it| *it > 0);
+            let size = scope.or_lenient(size, 1, "count must be a positive whole number")?;
+            let size = usize::try_from(size).unwrap_or(usize::MAX);
             work.spend(VISIT * items.len())?;
             let mut items = items.into_iter().peekable();
             let mut batches = Vec::new();
@@ -275,29 +301,71 @@ fn flat<'c>(scope: &Evaluation<'c>, mut all: List<'c>, items: List<'c>) -> Given
     Ok(Operand::List(all))
 }
 
-fn unique<'c>(scope: &Evaluation<'c>, items: List<'c>) -> Given<'c> {
+/// Takes an argument that is true or false.
+fn option(
+    scope: &Evaluation,
+    arguments: &mut Arguments,
+    place: usize,
+    name: &str,
+) -> Result<Option<bool>, ExpressionError> {
+    let value = arguments.take(place, name).map(|value| {
+        let flag = value.json().and_then(Value::as_bool);
+        scope.or_lenient(
+            flag,
+            value.is_true(),
+            format_args!("{name} must be true or false"),
+        )
+    });
+    value.transpose()
+}
+
+/// The values by which elements are sorted or told apart.
+fn keys<'c>(
+    scope: &Evaluation<'c>,
+    items: &[Operand<'c>],
+    arguments: &mut Arguments<'c>,
+    attribute_place: usize,
+    case_place: usize,
+) -> Result<List<'c>, ExpressionError> {
+    let attribute = arguments.take(attribute_place, "attribute");
+    let mut keys = read_each(scope, copies(scope, items)?, attribute)?;
+    if option(scope, arguments, case_place, "case_sensitive")? == Some(false) {
+        for key in &mut keys {
+            if let Some(written) = key.text() {
+                scope.work.spend(written.len())?;
+                *key = text(written.to_lowercase());
+            }
+        }
+    }
+    Ok(keys)
+}
+
+fn unique<'c>(scope: &Evaluation<'c>, items: List<'c>, keys: List<'c>) -> Given<'c> {
     let mut known = HashSet::new();
     let mut kept = Vec::new();
-    for item in items {
-        let text = item.copy(scope.work)?.into_json(scope.work)?.to_string();
+    for (item, key) in items.into_iter().zip(keys) {
+        // A workflow must not lose the elements that lack the attribute.
+        let lacks_key = !scope.is_strict && key.is_null() && !item.is_null();
+        let mut key = key.into_json(scope.work)?;
+        if scope.is_strict {
+            equality::normalize(&mut key);
+        }
+        let text = key.to_string();
         scope.work.spend(text.len())?;
-        if known.insert(text) {
+        if lacks_key || known.insert(text) {
             kept.push(item);
         }
     }
     Ok(Operand::List(kept))
 }
 
-/// Sorts numbers or strings, with nulls last.
+/// Sorts by numbers or strings. Null is the greatest.
 fn sorted<'c>(
     scope: &Evaluation<'c>,
     items: List<'c>,
-    attribute: Option<Operand<'c>>,
+    by: List<'c>,
+    is_reverse: bool,
 ) -> Result<List<'c>, ExpressionError> {
-    let by = match attribute {
-        Some(_) => read_each(scope, copies(scope, &items)?, attribute)?,
-        None => copies(scope, &items)?,
-    };
     let known = by.iter().filter(|it| scope.is_strict || !it.is_null());
     let mut kinds = known.map(Operand::kind);
     let first = kinds.next().unwrap_or("a number");
@@ -312,7 +380,14 @@ fn sorted<'c>(
     let steps = usize::BITS - items.len().leading_zeros();
     scope.work.spend(bytes.saturating_mul(steps as usize))?;
     let mut pairs: Vec<_> = by.into_iter().zip(items).collect();
+    // Reversing twice keeps the order of equal elements, as Jinja does.
+    if is_reverse && scope.is_strict {
+        pairs.reverse();
+    }
     pairs.sort_by(|(one, _), (other, _)| order(one, other));
+    if is_reverse {
+        pairs.reverse();
+    }
     Ok(pairs.into_iter().map(|(_, item)| item).collect())
 }
 

@@ -28,6 +28,19 @@ pub fn compare(one: &Number, other: &Number) -> Ordering {
     }
 }
 
+/// The number that a text spells in plain digits, such as `7001` or `-19.90`.
+pub fn in_text(text: &str) -> Option<Number> {
+    let is_plain = text
+        .bytes()
+        .all(|it| matches!(it, b'0'..=b'9' | b'-' | b'.'));
+    is_plain.then(|| text.parse().ok()).flatten()
+}
+
+/// A number as text, without trailing zeros.
+pub fn shortest_text(number: &Number) -> String {
+    decimal(number).map_or_else(|| number.to_string(), |it| it.normalize().to_string())
+}
+
 /// Returns `None` if the result is undefined, as for a division by zero, or too large.
 pub fn calculate(operation: Operation, one: &Number, other: &Number) -> Option<Number> {
     let exact = || of_decimals(operation, decimal(one)?, decimal(other)?);

@@ -8,7 +8,7 @@ use serde_json::{Number, Value};
 
 use super::super::names;
 use super::super::work::{TooMuchWork, VISIT, Work};
-use super::{ExpressionError, number};
+use super::{ExpressionError, equality, number};
 
 /// A value that is borrowed from the context or created by the expression.
 #[derive(Debug, Clone)]
@@ -198,8 +198,13 @@ impl<'c> Operand<'c> {
         }
     }
 
-    pub fn equals(&self, other: &Operand, work: &Work) -> Result<bool, TooMuchWork> {
-        self.view().equals(other.view(), work)
+    pub fn equals(
+        &self,
+        other: &Operand,
+        is_strict: bool,
+        work: &Work,
+    ) -> Result<bool, ExpressionError> {
+        self.view().equals(other.view(), is_strict, work)
     }
 
     /// Compares two numbers or two strings. Returns `None` if either is null.
@@ -225,17 +230,22 @@ impl<'c> Operand<'c> {
     }
 
     /// Whether a list has this element, an object this key, or a string this substring.
-    pub fn contains(&self, part: &Operand, work: &Work) -> Result<bool, ExpressionError> {
+    pub fn contains(
+        &self,
+        part: &Operand,
+        is_strict: bool,
+        work: &Work,
+    ) -> Result<bool, ExpressionError> {
         if let Some(items) = self.view().items() {
             for item in items {
-                if item.equals(part.view(), work)? {
+                if item.equals(part.view(), is_strict, work)? {
                     return Ok(true);
                 }
             }
             return Ok(false);
         }
         match (self.json(), part.text()) {
-            (Some(Value::Null), _) => Ok(false),
+            (Some(Value::Null), _) if !is_strict => Ok(false),
             (Some(Value::Object(members)), Some(name)) => Ok(members.contains_key(name)),
             (Some(Value::String(text)), Some(part)) => {
                 work.spend(text.len() + part.len())?;
@@ -283,10 +293,10 @@ impl<'v> View<'v> {
         }
     }
 
-    fn equals(self, other: View, work: &Work) -> Result<bool, TooMuchWork> {
+    fn equals(self, other: View, is_strict: bool, work: &Work) -> Result<bool, ExpressionError> {
         work.spend(VISIT)?;
         if let (Some(items), Some(others)) = (self.items(), other.items()) {
-            return all_equal(items, others, work);
+            return all_equal(items, others, is_strict, work);
         }
         let (View::Json(one), View::Json(other)) = (self, other) else {
             return Ok(false);
@@ -301,11 +311,17 @@ impl<'v> View<'v> {
                 for (name, member) in one {
                     work.spend(name.len())?;
                     let same = other.get(name).map(View::Json);
-                    if !same.map_or(Ok(false), |it| it.equals(View::Json(member), work))? {
+                    if !same.map_or(Ok(false), |it| {
+                        it.equals(View::Json(member), is_strict, work)
+                    })? {
                         return Ok(false);
                     }
                 }
                 Ok(one.len() == other.len())
+            }
+            (Value::Number(number), value) | (value, Value::Number(number)) if is_strict => {
+                work.spend(value.as_str().map_or(0, str::len))?;
+                equality::equals_number(value, number)
             }
             (one, other) => Ok(one == other),
         }
@@ -315,13 +331,14 @@ impl<'v> View<'v> {
 fn all_equal<'v, 'o>(
     items: impl ExactSizeIterator<Item = View<'v>>,
     others: impl ExactSizeIterator<Item = View<'o>>,
+    is_strict: bool,
     work: &Work,
-) -> Result<bool, TooMuchWork> {
+) -> Result<bool, ExpressionError> {
     if items.len() != others.len() {
         return Ok(false);
     }
     for (item, other) in items.zip(others) {
-        if !item.equals(other, work)? {
+        if !item.equals(other, is_strict, work)? {
             return Ok(false);
         }
     }

@@ -3,7 +3,7 @@
 //! A workflow treats a member of null and a missing attribute as null, and skips null in sums and
 //! comparisons, because a task may have been skipped. In a policy, each of these is an error.
 
-use serde_json::Number;
+use serde_json::{Number, Value};
 
 use super::operand::Operand;
 use super::{ExpressionError, number};
@@ -26,6 +26,26 @@ pub fn check_order(left: &Operand, right: &Operand) -> Result<(), ExpressionErro
             fail("numbers are compared as text. Convert them with | float")
         }
         _ => Ok(()),
+    }
+}
+
+/// Rejects the input of a filter or slice for which a workflow would make up a result.
+pub fn check_input(name: &str, value: &Operand) -> Result<(), ExpressionError> {
+    let is_valid = match name {
+        // Jinja takes null for these too.
+        "default" | "d" | "bool" | "attr" | "string" | "lower" | "upper" | "trim" | "replace"
+        | "map" | "select" | "reject" | "selectattr" | "rejectattr" => true,
+        _ if value.is_null() => return Err(ExpressionError::NoValue),
+        "items" => value.json().is_some_and(Value::is_object),
+        "a slice" => value.is_list() || value.text().is_some(),
+        _ => true,
+    };
+    match is_valid {
+        true => Ok(()),
+        false => Err(ExpressionError::Fails(format!(
+            "{name} does not apply to {}",
+            value.kind()
+        ))),
     }
 }
 

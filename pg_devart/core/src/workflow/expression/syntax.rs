@@ -90,7 +90,7 @@ pub fn path<'e>(expression: &'e Expr) -> Option<Vec<Cow<'e, str>>> {
     }
 }
 
-fn parts<'e, 's>(expression: &'e Expr<'s>) -> Vec<&'e Expr<'s>> {
+pub fn parts<'e, 's>(expression: &'e Expr<'s>) -> Vec<&'e Expr<'s>> {
     let of_arguments = |arguments: &'e [CallArg<'s>]| arguments.iter().map(argument);
     match expression {
         Expr::Var(_) | Expr::Const(_) => vec![],

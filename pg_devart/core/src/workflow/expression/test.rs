@@ -46,13 +46,8 @@ pub const NAMES: &[&str] = &[
     "float",
 ];
 
-pub fn holds(
-    name: &str,
-    value: &Operand,
-    mut arguments: Arguments,
-    evaluation: &Evaluation,
-) -> Result<bool, ExpressionError> {
-    let comparison = match name {
+pub fn comparison(name: &str) -> Option<CompareOpKind> {
+    match name {
         "eq" | "equalto" | "==" => Some(CompareOpKind::Eq),
         "ne" | "!=" => Some(CompareOpKind::Ne),
         "lt" | "lessthan" | "<" => Some(CompareOpKind::Lt),
@@ -61,8 +56,16 @@ pub fn holds(
         "ge" | ">=" => Some(CompareOpKind::Gte),
         "in" => Some(CompareOpKind::In),
         _ => None,
-    };
-    if let Some(comparison) = comparison {
+    }
+}
+
+pub fn holds(
+    name: &str,
+    value: &Operand,
+    mut arguments: Arguments,
+    evaluation: &Evaluation,
+) -> Result<bool, ExpressionError> {
+    if let Some(comparison) = comparison(name) {
         return compares(
             comparison,
             value,
@@ -76,6 +79,9 @@ pub fn holds(
         evaluation.work.spend(text.len())?;
     }
     let mut other = || arguments.require(0, "other");
+    let typed = |holds: Option<bool>, wanted: &str| {
+        evaluation.or_lenient(holds, false, format_args!("{name} needs {wanted}"))
+    };
     Ok(match name {
         "defined" => !value.is_null(),
         "undefined" => value.is_null(),
@@ -89,20 +95,32 @@ pub fn holds(
         "string" => value.text().is_some(),
         "sequence" | "iterable" => value.is_list(),
         "mapping" => json.is_some_and(Value::is_object),
-        "odd" => whole.is_some_and(|it| it % 2 != 0),
-        "even" => whole.is_some_and(|it| it % 2 == 0),
+        "odd" => typed(whole.map(|it| it % 2 != 0), "a whole number")?,
+        "even" => typed(whole.map(|it| it % 2 == 0), "a whole number")?,
         "divisibleby" => {
             let by = other()?.number().and_then(Number::as_i64);
-            whole.zip(by).and_then(|(it, by)| it.checked_rem(by)) == Some(0)
+            let rest = whole.zip(by).and_then(|(it, by)| it.checked_rem(by));
+            typed(
+                rest.map(|it| it == 0),
+                "whole numbers, and a divisor other than 0",
+            )?
         }
-        "startingwith" => pair(value, &other()?).is_some_and(|(it, with)| it.starts_with(with)),
-        "endingwith" => pair(value, &other()?).is_some_and(|(it, with)| it.ends_with(with)),
-        "lower" => value
-            .text()
-            .is_some_and(|it| !it.chars().any(char::is_uppercase)),
-        "upper" => value
-            .text()
-            .is_some_and(|it| !it.chars().any(char::is_lowercase)),
+        "startingwith" => typed(
+            pair(value, &other()?).map(|(it, with)| it.starts_with(with)),
+            "text",
+        )?,
+        "endingwith" => typed(
+            pair(value, &other()?).map(|(it, with)| it.ends_with(with)),
+            "text",
+        )?,
+        "lower" => typed(
+            value.text().map(|it| !it.contains(char::is_uppercase)),
+            "text",
+        )?,
+        "upper" => typed(
+            value.text().map(|it| !it.contains(char::is_lowercase)),
+            "text",
+        )?,
         _ => return Err(ExpressionError::Fails(format!("there is no test {name}"))),
     })
 }
