@@ -3,6 +3,7 @@
 mod conditions;
 mod evidence;
 mod history;
+mod jinja;
 mod race;
 mod reached;
 mod requests;
