@@ -1,6 +1,8 @@
 -- What 0.9.0 declares differently from 0.8.0; tests/upgrade/mod.rs compares with a fresh 0.9.0.
 
 DROP FUNCTION devart_private."usual_costs";
+DROP FUNCTION devart_private."judge_runs";
+DROP FUNCTION devart_private."evaluate_policies";
 
 CREATE  FUNCTION devart_private."judge_node_end"(
 	"key" TEXT, /* & str */
@@ -47,3 +49,25 @@ CREATE  FUNCTION devart_private."judge_ready_node"(
 IMMUTABLE PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'judge_ready_node_wrapper';
+
+CREATE  FUNCTION devart_private."judge_policies"(
+	"policies" jsonb, /* RawJsonb */
+	"facts" jsonb, /* RawJsonb */
+	"arguments" TEXT, /* & str */
+	"tools" TEXT[], /* :: std :: option :: Option < Vec < Option < String > > > */
+	"outcomes" TEXT[], /* :: std :: option :: Option < Vec < Option < String > > > */
+	"results" TEXT[], /* :: std :: option :: Option < Vec < Option < String > > > */
+	"details" TEXT[], /* :: std :: option :: Option < Vec < Option < String > > > */
+	"reached" bigint[], /* :: std :: option :: Option < Vec < Option < i64 > > > */
+	"with_values" bool /* bool */
+) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
+IMMUTABLE PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'judge_policies_wrapper';
+
+CREATE  FUNCTION devart_private."judge_tool_call"(
+	"facts" jsonb /* RawJsonb */
+) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'judge_tool_call_wrapper';

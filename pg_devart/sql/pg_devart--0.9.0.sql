@@ -488,17 +488,6 @@ IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'differing_excerpt_wrapper';
 
-CREATE  FUNCTION devart_private."evaluate_policies"(
-	"definitions" jsonb, /* RawJsonb */
-	"facts" jsonb, /* RawJsonb */
-	"arguments" TEXT, /* & str */
-	"result_tools" TEXT[], /* Vec < Option < String > > */
-	"results" TEXT[] /* Vec < Option < String > > */
-) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
-IMMUTABLE STRICT PARALLEL SAFE
-LANGUAGE c /* Rust */
-AS 'MODULE_PATHNAME', 'evaluate_policies_wrapper';
-
 CREATE  FUNCTION devart_private."fill_configuration"(
 	"schema" jsonb, /* RawJsonb */
 	"configuration" jsonb /* RawJsonb */
@@ -576,6 +565,21 @@ IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'judge_outliers_wrapper';
 
+CREATE  FUNCTION devart_private."judge_policies"(
+	"policies" jsonb, /* RawJsonb */
+	"facts" jsonb, /* RawJsonb */
+	"arguments" TEXT, /* & str */
+	"tools" TEXT[], /* :: std :: option :: Option < Vec < Option < String > > > */
+	"outcomes" TEXT[], /* :: std :: option :: Option < Vec < Option < String > > > */
+	"results" TEXT[], /* :: std :: option :: Option < Vec < Option < String > > > */
+	"details" TEXT[], /* :: std :: option :: Option < Vec < Option < String > > > */
+	"reached" bigint[], /* :: std :: option :: Option < Vec < Option < i64 > > > */
+	"with_values" bool /* bool */
+) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
+IMMUTABLE PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'judge_policies_wrapper';
+
 CREATE  FUNCTION devart_private."judge_ready_node"(
 	"compensates" bool, /* Option < bool > */
 	"is_run_failing" bool /* bool */
@@ -584,12 +588,12 @@ IMMUTABLE PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'judge_ready_node_wrapper';
 
-CREATE  FUNCTION devart_private."judge_runs"(
-	"runs" jsonb /* RawJsonb */
+CREATE  FUNCTION devart_private."judge_tool_call"(
+	"facts" jsonb /* RawJsonb */
 ) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
 IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
-AS 'MODULE_PATHNAME', 'judge_runs_wrapper';
+AS 'MODULE_PATHNAME', 'judge_tool_call_wrapper';
 
 CREATE  FUNCTION devart_private."lock_lease"(
 	"task_id" uuid, /* Option < Uuid > */
