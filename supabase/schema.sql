@@ -7685,6 +7685,60 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0880_named_answers.sql', '8314436e7c6e983fb9fe9f48824be8bea7158068166ec01f6ef09515473610ec');
 commit;
 
+-- ---- sql/incremental/0900_strict_for_each.sql ----
+
+begin;
+-- Stored versions of workflows keep their rules for for_each, and new ones get the strict rule.
+
+set local role devart_owner;
+
+alter table devart.task_templates add column strict_for_each boolean not null default false;
+alter table devart.task_templates alter column strict_for_each set default true;
+comment on column devart.task_templates.strict_for_each is
+    'Whether for_each fails on a field of text that is not JSON. False if stored before 0.9.0.';
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0900_strict_for_each.sql', '87d11daec6b1c11d1a6709e5c9a8a22fa0bcbeef5e211dce7a07d2bffc99767a');
+commit;
+
+-- ---- sql/incremental/0901_finish_reasons.sql ----
+
+begin;
+-- Why a model's response ended, for callers that may not read the response.
+
+set local role devart_owner;
+
+alter table devart.model_calls add column finish_reason text;
+comment on column devart.model_calls.finish_reason is
+    'length, content_filter or tool_calls. Null for any other end, and for calls before 0.9.0.';
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0901_finish_reasons.sql', '1b97a2cb699a36151b5b0005a77b0adec06360ac6c01b717b59515aceff399e9');
+commit;
+
+-- ---- sql/incremental/0910_merge_groups.sql ----
+
+begin;
+-- The commits that a merge queue has built for a pull request.
+
+set local role devart_owner;
+
+-- Maps the commit of each merge group to the head of the pull request that it contains.
+alter table devart_private.pull_requests add column merge_groups jsonb not null default '{}';
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0910_merge_groups.sql', '5962f06bfe190e327c57d4f74eabc4c15a8df1ddc58057beb43e5f6e0c84ee23');
+commit;
+
+-- ---- sql/incremental/0920_full_arguments.sql ----
+
+begin;
+-- The arguments of a tool call with their defaults, if those differ from the recorded arguments.
+
+set local role devart_owner;
+
+alter table devart.tool_calls add column full_arguments text;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0920_full_arguments.sql', '487320c1652d5e8d39a985bcadd84d225a2126c07c1fe47029862978efde0aa7');
+commit;
+
 -- ---- sql/idempotent/projects/current_project.sql ----
 
 begin;
@@ -16675,28 +16729,6 @@ begin
     end if;
 end
 $$;
-
--- The last check before a `once` tool call runs. p_decision: the verdict of decide_tool_call.
-create or replace function devart_private.doubt_restored_call(
-    p_call devart.tool_calls, p_decision jsonb
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_second jsonb;
-begin
-    if p_decision ->> 'verdict' <> 'run' or p_call.effect <> 'once'
-       -- If an approver rejected this call, the rejection still applies after a release.
-       or devart_private.restored_at(p_call.task_id) is null and not exists (
-           select from devart.task_steps s
-           where s.task_id = p_call.task_id and s.key = devart_private.tool_step_key(p_call)
-             and s.tries = 0 and s.status = 'ASKED') then
-        return p_decision;
-    end if;
-    v_second := devart_private.authorize_second_run(p_call);
-    return case when v_second ->> 'verdict' = 'run' then p_decision else v_second end;
-end
-$$;
 reset role;
 commit;
 
@@ -18056,6 +18088,10 @@ begin
     elsif v_task.concurrency_key is not null
        and v_task.status <> all (devart_private.finished_statuses()) then
         v_why := v_why || devart_private.why_concurrency(v_task);
+    end if;
+    if v_task.status = any (devart_private.finished_statuses()) then
+        v_why := v_why || jsonb_build_object(
+            'why', concat_ws(' ', v_why ->> 'why', devart_private.explain_verdict(v_task.id)));
     end if;
     v_stops := case when v_task.status = any (devart_private.finished_statuses()) then '[]'
                     else devart_private.stops_of_task(v_task) end;
@@ -29227,19 +29263,20 @@ begin
         update devart.model_calls c
         set (outcome, usage, reasoning_tokens, cost_usd, estimated, partly_priced, cut_by_cap,
              status_code, error, first_byte_ms, duration_ms, turn, prompt_prefix,
-             input_estimate, dropped_thinking) = (
+             input_estimate, dropped_thinking, finish_reason) = (
             select r.outcome, p_usages[n.n] - 'billed_usd', r.reasoning_tokens,
                 coalesce((p_settled[n.n] -> 'charged_usd')::numeric, 0), r.estimated,
                 coalesce(p_settled[n.n] ? 'unpriced', false), r.cut_by_cap, r.status_code,
                 case when r.error is not null
                     then devart_private.recorded_error(c, p_results[n.n]) end,
                 r.first_byte_ms, r.duration_ms, coalesce(c.turn || r.reply, c.turn),
-                r.prompt_prefix, r.input_estimate, nullif(r.dropped_thinking, false)
+                r.prompt_prefix, r.input_estimate, nullif(r.dropped_thinking, false),
+                r.finish_reason
             from array_position(p_ids, c.id) as n (n), jsonb_to_record(p_results[n.n]) as r (
                 outcome devart.model_call_outcome, reasoning_tokens bigint, estimated boolean,
                 cut_by_cap boolean, status_code int, error text, first_byte_ms int,
                 duration_ms int, reply jsonb, prompt_prefix uuid, input_estimate bigint,
-                dropped_thinking boolean))
+                dropped_thinking boolean, finish_reason text))
         where c.id = any (p_ids)
         returning c.*
     loop
@@ -30307,12 +30344,12 @@ begin
     insert into devart.model_calls as c (
         task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
         streamed, outcome, replay_of, replayed, cost_usd, cut_by_cap, status_code, first_byte_ms,
-        duration_ms, project_id, tags, customer, turn, request_changes
+        duration_ms, project_id, tags, customer, finish_reason, turn, request_changes
     ) values (
         p_call.task_id, p_call.attempt, p_call.retry_count, p_call.agent_id, v_original.service_id,
         p_call.model_asked, v_original.model_used, p_call.route, p_call.streamed, 'succeeded',
         v_original.id, true, 0, v_original.cut_by_cap, v_original.status_code, 0, 0,
-        p_call.project_id, p_call.tags, p_call.customer,
+        p_call.project_id, p_call.tags, p_call.customer, v_original.finish_reason,
         case when v_original.turn ? 'ids' then p_call.turn || jsonb_build_object(
             'ids', v_original.turn -> 'ids', 'calls', v_original.turn -> 'calls') end,
         case when v_original.request_digest <> p_call.request_digest
@@ -31133,7 +31170,7 @@ begin;
 -- Advances runs. Each template of a run is a node (devart.run_nodes) that counts its unfinished
 -- predecessors. Its tasks are created in the transaction that ends the last of them. Completing a
 -- task never locks the run's own row (p_spares_run). If that ends the run, maintain() updates it
--- (due_run_ends.sql).
+-- (due_run_ends.sql). The judge_ functions are native (pg_devart/src/workflows/completion.rs).
 --
 -- Nodes are numbered in topological order and processed in that order, which prevents deadlocks.
 -- Lock order: task, slots, nodes by position, run; then the rows that a task locks
@@ -31173,38 +31210,29 @@ set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
 set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
-    v_rule text := case
-        when p_outcome = 'done' then 'done'
-        when p_outcome = 'cascaded' then 'skip_cascade'
-        when p_outcome = 'unmet' and p_template.when_unmet <> 'fail' then p_template.when_unmet
-        else p_template.when_exhausted end;
-    v_failed devart.task_templates;
-    v_failure text;
+    v_failed_key text;
+    v_end jsonb;
 begin
-    update devart.run_nodes n
-    set status = case when v_rule = 'done' then 'DONE'
-                      when v_rule in ('skip', 'skip_cascade') then 'SKIPPED'
-                      else 'FAILED' end::devart.task_status,
-        reason = left(p_reason, 10000), cascades = v_rule = 'skip_cascade'
-    where n.run_id = p_run.id and n.position = p_template.position;
     if p_template.compensates then
-        select t.* into v_failed from devart.task_templates t
-        where t.workflow_id = p_run.workflow_id and t.compensate_with = p_template.key;
-        v_failure := format(
-            '%s failed, %s %s', v_failed.key, p_template.key,
-            case when p_outcome = 'done' then 'has compensated for it'
-                 else 'should have compensated for it: ' || coalesce(p_reason, p_outcome) end);
-    elsif v_rule = 'fail_run' then
-        v_failure := format('%s failed: %s', p_template.key, p_reason);
-    else
-        return case v_rule when 'skip_cascade' then 'cascades' when 'compensate' then 'compensates'
-                           else 'ends' end;
+        v_failed_key := coalesce((
+            select t.key from devart.task_templates t
+            where t.workflow_id = p_run.workflow_id and t.compensate_with = p_template.key
+            limit 1), '');
     end if;
-    if p_spares_run then
+    v_end := devart_private.judge_node_end(
+        p_template.key, p_template.when_unmet, p_template.when_exhausted, v_failed_key, p_outcome,
+        p_reason);
+    update devart.run_nodes n
+    set status = (v_end ->> 'status')::devart.task_status, reason = left(p_reason, 10000),
+        cascades = (v_end -> 'cascades')::boolean
+    where n.run_id = p_run.id and n.position = p_template.position;
+    if v_end ->> 'effect' <> 'over' then
+        return v_end ->> 'effect';
+    elsif p_spares_run then
         insert into devart_private.due_runs (run_id, failure)
-        values (p_run.id, left(v_failure, 10000));
+        values (p_run.id, left(v_end ->> 'failure', 10000));
     else
-        perform devart_private.fail_run(p_run.id, v_failure);
+        perform devart_private.fail_run(p_run.id, v_end ->> 'failure');
     end if;
     return 'over';
 end
@@ -31323,6 +31351,7 @@ declare
     v_ended int;
     v_node devart.run_nodes;
     v_template devart.task_templates;
+    v_action text;
     v_effect text;
     v_more int[];
 begin
@@ -31352,7 +31381,13 @@ begin
         returning n.* into v_node;
         continue when not found or v_node.open_predecessors > 0;
         if v_node.template_id is null then
-            continue when v_is_failing;
+            v_template := null;
+        else
+            select t.* into v_template from devart.task_templates t where t.id = v_node.template_id;
+        end if;
+        v_action := devart_private.judge_ready_node(v_template.compensates, v_is_failing);
+        continue when v_action = 'stay_blocked';
+        if v_action = 'complete_run' then
             -- Failing or cancelling a task does not wait for the run's lock either.
             if (case when p_spares_run then true
                      else not devart_private.end_if_due(p_run.id) end) then
@@ -31360,8 +31395,6 @@ begin
             end if;
             return;
         end if;
-        select t.* into v_template from devart.task_templates t where t.id = v_node.template_id;
-        continue when v_is_failing and not v_template.compensates;
         v_effect := devart_private.begin_node(p_run, v_template, v_node.is_cascaded);
         if v_effect = 'over' then
             -- Continue, because pending compensation tasks must still be created.
@@ -31539,7 +31572,7 @@ declare
     v_template devart.task_templates;
     v_node devart.run_nodes;
     v_parts int := case when p_ends then -1 else 1 end;
-    v_is_lost boolean;
+    v_outcome text;
     v_effect text;
 begin
     select r.* into v_run from devart.workflow_runs r
@@ -31582,9 +31615,9 @@ begin
         end if;
         return;
     end if;
-    v_is_lost := v_node.failed_items > coalesce(
-        v_node.items - least(v_template.min_success, v_node.items), 0);
-    if not v_is_lost and v_node.open_parts > 0 then
+    v_outcome := devart_private.judge_node_tasks(
+        v_node.items, v_template.min_success, v_node.failed_items, v_node.open_parts > 0);
+    if v_outcome is null then
         if v_template.max_parallel is null then
             return;
         elsif p_waits_for_nothing or not devart_private.waits_for_turn(p_task_id, (
@@ -31601,9 +31634,9 @@ begin
         return;
     end if;
     v_effect := devart_private.end_node(
-        v_run, v_template, case when v_is_lost then 'failed' else 'done' end,
-        case when v_is_lost then coalesce(p_error, 'it was cancelled') end, p_went_well);
-    if v_is_lost and v_node.open_parts > 0 and v_effect <> 'over' then
+        v_run, v_template, v_outcome,
+        case when v_outcome = 'failed' then coalesce(p_error, 'it was cancelled') end, p_went_well);
+    if v_outcome = 'failed' and v_node.open_parts > 0 and v_effect <> 'over' then
         insert into devart_private.ended_work (run_id, template_id, reason)
         values (p_run_id, p_template_id, 'other tasks of its template failed')
         on conflict do nothing;
@@ -32638,6 +32671,30 @@ set search_path = pg_catalog, pg_temp as $$
     order by w.version desc limit 1
 $$;
 
+-- Why a schedule cannot start the newest active version of its workflow. Null if it can.
+-- Errors: P0002.
+create or replace function devart.schedule_problem(schedule_id uuid)
+returns text language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_schedule devart.schedules;
+begin
+    select s.* into v_schedule from devart.schedules s
+    where s.id = schedule_problem.schedule_id and devart_private.sees_project(s.project_id);
+    if not found then
+        perform devart_private.refuse_argument(
+            'schedule_id',
+            format('No schedule has the id %s.', schedule_problem.schedule_id), 'P0002');
+    end if;
+    perform devart_private.fill_variables(w.variables_schema, v_schedule.variables)
+    from devart.workflows w
+    where w.id = devart_private.newest_workflow(v_schedule.workflow, v_schedule.project_id);
+    return case when not found then 'its workflow has no active version' end;
+exception when invalid_parameter_value then
+    return sqlerrm;
+end
+$$;
+
 -- Creates a schedule that starts a workflow.
 -- - cron: five fields, or a shortcut such as @daily.
 -- - overlap: skip, allow or cancel_previous, for when the previous run is unfinished.
@@ -32842,6 +32899,26 @@ exception when others then
 end
 $$;
 
+-- Sends an alert for the due start, which has failed, unless another one has failed since the
+-- schedule last started a run or was resumed.
+create or replace function devart_private.alert_failed_start(
+    p_schedule devart.schedules, p_reason text
+)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.alert('schedule_failed', 'schedule ' || p_schedule.id,
+        jsonb_build_object(
+            'schedule', p_schedule.name, 'workflow', p_schedule.workflow, 'reason', p_reason,
+            'message', format('The schedule %s could not start %s: %s',
+                p_schedule.name, p_schedule.workflow, p_reason)),
+        p_schedule.project_id)
+    where (
+        select s.has_failed from devart.schedule_starts s
+        where s.schedule_id = p_schedule.id and s.planned_at < p_schedule.next_at
+          and s.at >= p_schedule.active_since and (s.has_failed or s.reason is null)
+        order by s.planned_at desc limit 1) is not true
+$$;
+
 -- Records as skipped up to 1000 starts after the due one that are too old to catch up on. Returns
 -- the next start, which is also too old if there were more.
 create or replace function devart_private.pass_over_starts(p_schedule devart.schedules)
@@ -32891,8 +32968,11 @@ begin
                     has_failed = v_start.has_failed
                 where t.schedule_id = v_schedule.id and t.planned_at = v_schedule.next_at;
                 v_count := v_count + (v_start.run_id is not null)::int;
-                exit when v_start.has_failed
-                    and devart_private.pause_if_failing(v_schedule) is not null;
+                if v_start.has_failed then
+                    perform devart_private.alert_failed_start(
+                        v_schedule, left(v_start.reason, 1000));
+                    exit when devart_private.pause_if_failing(v_schedule) is not null;
+                end if;
             end if;
             v_schedule.next_at := devart_private.pass_over_starts(v_schedule);
             v_schedule.due_at :=
@@ -34841,7 +34921,7 @@ $$;
 
 -- Whether a decision is still valid for its task. An approval expires, and needs enough voters who
 -- are still eligible, or a standing grant that is still in force. An approval from before a restore
--- is invalid, since it may have been used after the backup. For tool calls, doubt_restored_call
+-- is invalid, since it may have been used after the backup. For tool calls, decide_tool_call
 -- handles that case.
 create or replace function devart_private.still_counts(p_approval devart.approvals)
 returns boolean language plpgsql stable
@@ -36749,20 +36829,41 @@ set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     end
 $$;
 
+-- A request's summary, followed by the messages of its policies, and by the warning and the reasons
+-- for which its 500 characters had no room.
+create or replace function devart_private.full_summary(p_approval devart.approvals)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select nullif(left(concat_ws(e'\n', p_approval.summary,
+        case when strpos(p_approval.summary, p_approval.detail ->> 'after_change') = 0
+            then p_approval.detail ->> 'after_change' end,
+        string_agg(format('Policy %s: %s', o ->> 'name', w.words), e'\n' order by o ->> 'name')
+    ), 3000), '')
+    from jsonb_path_query(p_approval.detail, '$.policies[*]') o,
+        concat_ws(' ', o ->> 'message',
+            case when strpos(p_approval.summary, o ->> 'reason') = 0 then o ->> 'reason' end
+        ) w (words)
+    where w.words <> ''
+$$;
+
 -- The summary of an action approval. is_whole means that the action is shown in full and
 -- faithfully; otherwise a chat button may not approve it. It is also false for characters that look
--- like a space, and for a Cyrillic or Greek letter next to a Latin one.
+-- like a space, and for a Cyrillic or Greek letter next to a Latin one. A tool call is shown with
+-- its defaults.
 create or replace function devart_private.action_in_words(p_approval devart.approvals)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select jsonb_build_object(
-        'summary', p_approval.summary, 'action', left(t.text, 1000),
+        'summary', devart_private.full_summary(p_approval), 'action', left(t.text, 1000),
         'is_whole', devart_private.is_shown_as_it_is(t.text, 1000)
             and t.text !~ ('[\t\r\u00A0\u1680\u2000-\u200A\u202F\u205F\u3000]'
                 '|[A-Za-z][\u0370-\u052F]|[\u0370-\u052F][A-Za-z]'),
         'usd', p_approval.cost_usd::text)
     from (
         select coalesce(
+            (select c.tool || ' ' || c.full_arguments from devart.tool_calls c
+             where c.id = (p_approval.detail ->> 'tool_call_id')::uuid and c.outcome = 'waiting'
+               and c.task_id = p_approval.subject_id),
             devart_private.as_text(p_approval.action), encode(p_approval.action, 'hex'))
     ) as t (text)
 $$;
@@ -36874,6 +36975,7 @@ begin
     select c.* into v_call from devart.tool_calls c
     where c.id = (p_approval.detail ->> 'tool_call_id')::uuid and c.outcome = 'waiting'
       and c.task_id = p_approval.subject_id;
+    v_call.arguments := coalesce(v_call.full_arguments, v_call.arguments);
     select string_agg(case
             when jsonb_typeof(v.item) = 'boolean' then a.key || ' ' || v.item::text
             when char_length(w.words) > 40 then left(w.words, 39) || '…' else w.words end,
@@ -37477,6 +37579,35 @@ begin
 end
 $$;
 
+-- The latest run of the call's step, or the call whose result the step was given.
+create or replace function devart_private.last_tool_run(p_call devart.tool_calls)
+returns devart.tool_calls language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select o from devart.tool_calls o where o.id = (
+            select case when c.result is null then coalesce(c.replay_of, c.id) else c.id end
+            from devart.tool_calls c
+            where c.task_id = p_call.task_id and c.digest = p_call.digest
+              and c.occurrence = p_call.occurrence
+              and c.outcome in ('running', 'succeeded', 'failed', 'unknown')
+            order by c.created_at desc limit 1));
+end
+$$;
+
+-- Whether the task was suspended inside this run. The call's next run continues it, and is neither
+-- checked nor counted again.
+create or replace function devart_private.was_suspended(p_run devart.tool_calls)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_run.yielded is true and p_run.outcome = 'unknown' and exists (
+        select from devart.task_events e
+        where e.task_id = p_run.task_id and e.attempt = p_run.attempt
+          and e.to_status in ('AWAITING_APPROVAL', 'WAITING'));
+end
+$$;
+
 -- Inserts the call, and returns the verdict with call_id, error and approval_id.
 create or replace function devart_private.record_tool_call(
     p_call devart.tool_calls, p_verdict text, p_outcome text, p_error text default null
@@ -37495,6 +37626,7 @@ begin
        or p_call.task_id is null and devart_private.setting('record_model_bodies') <> 'true' then
         p_call.arguments := null;
     end if;
+    p_call.full_arguments := case when p_call.arguments is not null then p_call.full_arguments end;
     insert into devart.tool_calls values (p_call.*);
     return jsonb_build_object(
         'verdict', p_verdict, 'call_id', p_call.id, 'error', p_error,
@@ -37632,8 +37764,14 @@ begin;
 -- Approvals of tool calls. A first run needs the approval of an exact action, "TOOL ARGUMENTS"
 -- (approvals/approval_action.sql). A second run needs that of a step (approvals/approval_step.sql).
 
--- An action is at most 256 KiB, so longer arguments are cut and identified by their hash.
-create or replace function devart_private.tool_approval_request(p_call devart.tool_calls)
+drop function if exists devart_private.tool_approval_request(devart.tool_calls),
+    devart_private.for_customer, devart_private.for_policies;
+
+-- The kinds confirmation and policies have keys of their own, so that no other approval answers
+-- them. An action is at most 256 KiB, so longer arguments are cut and identified by their hash.
+create or replace function devart_private.tool_approval_request(
+    p_call devart.tool_calls, p_kind text
+)
 returns devart.approvals language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
@@ -37657,6 +37795,20 @@ begin
     v_request.on_expiry := 'reject';
     v_request.requested_by := p_call.agent_id;
     v_request.detail := jsonb_build_object('tool', v_name, 'tool_call_id', p_call.id);
+    if p_kind = 'confirmation' then
+        v_request.key := v_request.key || ':customer';
+        v_request.quorum := 1;
+        v_request.detail['approver'] := '"customer"';
+    elsif p_kind = 'policies' then
+        v_request.key := v_request.key || ':policy';
+        v_request.detail['policies'] := p_call.policies;
+        select greatest(v_request.quorum, max((o -> 'quorum')::int)),
+            left(concat_ws('. ', v_request.summary, string_agg(concat(
+                'The policy ', o ->> 'name', ' asks. ', o ->> 'reason',
+                case when o ? 'is_uncounted' then ' It will not be counted if you approve it.' end),
+                ' ')), 500)
+        into v_request.quorum, v_request.summary from jsonb_array_elements(p_call.policies) o;
+    end if;
     return v_request;
 end
 $$;
@@ -37679,6 +37831,465 @@ begin
 end
 $$;
 
+-- When the call's tool last started a `once` run in its task, or null.
+create or replace function devart_private.last_effect_at(p_call devart.tool_calls)
+returns timestamptz language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select max(c.created_at) from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.tool = p_call.tool and c.effect = 'once'
+          and c.replay_of is null and c.outcome in ('running', 'succeeded', 'failed', 'unknown'));
+end
+$$;
+
+-- The decision that still applies to the call's request of a kind: approval, confirmation or
+-- policies. The kind grant approves the call by a standing grant, if there is one.
+create or replace function devart_private.answer_about_call(p_call devart.tool_calls, p_kind text)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_request devart.approvals := devart_private.tool_approval_request(p_call, p_kind);
+    v_quorum constant int := v_request.quorum;
+    v_answer devart.approvals;
+begin
+    if p_kind = 'policies' then
+        -- A rejection stands even if the quorum has been raised since.
+        v_request.quorum := 1;
+    end if;
+    v_answer := case p_kind when 'grant' then devart_private.answer_by_grant(v_request)
+        else devart_private.answer_to(v_request) end;
+    if v_answer.id is null and p_kind = 'approval' then
+        -- A rejection that the conversation builds on still applies after a manual retry and in a
+        -- fork.
+        select a.* into v_answer
+        from devart.tool_calls c join devart.approvals a on a.id = c.approval_id
+        where c.task_id = p_call.task_id and c.digest = p_call.digest
+          and c.occurrence = p_call.occurrence and c.outcome = 'rejected'
+          and (c.attempt = 0 or devart_private.is_committed(c))
+        limit 1;
+    end if;
+    if v_answer.id is null
+       or p_kind = 'policies' and v_answer.status = 'APPROVED' and v_answer.quorum < v_quorum then
+        return '{}';
+    end if;
+    return jsonb_build_object(
+        'id', v_answer.id, 'is_approved', v_answer.status = 'APPROVED',
+        'is_consumed', v_answer.consumed_at is not null,
+        'objections', v_answer.detail -> 'policies',
+        'chose_earlier_run', v_answer.detail ? 'repeats' and v_answer.decision = 'reject',
+        'is_overtaken', devart_private.last_effect_at(p_call) > v_answer.decided_at);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/tools/tool_call_facts.sql ----
+
+begin;
+-- Loads the facts that pg_devart/core/src/tool_call/ needs to decide about a call. facts.rs there
+-- describes their members. The caller has locked the call's task, if it has one.
+
+drop function if exists
+    devart_private.decide_tool_call(devart.tool_calls, boolean, boolean),
+    devart_private.decide_tool_call(devart.tool_calls, boolean, jsonb),
+    devart_private.authorize_tool_call, devart_private.authorize_second_run,
+    devart_private.is_error_replayed, devart_private.is_stale_read, devart_private.has_run_since,
+    devart_private.previous_tool_call, devart_private.repeat_tool_call,
+    devart_private.is_under_policy, devart_private.apply_policies, devart_private.check_totals,
+    devart_private.policy_answer, devart_private.rejected_objections,
+    devart_private.covers_objections, devart_private.replay_denial, devart_private.guard_tool_call,
+    devart_private.require_confirmation, devart_private.doubt_restored_call;
+
+-- The fact record, apart from a previous identical call of the same attempt.
+create or replace function devart_private.record_of_call(p_call devart.tool_calls)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_key constant text := devart_private.tool_step_key(p_call);
+    v_step devart.task_steps;
+    v_run devart.tool_calls;
+    v_record jsonb := '{}';
+    v_is_retried boolean;
+begin
+    select c.* into v_run from devart.tool_calls c
+    where c.task_id = p_call.task_id and c.digest = p_call.digest
+      and c.occurrence = p_call.occurrence and (c.replay_of is null or c.denied is not true)
+      and c.outcome <> 'refused'
+    order by c.created_at desc limit 1;
+    if v_run.denied then
+        v_record['denial'] := jsonb_build_object(
+            'id', v_run.id, 'is_of_other_response', v_run.asked_by is distinct from p_call.asked_by,
+            'is_retried',
+                not devart_private.has_not_finished_since(v_run.task_id, v_run.created_at),
+            'has_later_effect', exists (
+                select from devart.tool_calls c
+                where c.task_id = p_call.task_id and c.created_at > v_run.created_at
+                  and c.effect <> 'pure' and c.replay_of is null
+                  and c.outcome in ('running', 'succeeded', 'failed', 'unknown')));
+    end if;
+    select s.* into v_step from devart.task_steps s
+    where s.task_id = p_call.task_id and s.key = v_key;
+    if not found then
+        return v_record;
+    end if;
+    v_record := v_record || jsonb_build_object(
+        'is_step_done', v_step.status = 'DONE', 'is_step_untried', v_step.tries = 0);
+    v_run := devart_private.last_tool_run(p_call);
+    if v_run.id is null then
+        return v_record;
+    elsif v_run.outcome = 'running' and v_run.server is null and v_run.attempt < p_call.attempt then
+        update devart.tool_calls c set outcome = 'unknown' where c.id = v_run.id;
+    end if;
+    v_record['run'] := jsonb_build_object(
+        'id', v_run.id, 'outcome', v_run.outcome,
+        'is_once', 'once' in (v_step.effect, v_run.effect),
+        'is_of_server', v_run.server is not null, 'was_approved', v_run.approval_id is not null,
+        'is_of_earlier_attempt', v_run.attempt < p_call.attempt);
+    if v_run.outcome <> 'failed' and (v_run.server is null or v_run.effect <> 'pure') then
+        return v_record;
+    end if;
+    v_is_retried := not devart_private.has_not_finished_since(p_call.task_id, v_run.created_at);
+    v_record['run']['is_stale_read'] := to_jsonb(
+        v_run.server is not null and v_run.effect = 'pure' and (
+            v_is_retried or v_run.retry_count < p_call.retry_count and v_run.attempt
+                <= devart_private.last_suspect_attempt(p_call.task_id, p_call.retry_count)
+        ) and not devart_private.is_committed(v_run));
+    v_record['run']['is_stale_error'] := to_jsonb(v_run.outcome = 'failed' and (
+        v_is_retried or v_run.retry_count <> p_call.retry_count or exists (
+            select from devart_private.rate_limited_requests r
+            where r.task_id = v_run.task_id and r.attempt = v_run.attempt and v_run.server is null
+              and r.attempt < p_call.attempt
+              and r.refused_at between v_run.created_at and v_run.finished_at)
+    ) and not devart_private.is_committed(v_run) and not exists (
+        select from devart.approvals a
+        where a.subject_id = p_call.task_id and a.decision in ('approve', 'reject')
+          and a.detail ->> 'reason' = 'failed' and a.detail -> 'repeats' ? v_run.id::text));
+    return v_record;
+end
+$$;
+
+-- The fact task.
+create or replace function devart_private.task_of_call(p_call devart.tool_calls)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_task constant jsonb := jsonb_build_object(
+        'has_record', p_call.attempt > 1 or devart_private.related_tasks(p_call.task_id) <> '{}');
+begin
+    if p_call.effect <> 'once' then
+        return v_task;
+    end if;
+    return v_task || jsonb_build_object(
+        'is_untrusted', devart_private.has_untrusted_input(p_call.task_id),
+        'may_have_used_tool', devart_private.last_effect_at(p_call) is not null
+            or (devart_private.turn_of_task(p_call.task_id)).task_id is not null,
+        -- An approver's rejection of the call still applies after the task's release.
+        'is_restored', devart_private.restored_at(p_call.task_id) is not null or exists (
+            select from devart.task_steps s
+            where s.task_id = p_call.task_id and s.key = devart_private.tool_step_key(p_call)
+              and s.tries = 0 and s.status = 'ASKED'));
+end
+$$;
+
+-- The fact policies. A request that is about to pass its deadline in place expires here, so that
+-- the call is not told to wait elsewhere.
+create or replace function devart_private.policy_state_of_call(
+    p_call devart.tool_calls, p_had_objections boolean
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_state jsonb := jsonb_build_object('cannot_wait', p_call.task_id is null
+        or p_call.server is not null and devart_private.is_inside_step(p_call));
+    v_run devart.tool_calls;
+    v_key text;
+begin
+    if p_call.attempt > 1 then
+        v_run := devart_private.last_tool_run(p_call);
+        if devart_private.was_suspended(v_run) then
+            v_state['suspended_id'] := to_jsonb(v_run.id);
+        end if;
+    end if;
+    if not p_had_objections then
+        return v_state;
+    end if;
+    v_key := devart_private.tool_step_key(p_call) || ':policy';
+    update devart.approvals a set status = 'EXPIRED', decided_at = now(), decision = 'expire'
+    where a.subject_id = p_call.task_id and a.key = v_key and a.status = 'PENDING'
+      and a.detail ? 'waits_until' and a.expires_at <= clock_timestamp() + interval '1 second';
+    return v_state || jsonb_build_object(
+        'answer', devart_private.answer_about_call(p_call, 'policies'),
+        'rejected', (
+            select case when a.status = 'REJECTED' then a.detail -> 'policies' end
+            from devart.approvals a
+            where a.subject_id = p_call.task_id and a.key = v_key and p_call.attempt > 1
+              and a.decision in ('approve', 'reject', 'revise')
+            order by a.id desc limit 1));
+end
+$$;
+
+-- Identifies a call within its task, and returns the first facts about it. A function tool has its
+-- attempt_occurrence. A server's call follows the previous identical one, of any attempt if the
+-- agent continues a session. A call that was not sent, or whose outcome is unknown, is skipped.
+create or replace function devart_private.identify_tool_call(
+    inout tool_call devart.tool_calls, p_options jsonb, p_steps text[], out record jsonb
+)
+language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_is_resumed constant boolean := p_options @> '{"resumed": true}';
+    v_previous devart.tool_calls;
+    v_changes jsonb;
+begin
+    tool_call.digest := devart_private.tool_digest(tool_call);
+    tool_call.asked_by := devart_private.asking_response(tool_call);
+    if tool_call.effect = 'once' then
+        perform devart_private.inherit_effects(tool_call.task_id);
+    end if;
+    if tool_call.server is not null then
+        select c.* into v_previous from devart.tool_calls c
+        where c.task_id = tool_call.task_id and c.digest = tool_call.digest
+          and (v_is_resumed or c.attempt = tool_call.attempt)
+          and c.outcome in ('running', 'succeeded', 'failed', 'rejected')
+        order by case when v_is_resumed then c.occurrence else c.attempt_occurrence end
+            desc nulls last, c.created_at desc limit 1;
+        tool_call.occurrence := coalesce(v_previous.occurrence, 0) + 1;
+        tool_call.attempt_occurrence := case when not v_is_resumed
+            then coalesce(v_previous.attempt_occurrence, v_previous.occurrence, 0) + 1 end;
+    end if;
+    if not v_is_resumed then
+        if v_previous.id is null then
+            tool_call.occurrence := devart_private.occurrence_in_task(
+                tool_call, tool_call.attempt_occurrence, p_steps);
+        end if;
+        select p.occurrence, p.changed into tool_call.occurrence, v_changes
+        from devart_private.place_tool_call(tool_call, p_options -> 'context', p_steps) p;
+    end if;
+    record := case
+        when v_changes is not null then jsonb_build_object('changes', v_changes)
+        when v_previous.outcome = 'running' then jsonb_build_object('running_id', v_previous.id)
+        when v_previous.abandoned
+            or (p_options ->> 'awaited_id')::uuid in (v_previous.id, v_previous.replay_of)
+        then jsonb_build_object('abandoned_id', (devart_private.last_tool_run(v_previous)).id)
+        else devart_private.record_of_call(tool_call) end;
+end
+$$;
+
+-- Decides about a call, for write_tool_decision. verdicts are those of its policies, whose counts
+-- stay locked only if the call is to run: one that waits or is denied may lock other tasks.
+-- p_options has needs_approval, replay, and:
+--   for a function tool  replayed_steps, context and approver, as for begin_tool_call
+--   for a server's tool  resumed and awaited_id, as for begin_server_call
+create or replace function devart_private.decide_tool_call(
+    inout tool_call devart.tool_calls, p_options jsonb,
+    out decision jsonb, out verdicts jsonb, out is_under_policy boolean
+)
+language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_policies constant jsonb := devart_private.policies_for(tool_call);
+    v_steps text[];
+    v_identified record;
+    -- Denials and rejections outlast their policies.
+    v_had_objections boolean := false;
+    v_facts jsonb := '{}';
+    v_name text;
+    v_fact jsonb;
+begin
+    if p_options ? 'replayed_steps' then
+        v_steps := array(select jsonb_array_elements_text(p_options -> 'replayed_steps'));
+    end if;
+    if tool_call.task_id is not null then
+        v_identified := devart_private.identify_tool_call(tool_call, p_options, v_steps);
+        tool_call := v_identified.tool_call;
+        v_facts['record'] := v_identified.record;
+        v_had_objections := exists (
+            select from devart.tool_calls c
+            where c.task_id = tool_call.task_id and c.digest = tool_call.digest
+              and c.policies is not null);
+    end if;
+    is_under_policy := v_policies <> '[]' or v_had_objections;
+    v_facts['call'] := jsonb_build_object(
+        'has_task', tool_call.task_id is not null, 'is_once', tool_call.effect = 'once',
+        'needs_approval', p_options -> 'needs_approval',
+        'needs_confirmation', p_options ? 'approver',
+        'runs_each_attempt', p_options @> '{"replay": false}', 'is_under_policy', is_under_policy);
+    loop
+        decision := devart_private.judge_tool_call(jsonb_strip_nulls(v_facts));
+        v_name := decision ->> 'fact';
+        exit when v_name is null or v_name = 'objections';
+        case v_name
+        when 'task' then
+            v_fact := devart_private.task_of_call(tool_call);
+        when 'approval', 'grant', 'confirmation' then
+            v_fact := devart_private.answer_about_call(tool_call, v_name);
+        when 'suspects' then
+            v_fact := devart_private.suspects_of_call(tool_call, p_options);
+        when 'second_run' then
+            select jsonb_build_object(
+                'is_allowed', devart_private.step_is_allowed(tool_call.task_id, k),
+                'note', devart_private.note_on_step(tool_call.task_id, k))
+            into v_fact from devart_private.tool_step_key(tool_call) k;
+        when 'policies' then
+            if v_policies @> '[{"reads": {"facts": ["untrusted"]}}]' then
+                tool_call.had_untrusted_input := tool_call.task_id is not null
+                    and devart_private.has_untrusted_input(tool_call.task_id);
+            end if;
+            verdicts := devart_private.policy_verdicts(
+                tool_call, v_policies, clock_timestamp(), p_steps => v_steps);
+            v_fact := devart_private.policy_state_of_call(tool_call, v_had_objections)
+                || jsonb_build_object(
+                    'is_premature', verdicts @> '[{"action": "deny", "is_premature": true}]');
+        end case;
+        v_facts[v_name] := v_fact;
+    end loop;
+    if v_name is not null then
+        begin
+            verdicts := devart_private.lock_counts(tool_call.project_id, verdicts);
+            v_facts[v_name] := devart_private.objections_among(verdicts);
+            decision := devart_private.judge_tool_call(jsonb_strip_nulls(v_facts));
+            if decision ->> 'verdict' <> 'run' then
+                raise sqlstate 'DVPOL';
+            end if;
+        exception when sqlstate 'DVPOL' then
+            -- The locks are released, and the variables keep their values.
+            null;
+        end;
+    end if;
+    decision := jsonb_strip_nulls(decision);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/tools/tool_call_decisions.sql ----
+
+begin;
+-- Writes the decision about a tool call (pg_devart/core/src/tool_call/decision.rs).
+
+drop function if exists devart_private.start_tool_call, devart_private.start_under_policies;
+
+create or replace function devart_private.write_replay(
+    p_call devart.tool_calls, p_decision jsonb, p_verdicts jsonb
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key constant text := devart_private.tool_step_key(p_call);
+    v_run devart.tool_calls;
+    v_step devart.task_steps;
+    v_written jsonb;
+begin
+    select c.* into v_run from devart.tool_calls c where c.id = (p_decision ->> 'call_id')::uuid;
+    select s.* into v_step from devart.task_steps s
+    where s.task_id = p_call.task_id and s.key = v_key;
+    case p_decision ->> 'kind'
+    when 'running' then
+        return jsonb_build_object('verdict', 'running', 'call_id', v_run.id);
+    when 'recorded' then
+        if (p_decision -> 'is_confirmed')::boolean then
+            v_run := devart_private.confirm_tool_run(v_run.id, p_call, v_step.result);
+        end if;
+        if v_step.trust = 'external' and v_step.attempt <> p_call.attempt then
+            perform devart_private.mark_external(array[p_call.task_id], v_step.repository);
+        end if;
+        return devart_private.replay_tool_call(p_call, v_run);
+    when 'lost' then
+        p_call.result := devart_private.confirmed_result(p_call, v_step.result);
+        perform devart_private.write_tool_step(p_call, 'DONE');
+        v_written := devart_private.record_tool_call(p_call, 'replay', 'succeeded');
+        perform devart_private.count_tool_call((v_written ->> 'call_id')::uuid, null,
+            devart_private.lock_counts(p_call.project_id, p_verdicts));
+        return v_written || jsonb_build_object('result', p_call.result);
+    when 'abandoned' then
+        return devart_private.reuse_tool_run(p_call, v_run);
+    when 'chosen' then
+        if v_run.outcome in ('running', 'unknown') then
+            v_run := devart_private.confirm_tool_run(v_run.id, p_call, null);
+        end if;
+        return devart_private.reuse_tool_run(p_call, v_run);
+    when 'took_effect' then
+        return devart_private.succeed_in_place_of(p_call, v_run);
+    end case;
+end
+$$;
+
+-- Records that the call is running, uses up its approvals, and counts it.
+create or replace function devart_private.write_run(
+    p_call devart.tool_calls, p_decision jsonb, p_verdicts jsonb
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_written jsonb;
+begin
+    if (p_decision -> 'is_once')::boolean then
+        p_call.effect := 'once';
+    end if;
+    if p_decision -> 'consumes' <> '[]' then
+        update devart.approvals a
+        set consumed_at = clock_timestamp(), consumed_by = 'agent:' || p_call.agent_id
+        where a.subject_id = p_call.task_id and p_decision -> 'consumes' ? a.id::text
+          and a.consumed_at is null;
+    end if;
+    if p_call.task_id is not null then
+        perform devart_private.write_tool_step(p_call, 'RUNNING');
+    end if;
+    if p_call.effect = 'once' then
+        perform devart_private.begin_action(p_call.agent_id, p_call.task_id);
+    end if;
+    v_written := devart_private.record_tool_call(p_call, 'run', 'running');
+    if p_decision ? 'continues' then
+        update devart_private.policy_entries e set call_id = (v_written ->> 'call_id')::uuid
+        where e.call_id = (p_decision ->> 'continues')::uuid;
+    elsif p_verdicts is not null then
+        perform devart_private.count_tool_call(
+            (v_written ->> 'call_id')::uuid, p_call.key_id, p_verdicts);
+    end if;
+    return v_written;
+end
+$$;
+
+-- Takes the results and the options of decide_tool_call. Returns the client's verdict, as
+-- begin_tool_call describes it, or running if the run call_id has not finished.
+create or replace function devart_private.write_tool_decision(
+    p_call devart.tool_calls, p_decision jsonb, p_verdicts jsonb, p_options jsonb default '{}'
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    p_call.approval_id := p_decision ->> 'approval_id';
+    p_call.policies := p_decision -> 'objections';
+    case p_decision ->> 'verdict'
+    when 'replay' then
+        return devart_private.write_replay(p_call, p_decision, p_verdicts);
+    when 'run' then
+        return devart_private.write_run(p_call, p_decision, p_verdicts);
+    when 'deny' then
+        return devart_private.write_refusal(p_call, p_decision);
+    when 'ask' then
+        if p_decision ->> 'kind' = 'changes' then
+            return devart_private.ask_about_changes(
+                p_call.task_id, p_decision -> 'changes', p_options ? 'wait');
+        end if;
+        return devart_private.ask_about_tool_call(p_call, p_decision, p_options);
+    end case;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/tools/tool_denials.sql ----
+
+begin;
+-- Records the calls that do not run, and tells the agent and users.
+
+drop function if exists devart_private.reject_tool_call, devart_private.denial_in_words,
+    devart_private.emit_denial, devart_private.raise_for_code;
+
 -- The start of the error for a task's call that must not run. A policy can also stop a second run.
 create or replace function devart_private.not_run_in_words(p_call devart.tool_calls)
 returns text language plpgsql stable
@@ -37694,262 +38305,140 @@ begin
 end
 $$;
 
-create or replace function devart_private.reject_tool_call(
-    p_call devart.tool_calls, p_approval devart.approvals
+-- Records a refusal, bounded so that a client in a loop cannot fill the disk: without large
+-- arguments, and only the latest 1,000 of a task, agent or key.
+create or replace function devart_private.refuse_server_call(
+    p_call devart.tool_calls, p_reason text
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
-    p_call.approval_id := p_approval.id;
-    return devart_private.record_tool_call(p_call, 'rejected', 'rejected', format(
-        case p_approval.decision
-            when 'expire' then '%s: the approval request expired.'
-            when 'revise' then '%s. The approver asked for a change: %s'
-            else '%s. The approver rejected the call: %s' end,
-        devart_private.not_run_in_words(p_call), p_approval.note));
+    if octet_length(p_call.arguments) > 8192 then
+        p_call.arguments := null;
+    end if;
+    delete from devart.tool_calls c where c.id = any (array(
+        select l.id from devart.tool_calls l
+        where l.id = any (array(
+            select o.id from devart.tool_calls o
+            where o.outcome = 'refused' and coalesce(o.task_id, o.agent_id, o.key_id)
+                = coalesce(p_call.task_id, p_call.agent_id, p_call.key_id)
+            order by o.id desc offset 999 limit 10))
+        for update skip locked));
+    return devart_private.record_tool_call(
+        p_call, case when p_call.approval_id is null then 'refused' else 'waiting' end, 'refused',
+        format('The tool %s did not run: %s', p_call.tool, p_reason));
 end
 $$;
 
--- Whether the call's tool has started a `once` run in its task since a time.
-create or replace function devart_private.has_run_since(
-    p_call devart.tool_calls, p_since timestamptz
-)
-returns boolean language plpgsql stable
+-- Fails a running task permanently. The caller has locked it.
+create or replace function devart_private.fail_denied_task(p_task_id uuid, p_error text)
+returns jsonb language sql
 set search_path = pg_catalog, pg_temp as $$
-begin
-    return exists (
-        select from devart.tool_calls c
-        where c.task_id = p_call.task_id and c.tool = p_call.tool and c.effect = 'once'
-          and c.created_at > p_since and c.replay_of is null
-          and c.outcome in ('running', 'succeeded', 'failed', 'unknown'));
-end
+    select to_jsonb(devart.report_task_failure(
+        t.id, devart_private.unseal_lease_token(t.lease_token), p_error, false))
+    from devart.tasks t where t.id = p_task_id
 $$;
 
--- Decides about a call that has not run yet. The verdict is run (with the approval_id to use, if
--- any), ask, rejected, or one of guard_tool_call. A rejection applies even if the call has since
--- stopped needing approval. p_options is as for decide_tool_call.
-drop function if exists devart_private.authorize_tool_call(devart.tool_calls, boolean);
-create or replace function devart_private.authorize_tool_call(
-    p_call devart.tool_calls, p_needs_approval boolean, p_options jsonb
-)
+-- Records that the call is denied because of p_call.policies, and returns the verdict. The
+-- twentieth denial of an attempt fails the task.
+create or replace function devart_private.deny_tool_call(p_call devart.tool_calls)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_is_needed boolean := p_needs_approval
-        or p_call.effect = 'once' and devart_private.has_untrusted_input(p_call.task_id);
-    v_request devart.approvals;
-    v_is_first boolean :=
-        p_call.attempt = 1 and devart_private.related_tasks(p_call.task_id) = '{}';
-    v_is_guarded boolean := p_call.effect = 'once' and (
-        not v_is_first or devart_private.has_run_since(p_call, '-infinity')
-        or (devart_private.turn_of_task(p_call.task_id)).task_id is not null);
-    v_approval devart.approvals;
+    v_is_denied constant boolean := p_call.policies @> '[{"action": "deny"}]';
+    -- The model gets the policies' messages, but neither their names nor their reasons.
+    v_reason constant text := concat_ws(' ',
+        case when v_is_denied then 'a policy denies this call.'
+            when p_call.task_id is null
+                then 'a policy requires approval, and only a task can wait for that.'
+            else 'a policy requires approval, and a task cannot wait for that inside a step.' end,
+        (select string_agg(distinct o ->> 'message', ' ')
+         from jsonb_array_elements(p_call.policies) o
+         where o ->> 'action' = 'deny' or not v_is_denied));
     v_decision jsonb;
+    v_error text;
 begin
-    if not v_is_needed and v_is_first and not v_is_guarded then
-        return '{"verdict": "run"}';
+    p_call.id := devart.uuid_v7();
+    p_call.denied := true;
+    perform devart_private.emit_webhook_event(
+        p_call.project_id, 'tool.denied', coalesce('/tasks/' || p_call.task_id, '/tools'),
+        jsonb_build_object(
+            'message', format('A policy denied a call of %s.', devart_private.tool_name(p_call)),
+            'tool_call_id', p_call.id, 'tool', devart_private.tool_name(p_call),
+            'policies', jsonb_path_query_array(p_call.policies, '$[*].name'),
+            'task_id', p_call.task_id,
+            'title', (select t.title from devart.tasks t where t.id = p_call.task_id),
+            'agent', (select a.name from devart.agents a where a.id = p_call.agent_id)));
+    if p_call.task_id is null then
+        return devart_private.refuse_server_call(p_call, v_reason) || '{"denied": true}';
     end if;
-    v_request := devart_private.tool_approval_request(p_call);
-    v_approval := devart_private.answer_to(v_request);
-    if v_approval.id is null and not v_is_first then
-        -- A rejection that the conversation builds on still applies after a manual retry and in a
-        -- fork.
-        select a.* into v_approval
-        from devart.tool_calls c join devart.approvals a on a.id = c.approval_id
-        where c.task_id = p_call.task_id and c.digest = p_call.digest
-          and c.occurrence = p_call.occurrence and c.outcome = 'rejected'
-          and (c.attempt = 0 or devart_private.is_committed(c))
-        limit 1;
+    v_decision := devart_private.record_tool_call(p_call, 'rejected', 'rejected',
+        devart_private.not_run_in_words(p_call) || ': ' || v_reason) || '{"denied": true}';
+    if (select count(*) from devart.tool_calls c
+        where c.task_id = p_call.task_id and c.attempt = p_call.attempt and c.denied
+          and c.replay_of is null) < 20 then
+        return v_decision;
     end if;
-    if v_is_guarded and (
-        v_approval.id is null or v_approval.detail ? 'repeats' and v_approval.decision = 'reject'
-        or v_approval.status = 'APPROVED'
-           and devart_private.has_run_since(p_call, v_approval.decided_at)
-    ) then
-        v_decision := devart_private.guard_tool_call(p_call, p_options);
-        if v_decision is not null then
-            return v_decision;
-        end if;
+    v_error := format('Policies denied 20 tool calls in this attempt, the last of them a call of '
+        '%s. `devart why` lists the reasons.', devart_private.tool_name(p_call));
+    if p_call.server is null then
+        perform devart_private.fail_denied_task(p_call.task_id, v_error);
+        -- Every SDK ends its attempt at the verdict waiting.
+        return v_decision || jsonb_build_object('verdict', 'waiting', 'error', v_error);
     end if;
-    if v_approval.status <> 'APPROVED' then
-        return devart_private.reject_tool_call(p_call, v_approval);
-    end if;
-    if v_approval.id is null or v_approval.consumed_at is not null then
-        if not v_is_needed then
-            return '{"verdict": "run"}';
-        end if;
-        v_approval := devart_private.answer_by_grant(v_request);
-    end if;
-    return case when v_approval.id is null then '{"verdict": "ask"}'
-        else jsonb_build_object('verdict', 'run', 'approval_id', v_approval.id) end;
+    perform devart_private.as_devart(
+        'select devart_private.fail_denied_task(($1 ->> 0)::uuid, $1 ->> 1)',
+        jsonb_build_array(p_call.task_id, v_error));
+    return v_decision || jsonb_build_object('error', v_error);
 end
 $$;
 
--- Decides about a `once` call that may have run. The verdict is run, ask_again or rejected.
-create or replace function devart_private.authorize_second_run(p_call devart.tool_calls)
+-- Writes the decision deny.
+create or replace function devart_private.write_refusal(p_call devart.tool_calls, p_decision jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_key text := devart_private.tool_step_key(p_call);
-    v_note text := devart_private.note_on_step(p_call.task_id, v_key);
+    v_error text;
 begin
-    if devart_private.step_is_allowed(p_call.task_id, v_key) then
-        return '{"verdict": "run", "effect": "once"}';
-    elsif v_note is null then
-        return '{"verdict": "ask_again"}';
-    end if;
-    return devart_private.record_tool_call(p_call, 'rejected', 'rejected', format(
-        'The outcome of this call of %s is unknown, and the approver did not let it run again: %s',
-        p_call.tool, v_note));
-end
-$$;
-reset role;
-commit;
-
--- ---- sql/idempotent/tools/tool_call_decisions.sql ----
-
-begin;
--- Whether a task's tool call is replayed, runs, or needs a user. Function tools and tool servers
--- share these rules. The caller has locked the task.
-
--- The latest run of the call's step, or the call whose result the step was given.
-create or replace function devart_private.last_tool_run(p_call devart.tool_calls)
-returns devart.tool_calls language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return (
-        select o from devart.tool_calls o where o.id = (
-            select case when c.result is null then coalesce(c.replay_of, c.id) else c.id end
-            from devart.tool_calls c
-            where c.task_id = p_call.task_id and c.digest = p_call.digest
-              and c.occurrence = p_call.occurrence
-              and c.outcome in ('running', 'succeeded', 'failed', 'unknown')
-            order by c.created_at desc limit 1));
+    case p_decision ->> 'kind'
+    when 'policies' then
+        return devart_private.deny_tool_call(p_call);
+    when 'denied' then
+        select c.id, c.policies, true, null, c.error
+        into p_call.replay_of, p_call.policies, p_call.denied, p_call.arguments, v_error
+        from devart.tool_calls c where c.id = (p_decision ->> 'call_id')::uuid;
+    when 'rejected' then
+        select a.detail -> 'policies', format(case a.decision
+                when 'expire' then '%s: the approval request expired.'
+                when 'revise' then '%s. The approver asked for a change: %s'
+                else '%s. The approver rejected the call: %s' end,
+            devart_private.not_run_in_words(p_call), a.note)
+        into p_call.policies, v_error from devart.approvals a where a.id = p_call.approval_id;
+    when 'sent_back' then
+        v_error := format('The outcome of this call of %s is unknown, and the approver did not let '
+            'it run again: %s', p_call.tool, p_decision ->> 'note');
+    end case;
+    return devart_private.record_tool_call(p_call, 'rejected', 'rejected', v_error);
 end
 $$;
 
--- An error is replayed after a crash or a wait, but not after a reported failure or a manual retry,
--- which it may have caused. Nor is the error of a function tool that met a rate limit.
--- An error that a committed model call has seen, or a user has decided about, is always replayed.
-create or replace function devart_private.is_error_replayed(
-    p_call devart.tool_calls, p_run devart.tool_calls
-)
-returns boolean language sql stable
+-- A task's ten latest denials, oldest first, for devart.why. Null if it has none. An agent is not
+-- told the reasons.
+create or replace function devart_private.denials_of_task(p_task devart.tasks)
+returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select p_run.outcome = 'failed' and (p_run.retry_count = p_call.retry_count
-        and devart_private.has_not_finished_since(p_call.task_id, p_run.created_at)
-        and not exists (
-            select from devart_private.rate_limited_requests r
-            where r.task_id = p_run.task_id and r.attempt = p_run.attempt and p_run.server is null
-              and r.attempt < p_call.attempt
-              and r.refused_at between p_run.created_at and p_run.finished_at)
-        or devart_private.is_committed(p_run)
-        or exists (
-            select from devart.approvals a
-            where a.subject_id = p_call.task_id and a.decision in ('approve', 'reject')
-              and a.detail ->> 'reason' = 'failed' and a.detail -> 'repeats' ? p_run.id::text))
-$$;
-
--- Whether a recorded read from a tool server is stale. The read is repeated whenever the model is
--- asked again, since the data may have been fixed.
-create or replace function devart_private.is_stale_read(
-    p_call devart.tool_calls, p_run devart.tool_calls
-)
-returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return p_run.server is not null and p_run.effect = 'pure' and (
-        not devart_private.has_not_finished_since(p_call.task_id, p_run.created_at)
-        or p_run.retry_count < p_call.retry_count and p_run.attempt
-            <= devart_private.last_suspect_attempt(p_call.task_id, p_call.retry_count)
-    ) and not devart_private.is_committed(p_run);
-end
-$$;
-
--- Returns an object whose verdict is one of:
---   replay, rejected  final, and recorded
---   run               pass it to start_tool_call
---   ask, ask_again    pass it to ask_about_tool_call
---   running           call_id is this call, and has not finished
--- p_options: replay (if false, calls of earlier attempts run again unless they needed approval),
--- resumed (the attempt continues a session), and replayed_steps, context and approver as for
--- begin_tool_call. For a `once` call, the caller has called inherit_effects.
-drop function if exists devart_private.decide_tool_call(devart.tool_calls, boolean, boolean);
-create or replace function devart_private.decide_tool_call(
-    p_call devart.tool_calls, p_needs_approval boolean, p_options jsonb
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_key text := devart_private.tool_step_key(p_call);
-    v_replays boolean := not p_options @> '{"replay": false}';
-    v_step devart.task_steps;
-    v_run devart.tool_calls;
-begin
-    select s.* into v_step from devart.task_steps s
-    where s.task_id = p_call.task_id and s.key = v_key;
-    if found then
-        v_run := devart_private.last_tool_run(p_call);
-    end if;
-    if v_run.id is null and v_step.status = 'DONE' and v_step.tries = 0 then
-        -- A user has confirmed a run that a restore lost.
-        p_call.result := devart_private.confirmed_result(p_call, v_step.result);
-        perform devart_private.write_tool_step(p_call, 'DONE');
-        return devart_private.record_tool_call(p_call, 'replay', 'succeeded')
-            || jsonb_build_object('result', p_call.result, 'is_lost_run', true);
-    elsif v_run.outcome = 'running' then
-        -- The gateway finishes a call after its attempt has ended. An agent cannot.
-        if v_run.server is not null or v_run.attempt = p_call.attempt then
-            return jsonb_build_object('verdict', 'running', 'call_id', v_run.id);
-        end if;
-        update devart.tool_calls c set outcome = 'unknown' where c.id = v_run.id;
-    end if;
-    if v_run.id is null or devart_private.is_stale_read(p_call, v_run)
-       or not v_replays and v_run.attempt < p_call.attempt and v_run.outcome <> 'unknown'
-       and v_run.approval_id is null and not p_needs_approval then
-        return devart_private.authorize_tool_call(p_call, p_needs_approval, p_options);
-    end if;
-
-    if v_step.status = 'DONE' and v_run.outcome <> 'succeeded' then
-        v_run := devart_private.confirm_tool_run(v_run.id, p_call, v_step.result);
-    end if;
-    if v_run.outcome = 'succeeded' or devart_private.is_error_replayed(p_call, v_run) then
-        if v_step.trust = 'external' and v_step.attempt <> p_call.attempt then
-            perform devart_private.mark_external(array[p_call.task_id], v_step.repository);
-        end if;
-        return devart_private.replay_tool_call(p_call, v_run);
-    elsif 'once' in (v_step.effect, v_run.effect, p_call.effect) then
-        return devart_private.authorize_second_run(p_call);
-    end if;
-    return devart_private.authorize_tool_call(p_call, p_needs_approval, p_options);
-end
-$$;
-
--- Records that a call with the verdict run is running, and uses up its approval.
-create or replace function devart_private.start_tool_call(
-    p_call devart.tool_calls, p_decision jsonb
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    if p_decision ? 'policy' then
-        return devart_private.start_under_policies(p_call, p_decision);
-    end if;
-    p_call.approval_id := p_decision ->> 'approval_id';
-    if p_call.approval_id is not null or p_decision ->> 'effect' = 'once' then
-        p_call.effect := 'once';
-        update devart.approvals a
-        set consumed_at = clock_timestamp(), consumed_by = 'agent:' || p_call.agent_id
-        where a.id in (p_call.approval_id, (p_decision ->> 'confirmation_id')::uuid);
-    end if;
-    if p_call.task_id is not null then
-        perform devart_private.write_tool_step(p_call, 'RUNNING');
-    end if;
-    if p_call.effect = 'once' then
-        perform devart_private.begin_action(p_call.agent_id, p_call.task_id);
-    end if;
-    return devart_private.record_tool_call(p_call, 'run', 'running');
-end
+    select jsonb_agg(jsonb_build_object(
+        'call_id', d.id, 'tool', coalesce(d.server || '/' || d.tool, d.tool), 'attempt', d.attempt,
+        'at', d.created_at, 'policies', (
+            select jsonb_agg(jsonb_build_object('name', o -> 'name', 'reason',
+                case when devart_private.sees_project(p_task.project_id) then o -> 'reason' end))
+            from jsonb_array_elements(d.policies) o
+            where o ->> 'action' = 'deny' or not d.policies @> '[{"action": "deny"}]'))
+        order by d.created_at)
+    from (
+        select c.id, c.server, c.tool, c.attempt, c.created_at, c.policies from devart.tool_calls c
+        where c.task_id = p_task.id and c.denied and c.replay_of is null
+        order by c.created_at desc limit 10) d
 $$;
 reset role;
 commit;
@@ -37982,9 +38471,11 @@ $$;
 --   digest, after a space, that ignores any current time in the field.
 -- untrusted: the tool's result is untrusted input.
 -- question: the text of the customer's confirmation.
--- denied says that a policy has just denied the call. The verdict is one of:
+-- full_arguments: the arguments with their defaults, which policies and approvers see.
+-- denied says that a policy has just denied the call, and by_code that no model will read a new or
+-- replayed denial. The verdict is one of:
 --   run       run it, then call finish_tool_call
---   replay    an earlier attempt ran it, with this result or error; see also raise_for_code
+--   replay    an earlier attempt ran it, with this result or error
 --   rejected  it must not run; error says why
 --   busy      it needs a user, but other steps are running: call again when they have finished
 --   pending   only with wait: approval_id is not decided yet, so call again soon
@@ -38000,33 +38491,43 @@ drop function if exists devart.begin_tool_call(
     uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb);
 drop function if exists devart.begin_tool_call(
     uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb, boolean);
+drop function if exists devart.begin_tool_call(
+    uuid, uuid, text, text, int, text, boolean, int, boolean, text[], text[], text, jsonb, boolean,
+    text);
 create or replace function devart.begin_tool_call(
     task_id uuid, lease_token uuid, tool text, arguments text default '{}',
     occurrence int default 1, effect text default 'idempotent', approval boolean default false,
     wait int default null, replay boolean default true, nested_in text[] default null,
     replayed_steps text[] default null, approver text default null, context jsonb default null,
-    untrusted boolean default false, question text default null
+    untrusted boolean default false, question text default null, full_arguments text default null
 )
 returns table (
     verdict text, call_id uuid, result text, error text, approval_id uuid, extra text,
-    task_occurrence int, streamed boolean, denied boolean
+    task_occurrence int, streamed boolean, denied boolean, by_code boolean
 )
 language plpgsql security definer
 set search_path = pg_catalog, pg_temp set jit = off as $$
 #variable_conflict use_variable
 declare
     v_call devart.tool_calls;
-    v_changed jsonb;
+    v_options jsonb;
+    v_decided record;
     v_decision jsonb;
-    v_is_under_policy boolean;
+    v_written jsonb;
+    v_by_code boolean := false;
 begin
     v_call.attempt := devart_private.lock_lease(task_id, lease_token);
     perform devart_private.check_length('tool', coalesce(tool, ''), 128);
     perform devart_private.check_json_text('arguments', arguments);
+    if full_arguments is not null then
+        perform devart_private.check_json_text('full_arguments', full_arguments);
+    end if;
     if tool ~ '[/[:space:]]' then
         perform devart_private.refuse_argument('tool', 'must not contain a slash or a space');
     elsif left(arguments, 1) is distinct from '{' then
         perform devart_private.refuse_argument('arguments', 'must be a JSON object');
+    elsif left(full_arguments, 1) <> '{' then
+        perform devart_private.refuse_argument('full_arguments', 'must be a JSON object');
     elsif coalesce(occurrence, 0) < 1 then
         perform devart_private.refuse_argument('occurrence', 'must be 1 or more');
     elsif coalesce(effect, '') not in ('pure', 'idempotent', 'once') then
@@ -38053,8 +38554,7 @@ begin
     v_call.tool := tool;
     v_call.arguments := arguments;
     v_call.untrusted := untrusted;
-    v_call.digest := devart_private.tool_digest(v_call);
-    v_call.asked_by := devart_private.asking_response(v_call);
+    v_call.full_arguments := nullif(full_arguments, arguments);
     v_call.attempt_occurrence := occurrence;
     if cardinality(nested_in) > 0 then
         v_call.nested_in := array(
@@ -38064,59 +38564,50 @@ begin
             left join devart.tool_calls c on c.task_id = task_id and c.id::text = n.key);
     end if;
     v_call.effect := case when approval then 'once' else effect end;
-    if v_call.effect = 'once' then
-        perform devart_private.inherit_effects(task_id);
-    end if;
-    v_call.occurrence := devart_private.occurrence_in_task(v_call, occurrence, replayed_steps);
-    select p.occurrence, p.changed into v_call.occurrence, v_changed
-    from devart_private.place_tool_call(v_call, context, replayed_steps) p;
-    if v_changed is not null then
-        v_decision := devart_private.ask_about_changes(task_id, v_changed, wait is not null);
-        return query select v_decision ->> 'verdict', null::uuid, null::text, null::text,
-            (v_decision ->> 'approval_id')::uuid, null::text, occurrence, false, false;
-        return;
-    end if;
+    v_options := jsonb_strip_nulls(jsonb_build_object(
+        'needs_approval', approval and approver is null, 'approver', approver, 'replay', replay,
+        'replayed_steps', coalesce(replayed_steps, '{}'), 'context', context, 'wait', wait,
+        'question', question));
+    v_decided := devart_private.decide_tool_call(v_call, v_options);
+    v_call := v_decided.tool_call;
+    v_decision := v_decided.decision;
 
-    v_is_under_policy := devart_private.is_under_policy(
-        v_call.project_id, null, tool, task_id, v_call.digest);
-    v_decision := coalesce(
-        case when v_is_under_policy then devart_private.replay_denial(v_call) end,
-        devart_private.decide_tool_call(
-            v_call, approval and approver is null, jsonb_strip_nulls(jsonb_build_object(
-                'replay', replay, 'replayed_steps', coalesce(replayed_steps, '{}'),
-                'context', context, 'approver', approver))));
-    if v_is_under_policy then
-        v_decision := devart_private.apply_policies(v_call, v_decision, replay is not false);
-        if v_decision ->> 'verdict' = 'rejected' and not approval then
-            v_decision := devart_private.raise_for_code(v_call, v_decision);
-        end if;
-    end if;
-    if approver is not null then
-        v_decision := devart_private.require_confirmation(v_call, v_decision);
-    end if;
-    v_decision := devart_private.doubt_restored_call(v_call, v_decision);
-    if v_decision ->> 'verdict' <> 'ask' and (v_call.effect = 'once' or v_is_under_policy) then
+    if (v_decision ->> 'verdict' <> 'ask' or v_decision ->> 'kind' = 'second_run')
+       and (v_call.effect = 'once' or v_decided.is_under_policy) then
         perform devart_private.withdraw_tool_request(task_id, devart_private.tool_step_key(v_call));
     end if;
-    if v_decision ->> 'verdict' = 'run' and devart_private.has_unused_waits(v_call) then
-        v_decision := devart_private.fail_without_progress(v_call, lease_token, 'waits');
-    elsif v_decision ->> 'verdict' = 'run' then
-        v_decision := devart_private.start_tool_call(v_call, v_decision);
-    elsif v_decision ->> 'verdict' in ('ask', 'ask_again') then
-        v_decision := devart_private.ask_about_tool_call(
-            v_call, v_decision || jsonb_build_object('question', question), wait);
-    elsif v_decision ->> 'verdict' = 'running' then
+    v_written := case
+        when v_decision ->> 'verdict' = 'run' and devart_private.has_unused_waits(v_call)
+        then devart_private.fail_without_progress(v_call, lease_token, 'waits')
+        else devart_private.write_tool_decision(v_call, v_decision, v_decided.verdicts, v_options)
+    end;
+    if v_written ->> 'verdict' = 'running' then
         -- The response to the first request was lost.
-        v_decision := v_decision || '{"verdict": "run"}';
+        v_written['verdict'] := '"run"';
+    elsif v_written ->> 'verdict' = 'rejected' and v_decided.is_under_policy then
+        v_by_code := exists (select from unnest(v_call.nested_in) n where n like 'tool:%')
+            or not exists (
+                select from devart.model_calls m
+                where m.id = v_call.asked_by and (m.outcome = 'running'
+                    or devart_private.times_called(m.turn, null, tool) > 0));
     end if;
-    if context <> '{}' and v_decision ->> 'call_id' is not null then
+    if v_by_code and not approval then
+        -- Code that expects no rejection would continue as if the call had run. Every SDK raises a
+        -- replayed error. TypeScript's reads the name, and Python's the other members.
+        v_written := v_written || jsonb_build_object(
+            'verdict', 'replay', 'result', jsonb_build_object(
+                'name', 'ToolRejected', 'classes', jsonb '[["devart", "ToolRejected"]]',
+                'args', jsonb_build_array(v_written -> 'error'),
+                'repr', format('ToolRejected(%s)', v_written -> 'error'))::text);
+    end if;
+    if context <> '{}' and v_written ->> 'call_id' is not null then
         insert into devart_private.tool_contexts (call_id, fields)
-        values ((v_decision ->> 'call_id')::uuid, context) on conflict do nothing;
+        values ((v_written ->> 'call_id')::uuid, context) on conflict do nothing;
     end if;
-    return query select d.*, v_call.occurrence,
+    return query select d.*, coalesce(v_call.occurrence, occurrence),
         d.verdict = 'replay' and devart_private.has_streamed(task_id, d.call_id::text),
-        v_decision ? 'denied'
-    from jsonb_to_record(v_decision)
+        v_written ? 'denied', v_by_code and v_decision ->> 'kind' in ('policies', 'denied')
+    from jsonb_to_record(v_written)
         as d (verdict text, call_id uuid, result text, error text, approval_id uuid, extra text);
 end
 $$;
@@ -38207,73 +38698,12 @@ commit;
 begin;
 -- Admits a call to a tool server. Called by the gateway.
 
--- Returns the attempt's previous identical call, from which p_call gets its number. With p_resumed
--- the agent continues a session instead of starting over, so all attempts count. A call that was
--- not sent, or whose outcome is unknown, is skipped, so the next call reuses its number.
-create or replace function devart_private.previous_tool_call(
-    p_call devart.tool_calls, p_resumed boolean
-)
-returns devart.tool_calls language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return (
-        select c from devart.tool_calls c
-        where c.task_id = p_call.task_id and c.digest = p_call.digest
-          and (p_resumed or c.attempt = p_call.attempt)
-          and c.outcome in ('running', 'succeeded', 'failed', 'rejected')
-        order by case when p_resumed then c.occurrence else c.attempt_occurrence end
-            desc nulls last, c.created_at desc limit 1);
-end
-$$;
-
--- Answers a client that repeats a call which is still running, or whose result it did not wait for.
--- The repetition becomes a step of its own, so that no later attempt sends it either. Null if this
--- call is not a repetition.
-create or replace function devart_private.repeat_tool_call(
-    p_call devart.tool_calls, p_previous devart.tool_calls, p_awaited_id uuid
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    if p_previous.outcome = 'running' then
-        return jsonb_build_object('verdict', 'running', 'call_id', p_previous.id);
-    elsif p_previous.abandoned or p_awaited_id in (p_previous.id, p_previous.replay_of) then
-        return devart_private.reuse_tool_run(p_call, devart_private.last_tool_run(p_previous));
-    end if;
-    return null;
-end
-$$;
-
--- Records a refusal, bounded so that a client in a loop cannot fill the disk: without large
--- arguments, and only the latest 1,000 of a task, agent or key.
-create or replace function devart_private.refuse_server_call(
-    p_call devart.tool_calls, p_reason text
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    if octet_length(p_call.arguments) > 8192 then
-        p_call.arguments := null;
-    end if;
-    delete from devart.tool_calls c where c.id = any (array(
-        select l.id from devart.tool_calls l
-        where l.id = any (array(
-            select o.id from devart.tool_calls o
-            where o.outcome = 'refused' and coalesce(o.task_id, o.agent_id, o.key_id)
-                = coalesce(p_call.task_id, p_call.agent_id, p_call.key_id)
-            order by o.id desc offset 999 limit 10))
-        for update skip locked));
-    return devart_private.record_tool_call(
-        p_call, case when p_call.approval_id is null then 'refused' else 'waiting' end, 'refused',
-        format('The tool %s did not run: %s', p_call.tool, p_reason));
-end
-$$;
-
 -- Reserves the price of the call and starts it. Over budget, its task waits as for a model call.
-drop function if exists devart_private.pay_for_tool_call(devart.tool_calls, jsonb, uuid, float8);
+drop function if exists devart_private.pay_for_tool_call(devart.tool_calls, jsonb, uuid, float8),
+    devart_private.pay_for_tool_call(devart.tool_calls, jsonb, uuid, float8, boolean);
 create or replace function devart_private.pay_for_tool_call(
-    p_call devart.tool_calls, p_decision jsonb, p_service_id uuid, p_hold_seconds float8,
-    p_may_wait boolean
+    p_call devart.tool_calls, p_decision jsonb, p_verdicts jsonb, p_service_id uuid,
+    p_hold_seconds float8, p_may_wait boolean
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -38282,7 +38712,7 @@ declare
 begin
     if (v_hold ->> 'admitted')::boolean then
         p_call.id := v_hold ->> 'call_id';
-        return devart_private.start_tool_call(p_call, p_decision);
+        return devart_private.write_tool_decision(p_call, p_decision, p_verdicts);
     elsif v_hold ? 'rate_limit' then
         perform devart_private.note_rate_limited(
             p_call.task_id, p_call.attempt, p_call.digest, v_hold);
@@ -38346,13 +38776,11 @@ declare
     v_caller record := devart_private.gateway_caller(p_task_id, p_key_id, p_secret);
     v_tool record;
     v_call devart.tool_calls;
-    v_previous devart.tool_calls;
-    v_decision jsonb := '{"verdict": "run"}';
-    v_changed jsonb;
+    v_decided record;
+    v_decision jsonb;
     v_connect jsonb;
     v_unknown constant text := format('the server %s has no such tool.', p_server);
     v_problem text;
-    v_is_under_policy boolean;
 begin
     if v_caller.project_id is null then
         return '{"verdict": "unauthenticated"}';
@@ -38401,45 +38829,16 @@ begin
         return devart_private.refuse_server_call(v_call, v_problem);
     end if;
 
-    v_call.digest := case when p_task_id is not null then devart_private.tool_digest(v_call) end;
-    v_is_under_policy := devart_private.is_under_policy(
-        v_call.project_id, p_server, v_call.tool, p_task_id, v_call.digest);
-    if p_task_id is not null then
-        if v_call.effect = 'once' then
-            perform devart_private.inherit_effects(p_task_id);
-        end if;
-        if p_state ->> 'url_digest' is not null then
-            perform devart_private.void_approvals_of_other_urls(v_call, p_state ->> 'url_digest');
-        end if;
-        v_previous := devart_private.previous_tool_call(v_call, p_state @> '{"resumed": true}');
-        v_call.asked_by := devart_private.asking_response(v_call);
-        v_call.occurrence := coalesce(v_previous.occurrence, 0) + 1;
-        if not p_state @> '{"resumed": true}' then
-            v_call.attempt_occurrence :=
-                coalesce(v_previous.attempt_occurrence, v_previous.occurrence, 0) + 1;
-            if v_previous.id is null then
-                v_call.occurrence := devart_private.occurrence_in_task(v_call, 1, null);
-            end if;
-            select p.occurrence, p.changed into v_call.occurrence, v_changed
-            from devart_private.place_tool_call(v_call, null, null) p;
-        end if;
-        if v_changed is not null then
-            return devart_private.ask_about_changes_for_gateway(p_task_id, v_changed, false);
-        end if;
-        v_decision := coalesce(
-            devart_private.repeat_tool_call(v_call, v_previous, (p_state ->> 'awaited_id')::uuid),
-            case when v_is_under_policy then devart_private.replay_denial(v_call) end,
-            devart_private.decide_tool_call(v_call, v_tool.action = 'ask', jsonb_build_object(
-                'replay', v_tool.replay, 'resumed', p_state -> 'resumed')));
+    if p_task_id is not null and p_state ->> 'url_digest' is not null then
+        perform devart_private.void_approvals_of_other_urls(v_call, p_state ->> 'url_digest');
     end if;
-    if v_is_under_policy then
-        v_decision := devart_private.apply_policies(v_call, v_decision, v_tool.replay);
-    end if;
-    if p_task_id is not null then
-        v_decision := devart_private.doubt_restored_call(v_call, v_decision);
-    end if;
-    if p_state ->> 'account' is not null
-       and v_decision ->> 'verdict' in ('run', 'ask', 'ask_again') then
+    v_decided := devart_private.decide_tool_call(v_call, jsonb_build_object(
+        'needs_approval', v_tool.action = 'ask', 'replay', v_tool.replay,
+        'resumed', p_state -> 'resumed', 'awaited_id', p_state -> 'awaited_id'));
+    v_call := v_decided.tool_call;
+    v_decision := v_decided.decision;
+    if p_state ->> 'account' is not null and v_decision ->> 'verdict' in ('run', 'ask')
+       and not v_decision ? 'changes' then
         v_connect := devart_private.connect_for_call(v_call, p_state);
         if v_connect ->> 'verdict' <> 'connect' or v_decision ->> 'verdict' = 'run'
            and v_connect -> 'grant_id' is distinct from p_state -> 'grant_id' then
@@ -38448,8 +38847,7 @@ begin
         -- The server's entry may have changed since name_account.
         if exists (
             select from devart.approvals a
-            where a.id in (
-                (v_decision ->> 'approval_id')::uuid, (v_decision #>> '{policy,approval_id}')::uuid)
+            where a.subject_id = p_task_id and v_decision -> 'consumes' ? a.id::text
               and split_part(a.detail ->> 'account', ' ', 1) <> p_state ->> 'account'
         ) then
             return devart_private.refuse_server_call(
@@ -38457,18 +38855,18 @@ begin
         end if;
         v_call.connection_id := v_connect ->> 'connection_id';
     end if;
-    if v_decision ->> 'verdict' in ('ask', 'ask_again') then
+    if v_decision ->> 'verdict' = 'ask' then
         return devart_private.as_devart(
-            'select devart_private.ask_about_tool_call(
+            'select devart_private.write_tool_decision(
                  jsonb_populate_record(null::devart.tool_calls, $1 -> 0), $1 -> 1, null)',
             jsonb_build_array(v_call, v_decision));
     elsif v_decision ->> 'verdict' <> 'run' then
-        return v_decision;
+        return devart_private.write_tool_decision(v_call, v_decision, v_decided.verdicts);
     elsif not p_state @> '{"connected": true}' then
         return '{"verdict": "connect"}';
     end if;
     return devart_private.pay_for_tool_call(
-        v_call, v_decision, v_tool.id, (p_state ->> 'hold_seconds')::float8,
+        v_call, v_decision, v_decided.verdicts, v_tool.id, (p_state ->> 'hold_seconds')::float8,
         p_state @> '{"may_wait": true}');
 end
 $$;
@@ -38537,7 +38935,7 @@ begin
 end
 $$;
 
--- Withdraws a call whose token the server rejected, so that it can be retried with the same
+-- Withdraws a call that reached no tool, so that it can be retried with the same
 -- approval and at no cost. Calling it again changes nothing.
 create or replace function devart_private.withdraw_server_call(p_id uuid, p_reason text)
 returns void language plpgsql security definer
@@ -40833,7 +41231,7 @@ drop function if exists devart_private.is_about_other_item,
     devart_private.decision_about_run(uuid, uuid, int),
     devart_private.decision_about_run(devart.tool_calls, jsonb, devart.tool_calls, text, int);
 
--- The decisions that users have made about a run, as judge_runs takes them.
+-- The decisions that users have made about a run, for suspects_of_call.
 create or replace function devart_private.decisions_about_run(
     p_call devart.tool_calls, p_context jsonb, p_run devart.tool_calls
 )
@@ -40890,46 +41288,22 @@ begin
 end
 $$;
 
--- Returns null if the call repeats nothing, else the verdict replay, running or ask. An ask verdict
--- has the members of the approval's detail: repeats (the runs to decide about), their reason, and
--- how the most similar one (closest) differs.
-create or replace function devart_private.guard_tool_call(p_call devart.tool_calls, p_options jsonb)
-returns jsonb language plpgsql
+-- The runs that a call may repeat, as pg_devart/core/src/replay/guard.rs takes them.
+create or replace function devart_private.suspects_of_call(
+    p_call devart.tool_calls, p_options jsonb
+)
+returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-declare
-    v_context constant jsonb := p_options -> 'context';
-    v_verdict constant jsonb := jsonb_strip_nulls(devart_private.judge_runs((
-        select jsonb_strip_nulls(jsonb_agg(jsonb_build_object(
-            'id', c.id, 'reason', u.reason,
-            'similarity', devart_private.shared_arguments(c.arguments, p_call.arguments),
-            'decisions', devart_private.decisions_about_run(p_call, v_context, c)
-        ) order by c.created_at))
-        from devart_private.suspect_runs(p_call, p_options) u
-        join devart.tool_calls c on c.id = u.id)));
-    v_run devart.tool_calls;
 begin
-    select c.* into v_run from devart.tool_calls c where c.id = (v_verdict ->> 'closest')::uuid;
-    if not found then
-        return null;
-    elsif v_verdict ->> 'verdict' = 'ask' then
-        return v_verdict || jsonb_strip_nulls(jsonb_build_object(
-            'fields', nullif(
-                (devart_private.differing_fields(v_run, p_call.task_id, v_context))[:50], '{}'),
-            'has_other_message', nullif(
-                devart_private.follow_other_messages(v_run.asked_by, p_call.asked_by), false)))
-            || case when devart_private.shows_prompts(p_call.task_id)
-                then devart_private.differing_messages(v_run.asked_by, p_call.asked_by)
-                else '{}' end;
-    elsif v_run.outcome = 'running' and v_run.server is not null then
-        return jsonb_build_object('verdict', 'running', 'call_id', v_run.id);
-    end if;
-    p_call.approval_id := v_verdict ->> 'approval_id';
-    if v_verdict ? 'reason' then
-        return devart_private.succeed_in_place_of(p_call, v_run);
-    elsif v_run.outcome in ('running', 'unknown') then
-        v_run := devart_private.confirm_tool_run(v_run.id, p_call, null);
-    end if;
-    return devart_private.reuse_tool_run(p_call, v_run);
+    return (
+        select coalesce(jsonb_agg(jsonb_build_object(
+            'id', c.id, 'reason', u.reason,
+            'is_in_flight', c.outcome = 'running' and c.server is not null,
+            'similarity', devart_private.shared_arguments(c.arguments, p_call.arguments),
+            'decisions', devart_private.decisions_about_run(p_call, p_options -> 'context', c)
+        ) order by c.created_at), '[]')
+        from devart_private.suspect_runs(p_call, p_options) u
+        join devart.tool_calls c on c.id = u.id);
 end
 $$;
 reset role;
@@ -40986,9 +41360,10 @@ begin
         if v_call.replay_of is not null then
             select o.result, o.extra into v_call.result, v_call.extra from devart.tool_calls o
             where o.id = case when v_call.result is null then v_call.replay_of else v_call.id end;
-            select o.arguments into v_call.arguments from devart.tool_calls o
+            select o.arguments, o.full_arguments into v_call.arguments, v_call.full_arguments
+            from devart.tool_calls o
             where o.task_id = p_task_id and o.digest = v_call.digest and o.arguments is not null
-            limit 1;
+            order by o.id = v_call.replay_of desc limit 1;
         elsif v_call.outcome = 'running' then
             v_call.outcome := 'unknown';
         end if;
@@ -41281,10 +41656,10 @@ begin
         insert into devart.model_calls (
             task_id, attempt, retry_count, service_id, model_asked, model_used, route, streamed,
             request_digest, outcome, replay_of, replayed, cost_usd, cut_by_cap, status_code,
-            duration_ms, project_id, client_left, created_at, turn)
+            duration_ms, project_id, client_left, created_at, finish_reason, turn)
         select p_fork_id, 0, 0, o.service_id, o.model_asked, o.model_used, o.route, o.streamed,
             o.request_digest, o.outcome, o.id, true, 0, o.cut_by_cap, o.status_code, 0,
-            o.project_id, true, (v_row.call).created_at,
+            o.project_id, true, (v_row.call).created_at, o.finish_reason,
             case when v_row.is_ambiguous then o.turn - 'position' else o.turn end
         from devart.model_calls o where o.id = coalesce((v_row.call).replay_of, (v_row.call).id);
     end loop;
@@ -41438,17 +41813,31 @@ begin
 end
 $$;
 
+-- Whether a step of the agent's code is running that may enclose the call. Only a function tool
+-- says which steps enclose it.
+create or replace function devart_private.is_inside_step(p_call devart.tool_calls)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart_private.plain_steps(p_call.task_id) s
+        where s.status = 'RUNNING' and case when p_call.server is null
+            then s.key = any (p_call.nested_in)
+            else s.attempt = p_call.attempt and s.hold_id is null end)
+$$;
+
 -- Builds the approval request for a call. It lists the earlier calls of the same tool in this task,
 -- and in turns of its conversation that did not finish or were replaced.
+drop function if exists devart_private.described_tool_request(devart.tool_calls, jsonb);
 create or replace function devart_private.described_tool_request(
-    p_call devart.tool_calls, p_decision jsonb
+    p_call devart.tool_calls, p_decision jsonb, p_context jsonb
 )
 returns devart.approvals language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_request devart.approvals := devart_private.tool_approval_request(p_call);
+    v_kind constant text := p_decision ->> 'kind';
+    v_request devart.approvals := devart_private.tool_approval_request(p_call, v_kind);
     v_runs uuid[] := array(
-        select devart_private.runs_of_earlier_turns(p_call) where p_decision ? 'approver' order by 1
+        select devart_private.runs_of_earlier_turns(p_call) where v_kind = 'confirmation' order by 1
     ) || array(
         select c.id from devart.tool_calls c
         where c.task_id = p_call.task_id and c.tool = p_call.tool and c.replay_of is null
@@ -41461,21 +41850,26 @@ declare
     v_times text := case cardinality(v_runs)
         when 1 then 'once' else cardinality(v_runs) || ' times' end;
 begin
-    if p_decision ? 'approver' then
-        v_request := devart_private.for_customer(v_request);
-    elsif p_call.policies is not null then
-        v_request := devart_private.for_policies(v_request, p_call.policies);
-    end if;
     if v_run.id is null then
         return v_request;
+    elsif v_kind = 'repetition' then
+        v_request.detail := v_request.detail || (p_decision - '{verdict,kind}'::text[])
+            || jsonb_strip_nulls(jsonb_build_object(
+                'fields', nullif(
+                    (devart_private.differing_fields(v_run, p_call.task_id, p_context))[:50], '{}'),
+                'has_other_message', nullif(
+                    devart_private.follow_other_messages(v_run.asked_by, p_call.asked_by), false)))
+            || case when devart_private.shows_prompts(p_call.task_id)
+                then devart_private.differing_messages(v_run.asked_by, p_call.asked_by)
+                else '{}' end;
     end if;
-    v_request.detail := v_request.detail || (p_decision - 'verdict')
+    v_request.detail := v_request.detail
         || jsonb_build_object('earlier_calls', v_runs[cardinality(v_runs) - 19:]);
     v_request.summary := case
-        when p_decision ? 'repeats' then devart_private.repetition_in_words(p_decision, v_run)
-        when p_call.policies is not null then left(format(
+        when v_kind = 'repetition' then devart_private.repetition_in_words(p_decision, v_run)
+        when v_kind = 'policies' then left(format(
             '%s The tool was already called %s in this task.', v_request.summary, v_times), 500)
-        when not p_decision ? 'approver'
+        when v_kind <> 'confirmation'
         then format('%s, which was already called %s in this task', v_request.summary, v_times)
         when v_run.task_id = p_call.task_id then v_request.summary || ' again'
         else format('%s again. An earlier message already led to a call with %s',
@@ -41484,35 +41878,29 @@ begin
 end
 $$;
 
--- Returns the deadline for waiting in place, or null. A fifth of the attempt's timeout is left for
--- its work.
-create or replace function devart_private.in_place_until(p_task devart.tasks, p_seconds int)
-returns timestamptz language sql
-set search_path = pg_catalog, pg_temp as $$
-    select w.until from least(
-        clock_timestamp() + make_interval(secs => p_seconds),
-        p_task.claimed_at + make_interval(secs => p_task.timeout_seconds * 0.8)) as w (until)
-    where p_seconds > 0 and w.until > clock_timestamp()
-$$;
-
--- Acts on the verdict ask or ask_again. p_wait: the seconds for which the client waits in place, or
--- null if it cannot. The verdict is pending (the lease continues), waiting (the task is suspended),
--- or busy while other steps of the attempt run, whose results would be lost.
-drop function if exists devart_private.ask_about_tool_call(devart.tool_calls, text);
+-- Writes the decision ask. p_options has wait, context and question, as for begin_tool_call. The
+-- verdict is pending (the lease continues), waiting (the task is suspended), or busy while other
+-- steps of the attempt run, whose results would be lost.
+drop function if exists devart_private.ask_about_tool_call(devart.tool_calls, text),
+    devart_private.ask_about_tool_call(devart.tool_calls, jsonb, int),
+    devart_private.in_place_until;
 create or replace function devart_private.ask_about_tool_call(
-    p_call devart.tool_calls, p_decision jsonb, p_wait int
+    p_call devart.tool_calls, p_decision jsonb, p_options jsonb
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_kind constant text := p_decision ->> 'kind';
+    v_wait constant int := p_options ->> 'wait';
     v_task devart.tasks := (select t from devart.tasks t where t.id = p_call.task_id);
     v_lease_token uuid := devart_private.unseal_lease_token(v_task.lease_token);
     v_key text := devart_private.tool_step_key(p_call);
     v_is_busy boolean := devart_private.running_step(p_call.task_id) is not null;
     v_request devart.approvals;
-    v_joined jsonb := devart_private.join_pending_request(v_task, v_key, p_wait is not null);
+    v_joined jsonb := devart_private.join_pending_request(v_task, v_key, v_wait is not null);
     v_unused int := 0;
     v_is_inside_step boolean := false;
+    v_seconds int;
     v_until timestamptz;
     v_expires_in interval :=
         make_interval(secs => devart_private.setting_number('approval_expiry_seconds')::float8);
@@ -41520,19 +41908,22 @@ begin
     if v_joined is not null then
         return v_joined;
     end if;
-    p_call.policies := p_decision #> '{policy,objections}';
-    p_call.had_untrusted_input := p_decision #>> '{policy,untrusted}';
-    if p_decision ->> 'verdict' = 'ask' then
-        v_unused := devart_private.unused_approvals(p_call, p_wait is not null);
-        v_is_inside_step := p_wait is not null
-            and (p_decision ? 'repeats' or p_call.policies is not null)
+    if v_kind <> 'second_run' then
+        v_unused := devart_private.unused_approvals(p_call, v_wait is not null);
+        v_is_inside_step := v_wait is not null
+            and v_kind in ('repetition', 'policies')
             and devart_private.is_inside_step(p_call);
-        v_until := devart_private.in_place_until(v_task, case
+        v_seconds := case
             -- A task cannot be suspended inside a step, and its program cannot foresee the guard
             -- or a policy.
-            when v_unused < 2 and v_is_inside_step then greatest(p_wait, 3600)
-            when v_unused = 0 then p_wait
-            when v_unused = 1 and p_wait is not null then greatest(p_wait, 3600) end);
+            when v_unused < 2 and v_is_inside_step then greatest(v_wait, 3600)
+            when v_unused = 0 then v_wait
+            when v_unused = 1 and v_wait is not null then greatest(v_wait, 3600) end;
+        -- A fifth of the attempt's timeout is left for its work.
+        select w.until into v_until from least(
+            clock_timestamp() + make_interval(secs => v_seconds),
+            v_task.claimed_at + make_interval(secs => v_task.timeout_seconds * 0.8)) as w (until)
+        where v_seconds > 0 and w.until > clock_timestamp();
     end if;
     if v_until is null and v_is_busy then
         return '{"verdict": "busy"}';
@@ -41542,12 +41933,12 @@ begin
     p_call.id := devart.uuid_v7();
     p_call.effect := 'once';
     v_request := devart_private.word_confirmation(devart_private.described_tool_request(
-        p_call, p_decision - '{policy,effect,question}'::text[]), p_decision ->> 'question');
+        p_call, p_decision, p_options -> 'context'), p_options ->> 'question');
     v_request := devart_private.after_change(v_request);
     if p_call.policies is not null and v_is_inside_step then
         v_expires_in := least(v_expires_in, v_until - now());
     end if;
-    if p_decision ->> 'verdict' = 'ask_again' then
+    if v_kind = 'second_run' then
         p_call.approval_id := devart_private.ask_about_step(p_call.task_id, v_lease_token, v_key);
         update devart.approvals a
         set detail = a.detail || v_request.detail, summary = format(
@@ -42190,12 +42581,14 @@ end
 $$;
 
 -- Tells approvers what has changed if an answer has voided their approval of the same call. They
--- would otherwise take the request for a duplicate.
+-- would otherwise take the request for a duplicate. The warning ends the summary, and is also the
+-- member after_change of the detail.
 create or replace function devart_private.after_change(p_request devart.approvals)
 returns devart.approvals language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_question devart.approvals;
+    v_warning text;
 begin
     select q.* into v_question
     from devart.approvals a
@@ -42204,15 +42597,17 @@ begin
       and q.detail ? 'changed'
     order by q.id desc limit 1;
     if found and not p_request.detail ?| '{approver,repeats}' then
-        select left(format('%s. It was approved before, but the task has changed. %s',
-            rtrim(p_request.summary, '.'), string_agg(case l ->> 'label'
+        select format('It was approved before, but the task has changed. %s',
+            string_agg(case l ->> 'label'
                 when 'What changed' then devart_private.change_in_words(
                     v_question.detail #> '{changed,0}')
-                else format('%s: "%s"', l ->> 'label', left(l ->> 'text', 100)) end, ' ')), 500)
-        into p_request.summary
+                else format('%s: "%s"', l ->> 'label', left(l ->> 'text', 100)) end, ' '))
+        into v_warning
         from jsonb_array_elements(devart_private.approval_evidence_change(
             v_question, devart_private.shows_prompts(p_request.subject_id)) -> 'evidence') l
         where l ->> 'label' !~ '^(Not shown|Done|Approv)';
+        p_request.summary := left(format('%s. %s', rtrim(p_request.summary, '.'), v_warning), 500);
+        p_request.detail := p_request.detail || jsonb_build_object('after_change', v_warning);
     end if;
     return p_request;
 end
@@ -42672,6 +43067,151 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
             where 0 < devart_private.times_called(
                 jsonb_build_object('calls', array[n.name]), r.server, r.tool))
         order by n.name limit 20) u
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/replay/reached_calls.sql ----
+
+begin;
+-- Which recorded tool calls an attempt has reached. The record also has calls that only an earlier
+-- attempt made, or that this attempt has yet to repeat.
+
+-- The calls that an attempt has not made, but builds on: those inside a replayed step or tool, and
+-- those in a session or checkpoint that it continues. p_steps: the replayed steps, or null if they
+-- are unknown, in which case every finished step counts.
+create or replace function devart_private.skipped_calls(
+    p_task_id uuid, p_attempt int, p_until timestamptz, p_steps text[]
+)
+returns setof devart.tool_calls language plpgsql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_responses constant uuid[] := devart_private.resumed_responses(p_task_id, p_attempt);
+begin
+    return query
+    with own as materialized (
+        select c.server, c.attempt_occurrence,
+            case when c.replay_of is not null and c.server is null
+                then devart_private.tool_step_key(c) end as replayed_key
+        from devart.tool_calls c
+        where c.task_id = p_task_id and c.attempt = p_attempt and c.created_at <= p_until
+          and c.occurrence is not null
+    ), steps as materialized (
+        select s.key, s.started_at, s.finished_at, s.key ^@ 'tool:' as is_tool
+        from devart.task_steps s
+        where s.task_id = p_task_id and s.attempt < p_attempt and s.effect <> 'wait'
+          and (s.key in (select o.replayed_key from own o)
+               or s.status = 'DONE' and not s.key ^@ 'tool:')
+    )
+    select c.* from devart.tool_calls c
+    where c.task_id = p_task_id and c.attempt < p_attempt and (
+        c.asked_by = any (v_responses)
+        or c.asked_by is null and c.created_at < (
+            select max(m.created_at) from devart.model_calls m where m.id = any (v_responses))
+        -- Only the calls of a continued session have no number within their attempt.
+        or exists (select from own o where o.server is not null and o.attempt_occurrence is null)
+        or exists (
+            select from steps s
+            where case when c.nested_in is not null
+                then s.key = any (c.nested_in)
+                    and (s.is_tool or p_steps is null or s.key = any (p_steps))
+                -- A server's call, or a client without an SDK, does not name its steps.
+                else c.created_at between s.started_at and s.finished_at and case
+                    when s.is_tool then c.server is not null
+                    else coalesce(p_steps, '{}') = '{}' or s.key = any (p_steps) end end));
+end
+$$;
+
+-- Whether an attempt goes on where the one before it ended, from a checkpoint that no model request
+-- shows. It either begins with the tool calls of an earlier response, or follows a wait and does
+-- not repeat the task's first call. p_call is its next call, if any.
+create or replace function devart_private.continues_attempt(
+    p_task_id uuid, p_attempt int, p_call devart.tool_calls
+)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case
+        when p_call.server is not null and p_call.attempt_occurrence is null then true
+        when p_call.asked_by is not null then not exists (
+            select from devart.model_calls m where m.task_id = p_task_id and m.attempt = p_attempt)
+        else exists (
+            select from devart.task_events e
+            where e.task_id = p_task_id and e.attempt = p_attempt - 1
+              and e.to_status in ('AWAITING_APPROVAL', 'WAITING')
+        ) and not exists (
+            select from (
+                select c.digest from devart.tool_calls c
+                where c.task_id = p_task_id and c.nested_in is null and c.attempt < p_attempt
+                order by c.created_at limit 1) f
+            where f.digest = p_call.digest or exists (
+                select from devart.tool_calls c
+                where c.task_id = p_task_id and c.digest = f.digest and c.attempt = p_attempt)) end
+$$;
+
+-- The calls that an attempt had reached at p_until, and the runs that they replay. made_at is null
+-- for a call that it did not make itself.
+create or replace function devart_private.calls_of_attempt(
+    p_task_id uuid, p_attempt int, p_until timestamptz, p_steps text[], p_call devart.tool_calls
+)
+returns table (id uuid, made_at timestamptz) language plpgsql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+begin
+    for v_attempt in reverse p_attempt..1 loop
+        return query
+        select unnest(array[c.id, c.replay_of]),
+            case when c.attempt = p_attempt then c.created_at end
+        from (
+            select o.* from devart.tool_calls o
+            where o.task_id = p_task_id and o.attempt = v_attempt and o.created_at <= p_until
+            union all
+            select s.* from devart_private.skipped_calls(
+                p_task_id, v_attempt, p_until, case when v_attempt = p_attempt then p_steps end) s
+        ) c;
+        exit when not devart_private.continues_attempt(p_task_id, v_attempt, p_call);
+    end loop;
+end
+$$;
+
+-- The calls of p_task_id that p_call builds on at p_at:
+-- - In its own task, those of its attempt, and those that it had reached when a user decided on it.
+-- - In an ancestor, those of the attempts since the one that created its branch.
+-- - In an earlier turn, those of the last attempt.
+create or replace function devart_private.reached_calls(
+    p_call devart.tool_calls, p_task_id uuid, p_at timestamptz, p_steps text[]
+)
+returns table (id uuid, made_at timestamptz) language plpgsql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_created_at timestamptz;
+    v_first int;
+    v_last int;
+begin
+    if p_task_id = p_call.task_id then
+        return query
+        -- The SDKs send only their last 1,000 steps.
+        select r.* from devart_private.calls_of_attempt(p_task_id, p_call.attempt, p_at,
+            case when cardinality(p_steps) < 1000 then p_steps end, p_call) r
+        union all
+        select r.id, null
+        from devart.tool_calls w join devart.approvals a on a.id = w.approval_id,
+            devart_private.calls_of_attempt(p_task_id, w.attempt, w.created_at, null, w) r
+        where w.task_id = p_task_id and w.digest = p_call.digest and w.outcome = 'waiting'
+          and w.occurrence = p_call.occurrence and w.attempt < p_call.attempt
+          and a.decision is not null and a.voided_at is null;
+        return;
+    end if;
+    select t.created_at into v_created_at
+    from devart_private.line_of_work(null, p_call.task_id) l
+    join devart.tasks t on t.id = any (l.task_ids) and t.parent_task_id = p_task_id;
+    select max(e.attempt) filter (where e.at <= v_created_at),
+        coalesce(max(e.attempt), (select t.attempt from devart.tasks t where t.id = p_task_id))
+    into v_first, v_last from devart.task_events e where e.task_id = p_task_id and e.at <= p_at;
+    v_first := coalesce(v_first, v_last);
+    return query
+    select r.id, case when a = v_first then r.made_at end
+    from generate_series(v_first, v_last) a,
+        devart_private.calls_of_attempt(p_task_id, a, p_at, null, null) r;
+end
 $$;
 reset role;
 commit;
@@ -43434,17 +43974,6 @@ begin;
 -- A customer's confirmation of a tool call. It is an approval with a key of its own, so it never
 -- replaces one that a user must give.
 
-create or replace function devart_private.for_customer(p_request devart.approvals)
-returns devart.approvals language plpgsql immutable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    p_request.key := p_request.key || ':customer';
-    p_request.quorum := 1;
-    p_request.detail := p_request.detail || '{"approver": "customer"}';
-    return p_request;
-end
-$$;
-
 -- Gives a confirmation its tool's own text. A second line warns of the latest earlier call, in the
 -- words in which that was confirmed. Any other request keeps its summary.
 create or replace function devart_private.word_confirmation(
@@ -43477,32 +44006,6 @@ begin
             coalesce(v_earlier, 'Its details: ' || v_run.arguments)), 500);
     end if;
     return p_request;
-end
-$$;
-
--- Adds the customer's confirmation to p_decision, the verdict that the call would get without one.
--- Only users decide whether a call runs a second time, and they decide before the customer if the
--- call may repeat an effect.
-create or replace function devart_private.require_confirmation(
-    p_call devart.tool_calls, p_decision jsonb
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_approval devart.approvals;
-begin
-    if p_decision ->> 'verdict' not in ('run', 'ask') or p_decision ?| '{effect,repeats}' then
-        return p_decision;
-    end if;
-    v_approval := devart_private.answer_to(
-        devart_private.for_customer(devart_private.tool_approval_request(p_call)));
-    if v_approval.id is null or v_approval.consumed_at is not null then
-        return '{"verdict": "ask", "approver": "customer"}';
-    elsif v_approval.status <> 'APPROVED' then
-        return devart_private.reject_tool_call(p_call, v_approval);
-    end if;
-    return jsonb_build_object('approval_id', v_approval.id, 'confirmation_id', v_approval.id)
-        || p_decision;
 end
 $$;
 
@@ -43583,7 +44086,7 @@ begin
             union all
             select a.id, a.subject_id, 'approval', a.summary, '{"type": "boolean"}',
                 a.detail ->> 'tool', (
-                    select c.arguments::json from devart.tool_calls c
+                    select coalesce(c.full_arguments, c.arguments)::json from devart.tool_calls c
                     where c.id = (a.detail ->> 'tool_call_id')::uuid), a.expires_at, null
             from devart.approvals a
             where a.subject = 'command' and a.subject_id = p_task_id and a.status = 'PENDING'
@@ -48696,8 +49199,8 @@ commit;
 -- ---- sql/idempotent/costs/outliers.sql ----
 
 begin;
--- Flags tasks that cost far more than others of their kind in their project. The statistics are
--- computed in pg_devart/core/src/outlier.rs.
+-- Flags tasks that cost far more than others of their kind in their project. The decision is
+-- made in pg_devart/core/src/outlier.rs.
 
 drop function if exists devart_private.ended_costs(text, devart_private.task_totals[]);
 
@@ -48733,29 +49236,32 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_method constant text := devart_private.setting('outlier_method') #>> '{}';
     v_deviations constant numeric := devart_private.setting_number('outlier_detection_stddev');
-    v_costs devart_private.task_totals[] := array(
-        select e from devart_private.ended_costs(p_project_id, p_kind, p_live) e);
-    v_usual record;
+    v_task_ids uuid[];
+    v_costs numeric[];
+    v_were_judged boolean[];
+    v_judged record;
     v_flagged uuid[];
 begin
-    select u.* into v_usual
-    from devart_private.usual_costs(
-        array(select c.spent_usd::float8 from unnest(v_costs) c), v_deviations::float8, v_method) u;
+    select array_agg(e.task_id), array_agg(e.spent_usd), array_agg(e.is_judged)
+    into v_task_ids, v_costs, v_were_judged
+    from devart_private.ended_costs(p_project_id, p_kind, p_live) e;
+    select j.* into v_judged
+    from devart_private.judge_outliers(
+        v_costs::float8[], v_were_judged, p_all, v_deviations::float8, v_method) j;
     if not found then
         return 0;
     end if;
     update devart.task_flags f set ended_at = now(), is_marked = false
-    from unnest(v_costs) c
-    where f.task_id = c.task_id and f.ended_at is null and c.spent_usd <= v_usual.most
-      and (p_all or not c.is_judged);
+    from unnest(v_task_ids, v_judged.verdicts) c (task_id, verdict)
+    where f.task_id = c.task_id and f.ended_at is null and c.verdict = 'clear';
     with flagged as (
         insert into devart.task_flags as f (
             task_id, kind, cost_usd, tasks, method, deviations, usual_usd, spread_usd, most_usd,
             project_id)
         select c.task_id, p_kind, c.spent_usd, cardinality(v_costs), v_method, v_deviations,
-               v_usual.center, v_usual.spread, v_usual.most, p_project_id
-        from unnest(v_costs) c
-        where c.spent_usd > v_usual.most and (p_all or not c.is_judged)
+               v_judged.center, v_judged.spread, v_judged.most, p_project_id
+        from unnest(v_task_ids, v_costs, v_judged.verdicts) c (task_id, spent_usd, verdict)
+        where c.verdict = 'flag'
         on conflict (task_id) do update
             set cost_usd = excluded.cost_usd, tasks = excluded.tasks, method = excluded.method,
                 deviations = excluded.deviations, usual_usd = excluded.usual_usd,
@@ -52238,7 +52744,7 @@ set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object('status', p_status, 'task_id', p_task_id, 'reason', p_reason)
 $$;
 
--- Whether an event has built-in handling. Rules handle the others (github_rules.sql).
+-- Whether an event has only built-in handling. Rules handle the others (github_rules.sql).
 create or replace function devart_private.reads_github_event(p_event text)
 returns boolean language sql immutable parallel safe
 set search_path = pg_catalog, pg_temp as $$
@@ -52297,6 +52803,8 @@ begin
     return case
         when p_event = 'ping'
             then devart_private.github_answer('accepted', 'GitHub reaches devart')
+        when p_event = 'merge_group' and p_problem is null
+            then devart_private.take_merge_group(p_payload, p_subject)
         when not devart_private.reads_github_event(p_event)
             then devart_private.take_other_event(p_event, p_payload, p_subject, p_problem)
         when p_problem is not null
@@ -53385,6 +53893,11 @@ set search_path = pg_catalog, pg_temp as $$
         ('runs', 'in_progress', null, 'Under review', 'An agent has begun to review this commit.'),
         ('done', 'completed', 'success', 'Reviewed',
          'The review finished with no blocking findings.'),
+        ('changes_requested', 'completed', 'failure', 'Changes requested',
+         'The review requested changes.'),
+        -- Not neutral, which satisfies a required check.
+        ('no_verdict', 'completed', 'action_required', 'No verdict',
+         'The pull request has no verdict. Comment /review to request a review.'),
         ('skipped', 'completed', 'neutral', 'Not reviewed', 'There was nothing to review.'),
         ('failed', 'completed', 'failure', 'The review failed',
          'This commit was not reviewed. Comment /review to request another review.'),
@@ -53398,44 +53911,21 @@ set search_path = pg_catalog, pg_temp as $$
     where s.state = p_state
 $$;
 
--- Whether the task has requested approval for a post to its pull request. If so, it may post only
--- approved text.
+-- Returns the task's latest request for approval of a post to its pull request, or null.
+create or replace function devart_private.last_request_to_post(p_task_id uuid)
+returns devart.approvals language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select a.* from devart.approvals a
+    where a.subject_id = p_task_id and a.subject = 'publish'
+      and substring(a.action from 1 for 12) = 'Say this on '::bytea
+    order by a.created_at desc, a.id desc limit 1
+$$;
+
+-- Whether the task has made such a request. If so, it may post only approved text.
 create or replace function devart_private.asks_before_speaking(p_task_id uuid)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select exists (
-        select from devart.approvals a
-        where a.subject_id = p_task_id and a.subject = 'publish'
-          and substring(a.action from 1 for 12) = 'Say this on '::bytea)
-$$;
-
--- Drops an obsolete function.
-drop function if exists devart_private.summary_of_work(devart_private.github_links);
-
--- Returns the results of the linked work in order of completion. For a run, these are the results
--- of up to 100 tasks whose templates have no successor, and of the task that finished last. A
--- result is null if its task's posts require approval.
-create or replace function devart_private.results_of_work(p_link devart_private.github_links)
-returns jsonb[] language sql stable
-set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
-set max_parallel_workers_per_gather = 0 as $$
-    with done as (
-        select t.id, t.finished_at, t.template_id from devart.tasks t
-        where t.id = p_link.task_id or t.workflow_run_id = p_link.run_id and t.status = 'DONE'
-    ), ends as (
-        (select d.id from done d order by d.finished_at desc, d.id desc limit 1)
-        union
-        (select d.id
-         from done d join devart.task_templates e on e.id = d.template_id
-         where not exists (
-             select from devart.task_templates f
-             where f.workflow_id = e.workflow_id and f.position = any (e.successors))
-         order by d.finished_at desc, d.id desc limit 100)
-    )
-    select coalesce(array_agg(
-        case when not devart_private.asks_before_speaking(t.id) then t.result end
-        order by t.finished_at, t.id), '{}')
-    from ends e join devart.tasks t on t.id = e.id
+    select (devart_private.last_request_to_post(p_task_id)).id is not null
 $$;
 
 -- Completes the additional check runs that the agent left in progress. Returns the number of
@@ -53467,7 +53957,7 @@ $$;
 --
 -- The agent's conclusion applies unless the work fails or is cancelled. In that case the state
 -- applies, as it does for additional check runs left in progress. Without a conclusion from the
--- agent, the results decide. No check run is created before an agent has started.
+-- agent, verdict_of_work decides. No check run is created before an agent has started.
 --
 -- Returns the number of messages queued. The caller has locked or just created the link.
 create or replace function devart_private.tell_check(p_link devart_private.github_links)
@@ -53477,13 +53967,12 @@ declare
     v_state text := devart_private.state_of_work(p_link);
     v_check jsonb := devart_private.check_of_state(v_state);
     v_has_ended boolean := v_check ->> 'status' = 'completed';
-    v_results jsonb[];
     v_outcome text;
     v_count int := 0;
 begin
     if v_state = 'done' then
-        v_results := devart_private.results_of_work(p_link);
-        v_count := devart_private.say_results(p_link, v_results);
+        v_count := devart_private.conclude_review(p_link);
+        return v_count + devart_private.end_open_checks(p_link, v_state);
     end if;
     if p_link.found is not null then
         if v_state in ('failed', 'timed_out', 'cancelled') then
@@ -53491,12 +53980,10 @@ begin
         elsif v_state <> 'gone' then
             v_check := p_link.found;
         end if;
-    elsif v_state = 'done' then
-        v_check := devart_private.check_of_results(v_check, v_results);
     end if;
     select s.outcome into v_outcome from devart_private.github_said s
     where s.link_id = p_link.id and s.what = 'check' and s.name = p_link.kind;
-    if v_state in ('runs', 'done', 'failed', 'timed_out')
+    if v_state in ('runs', 'failed', 'timed_out')
        or v_state in ('waits', 'asks') and devart_private.has_begun(p_link.run_id)
        or v_outcome is not null
           and (v_state <> 'gone' or v_outcome in ('queued', 'in_progress')) then
@@ -53987,10 +54474,11 @@ begin
     if v_outdated = '{}' then
         return p_ids;
     end if;
+    delete from devart_private.outbox o
+    where o.id = any (v_outdated) and o.buried_at is not null
+      and (o.topic <> 'github.review' or o.payload ->> 'event' = 'DISMISS');
     update devart_private.outbox o set payload = o.payload || '{"event": "COMMENT"}'
     where o.id = any (v_outdated) and o.topic = 'github.review' and o.buried_at is not null;
-    delete from devart_private.outbox o
-    where o.id = any (v_outdated) and o.topic <> 'github.review' and o.buried_at is not null;
     return array(
         select o.id from devart_private.outbox o where o.id = any (p_ids) order by o.id);
 end
@@ -54095,6 +54583,9 @@ begin
             where i.id = p_to.installation_id and i.state <> 'active');
         return 0;
     end if;
+    perform devart_private.copy_check_to_group(p_to, g.key, p_message)
+    from jsonb_each_text(p_to.merge_groups) g
+    where p_what = 'check' and g.value = p_message ->> 'head_sha';
     -- Replaying an older dead letter must not overwrite this post.
     delete from devart_private.outbox o using devart_private.github_said s
     where s.link_id = p_link.id and s.what = p_what and s.name = v_name
@@ -54324,7 +54815,7 @@ end
 $$;
 
 -- Returns the text that an approver must approve: the destination and the full content of each
--- message. asks_before_speaking recognizes it by its prefix.
+-- message. last_request_to_post recognizes it by its prefix.
 create or replace function devart_private.words_to_approve(
     p_to devart_private.pull_requests, p_comment jsonb, p_review jsonb, p_check jsonb
 )
@@ -54365,21 +54856,18 @@ begin
 end
 $$;
 
--- Refuses an agent's APPROVE review if its task has untrusted input and no approval to publish,
--- because GitHub may count the review toward a merge. Errors: 42501.
-create or replace function devart_private.check_verdict(p_task_id uuid, p_event text)
-returns void language plpgsql stable
+drop function if exists devart_private.check_verdict;
+
+-- Whether the caller may post something that GitHub counts toward a merge. An agent may not if its
+-- task has untrusted input and no approval to publish.
+create or replace function devart_private.may_allow_merge(p_task_id uuid)
+returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
-    if p_event is distinct from 'APPROVE'
-       or coalesce(devart.my_agent_id(), devart.my_task_id()) is null then
-        return;
-    elsif 'publish' = any (devart.acts_to_approve(p_task_id)) then
-        perform devart_private.refuse_argument(
-            'review.event', 'must not be APPROVE for a task with untrusted input unless an '
-            'approver allows it',
-            '42501');
+    if coalesce(devart.my_agent_id(), devart.my_task_id()) is null then
+        return true;
     end if;
+    return 'publish' <> all (devart.acts_to_approve(p_task_id));
 end
 $$;
 
@@ -54525,100 +55013,19 @@ begin
 end
 $$;
 
--- Derives a check run from the results. Uses the member "check" of the last result that has one, in
--- the format of github_feedback. Otherwise returns p_check with the summary of the last result.
-create or replace function devart_private.check_of_results(p_check jsonb, p_results jsonb[])
-returns jsonb language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_result jsonb := (
-        select r.result from unnest(p_results) with ordinality r (result, place)
-        order by coalesce(r.result ? 'check', false) desc, r.place desc limit 1);
-    v_summary jsonb := case when jsonb_typeof(v_result -> 'summary') = 'string'
-        then jsonb_build_object('summary', left(v_result ->> 'summary', 200000)) else '{}' end;
-    v_found jsonb;
-begin
-    if jsonb_typeof(v_result -> 'check') = 'object' then
-        v_found := devart_private.feedback_check(
-            v_summary || devart_private.feedback_part('check', v_result -> 'check'));
-    end if;
-    -- The work has finished, so a check without a conclusion is ignored.
-    return case when v_found ->> 'conclusion' is null then p_check || v_summary else v_found end;
-exception when invalid_parameter_value then
-    raise log 'a task result was not posted to GitHub: %', sqlerrm;
-    return p_check || v_summary;
-end
-$$;
-
--- Builds the message for the comment or review (p_what) in a task's result, in the format of
--- github_feedback. Returns null if that member is missing or has another format.
-create or replace function devart_private.words_of_result(
-    p_link devart_private.github_links, p_to devart_private.pull_requests, p_what text,
-    p_result jsonb
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return devart_private.words_to_say(
-        p_link, p_to, p_what, devart_private.feedback_part(p_what, p_result -> p_what));
-exception when invalid_parameter_value then
-    raise log 'a task result was not posted to GitHub: %', sqlerrm;
-    return null;
-end
-$$;
-
--- Posts the comments and reviews in the results, in order. A pull request has one comment per kind,
--- so only the last one is posted. Identical messages are not repeated. APPROVE is downgraded to
--- COMMENT, since only github_feedback can approve. Returns the number of messages queued.
-create or replace function devart_private.say_results(
-    p_link devart_private.github_links, p_results jsonb[]
-)
-returns int language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_to devart_private.pull_requests;
-    v_what text;
-    v_message jsonb;
-    v_count int := 0;
-begin
-    select p.* into v_to from devart_private.pull_requests p where p.id = p_link.pull_request_id;
-    for v_what, v_message in
-        select w.what, w.message
-        from (
-            select r.place, k.what, m.message, k.what = 'comment' and r.place < max(r.place) over (
-                partition by k.what, m.message ->> 'kind') as is_replaced
-            from unnest(p_results) with ordinality r (result, place)
-            cross join (values ('comment'), ('review')) k (what)
-            cross join lateral devart_private.words_of_result(
-                p_link, v_to, k.what, r.result) m (message)
-            where jsonb_typeof(r.result -> k.what) = 'object' and m.message is not null
-        ) w
-        where not w.is_replaced and not exists (
-            select from devart_private.github_said s
-            where s.link_id = p_link.id and s.what = w.what
-              and s.digest = sha256(convert_to(w.message::text, 'UTF8')))
-        order by w.place
-    loop
-        v_count := v_count + devart_private.say_on_github(
-            p_link, v_to, v_what, v_message || case
-                when v_message ->> 'event' = 'APPROVE' then '{"event": "COMMENT"}'
-                else '{}' end::jsonb);
-    end loop;
-    return v_count;
-end
-$$;
-
 -- Drops the signature without approved, which would make calls ambiguous.
 drop function if exists
     devart.github_feedback(text, int, jsonb, jsonb, jsonb, uuid, uuid);
 
 -- Posts feedback on a pull request. At least one of comment, check and review is required. An agent
 -- posts for a task that it has claimed, on the pull request of that task or its run. A supervisor
--- can also post without a task, in any repository that a rule or an installation covers.
+-- can also post without a task, in any repository that a rule or an installation covers. A task
+-- token implies task_id and lease_token.
 --
 -- - comment: {"body"}. There is one comment per kind, whose text is replaced.
 -- - check: {"conclusion", "title", "summary", "details_url", "status", "head_sha"}. The conclusion
---   stays when the work ends, unless the work fails or is cancelled.
+--   stays when the work ends, unless the work fails or is cancelled. A success dismisses earlier
+--   reviews' requests for changes, if the caller may APPROVE.
 -- - review: {"body", "event", "comments": [{"path", "line", "body", "start_line", "side"}],
 --   "head_sha"}. The comments refer to lines of the diff. For a task with untrusted input, an agent
 --   may APPROVE only after the task has an approval to publish.
@@ -54640,8 +55047,14 @@ create or replace function devart.github_feedback(
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_task_id uuid := coalesce(github_feedback.task_id, devart.my_task_id());
+    v_lease_token uuid := coalesce(github_feedback.lease_token, (
+        select devart_private.unseal_lease_token(t.lease_token) from devart.tasks t
+        where t.id = (select devart.my_task_id())));
     v_link devart_private.github_links := devart_private.link_to_speak_for(
-        github_feedback.task_id, github_feedback.lease_token);
+        v_task_id, v_lease_token);
+    v_has_asked boolean := v_lease_token is not null
+        and devart_private.asks_before_speaking(v_task_id);
     v_comment jsonb := devart_private.feedback_part('comment', github_feedback.comment);
     v_check jsonb := devart_private.feedback_part('check', github_feedback."check");
     v_review jsonb := devart_private.feedback_part('review', github_feedback.review);
@@ -54650,6 +55063,7 @@ declare
         or v_check - '{status,conclusion,head_sha}'::text[] <> '{}';
     v_to devart_private.pull_requests;
     v_approved text;
+    v_messages int;
 begin
     if num_nonnulls(v_comment, v_check, v_review) = 0 then
         perform devart_private.refuse_argument('comment', 'or check or review must be given');
@@ -54673,14 +55087,26 @@ begin
     v_review := devart_private.words_to_say(v_link, v_to, 'review', v_review);
     v_check := case when v_check is not null
         then devart_private.check_to_say(v_link, v_to, v_check) end;
-    if github_feedback.approved or v_has_words and github_feedback.lease_token is not null
-       and devart_private.asks_before_speaking(github_feedback.task_id) then
+    if github_feedback.approved or v_has_words and v_has_asked then
         v_approved := devart_private.words_to_approve(v_to, v_comment, v_review, v_check);
-    else
-        perform devart_private.check_verdict(github_feedback.task_id, v_review ->> 'event');
+    elsif v_review ->> 'event' = 'APPROVE' and not devart_private.may_allow_merge(v_task_id) then
+        perform devart_private.refuse_argument(
+            'review.event',
+            'must not be APPROVE for a task with untrusted input unless an approver allows it',
+            '42501');
     end if;
-    return jsonb_build_object('messages', devart_private.say_as_approved(
-        v_link, v_to, v_comment, v_review, v_check, github_feedback.task_id, v_approved));
+    v_messages := devart_private.say_as_approved(
+        v_link, v_to, v_comment, v_review, v_check, v_task_id, v_approved);
+    if v_check ->> 'kind' = v_link.kind and (case
+        when v_review ->> 'event' = 'REQUEST_CHANGES' then false
+        when v_lease_token is null then true
+        when v_messages = 0 or devart_private.requests_changes(v_link.id) then false
+        when v_approved is not null then true
+        else not v_has_asked and devart_private.may_allow_merge(v_task_id) end)
+    then
+        perform devart_private.dismiss_change_requests(v_link, v_check);
+    end if;
+    return jsonb_build_object('messages', v_messages);
 end
 $$;
 reset role;
@@ -54933,6 +55359,437 @@ begin
     end if;
     return devart_private.github_answer('accepted', format(
         'the installation of %s is %s', v_installation.account, v_installation.state));
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/github/github_results.sql ----
+
+begin;
+-- Reads the comments, reviews and conclusions in the results of a review's tasks.
+
+drop function if exists
+    devart_private.summary_of_work, devart_private.results_of_work,
+    devart_private.check_of_results, devart_private.words_of_result,
+    devart_private.say_results(devart_private.github_links, jsonb[]);
+
+-- Returns the JSON object that ends a text, or null. It must begin a line, and may be in a code
+-- fence. An object with text after it is not read, because it may be a quotation.
+create or replace function devart_private.final_json_object(p_text text)
+returns jsonb language plpgsql immutable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_pieces text[] := string_to_array(e'\n' || btrim(p_text, e' \t\r\n`\uFEFF'), e'\n{');
+    v_end text := '';
+    v_object jsonb;
+begin
+    -- Each of a review's 300 comments may begin a line too.
+    for v_at in reverse cardinality(v_pieces) .. greatest(2, cardinality(v_pieces) - 400) loop
+        v_end := e'\n{' || v_pieces[v_at] || v_end;
+        v_object := devart_private.jsonb_or_null(v_end);
+        exit when v_object is not null;
+    end loop;
+    return v_object;
+end
+$$;
+
+-- Reads a result. Returns an object with those of these members that apply:
+-- - comment, review: the bridge's messages.
+-- - check, summary: the content of the check run.
+-- - error: why a part of the result is invalid. It begins with the field.
+-- - unread: the same for a comment or review that is not an object, and may mean something else.
+create or replace function devart_private.feedback_of_result(
+    p_link devart_private.github_links, p_to devart_private.pull_requests, p_result jsonb
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_result jsonb := case jsonb_typeof(p_result)
+        when 'string' then devart_private.final_json_object(p_result #>> '{}') else p_result end;
+    v_summary jsonb := case when jsonb_typeof(v_result -> 'summary') = 'string'
+        then jsonb_build_object('summary', left(v_result ->> 'summary', 200000)) else '{}' end;
+    v_feedback jsonb := v_summary;
+    v_field text;
+    v_part jsonb;
+begin
+    foreach v_field in array '{comment,review,check}'::text[] loop
+        continue when v_result ->> v_field is null;
+        begin
+            v_part := devart_private.feedback_part(v_field, v_result -> v_field);
+            if v_part ->> 'status' = 'in_progress' then
+                perform devart_private.refuse_argument('check.status', 'must be completed');
+            end if;
+            v_feedback := v_feedback || jsonb_build_object(v_field, case v_field
+                when 'check' then devart_private.feedback_check(v_summary || v_part)
+                else devart_private.words_to_say(p_link, p_to, v_field, v_part) end);
+        exception when invalid_parameter_value then
+            v_feedback := v_feedback || jsonb_build_object(
+                case when v_field = 'check' or jsonb_typeof(v_result -> v_field) = 'object'
+                    then 'error' else 'unread' end, left(sqlerrm, 500));
+        end;
+    end loop;
+    return v_feedback || case
+        when v_result ->> 'check' is not null then '{}'
+        when v_result ->> 'conclusion' in ('failure', 'action_required')
+            then '{"error": "conclusion must be inside check"}'
+        when jsonb_typeof(p_result) = 'string' and p_result #>> '{}' ~ '"check" *: *[{]'
+            then '{"error": "check must be in a complete JSON object that ends the text"}'
+        else '{}' end::jsonb;
+end
+$$;
+
+-- Returns the feedback of the linked work in order of completion. For a run, it comes from up to
+-- 100 tasks whose templates have no successor, and from the task that finished last. Tasks that
+-- returned nothing, or only that they succeeded, are left out. Each entry also has task_id, and
+-- is_private if the task may post only approved text.
+create or replace function devart_private.feedback_of_work(p_link devart_private.github_links)
+returns jsonb[] language sql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+    with done as (
+        select t.id, t.finished_at, t.template_id from devart.tasks t
+        where t.id = p_link.task_id or t.workflow_run_id = p_link.run_id and t.status = 'DONE'
+    ), ends as (
+        (select d.id from done d order by d.finished_at desc, d.id desc limit 1)
+        union
+        (select d.id
+         from done d join devart.task_templates e on e.id = d.template_id
+         where not exists (
+             select from devart.task_templates f
+             where f.workflow_id = e.workflow_id and f.position = any (e.successors))
+         order by d.finished_at desc, d.id desc limit 100)
+    )
+    select coalesce(array_agg(
+        devart_private.feedback_of_result(p_link, p, t.result) || jsonb_build_object(
+            'task_id', t.id, 'is_private', devart_private.asks_before_speaking(t.id))
+        order by t.finished_at, t.id), '{}')
+    from ends e
+    join devart.tasks t on t.id = e.id
+    join devart_private.pull_requests p on p.id = p_link.pull_request_id
+    where t.result not in ('null', '[]', '""')
+      and not t.result <@ '{"done": true, "ok": true, "success": true}'
+$$;
+
+-- Posts the comments and reviews of feedback_of_work, in order. A pull request has one comment per
+-- kind, so only the last one is posted. Identical messages are not repeated. APPROVE is downgraded
+-- to COMMENT, since only github_feedback can approve. Returns the number of messages queued.
+create or replace function devart_private.post_feedback(
+    p_link devart_private.github_links, p_feedback jsonb[]
+)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_to devart_private.pull_requests;
+    v_what text;
+    v_message jsonb;
+    v_count int := 0;
+begin
+    select p.* into v_to from devart_private.pull_requests p where p.id = p_link.pull_request_id;
+    for v_what, v_message in
+        select w.what, w.message
+        from (
+            select f.place, m.what, m.message, m.what = 'comment' and f.place < max(f.place) over (
+                partition by m.what, m.message ->> 'kind') as is_replaced
+            from unnest(p_feedback) with ordinality f (entry, place)
+            cross join lateral jsonb_each(f.entry) m (what, message)
+            where m.what in ('comment', 'review') and f.entry -> 'is_private' = 'false'
+        ) w
+        where not w.is_replaced and not exists (
+            select from devart_private.github_said s
+            where s.link_id = p_link.id and s.what = w.what
+              and s.digest = sha256(convert_to(w.message::text, 'UTF8')))
+        order by w.place, w.what
+    loop
+        v_count := v_count + devart_private.say_on_github(
+            p_link, v_to, v_what, v_message || case
+                when v_message ->> 'event' = 'APPROVE' then '{"event": "COMMENT"}'
+                else '{}' end::jsonb);
+    end loop;
+    return v_count;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/github/github_verdicts.sql ----
+
+begin;
+-- The verdict of a finished review: the conclusion of its check run, the dismissal of earlier
+-- requests for changes, and the explanation in devart.why.
+
+-- Whether the last verdict that the linked work posted is REQUEST_CHANGES.
+create or replace function devart_private.requests_changes(p_link_id bigint)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce((
+        select s.outcome = 'REQUEST_CHANGES' from devart_private.github_said s
+        where s.link_id = p_link_id and s.what = 'review' and s.outcome <> 'COMMENT'
+        order by s.outbox_id desc limit 1), false)
+$$;
+
+-- Whether any review of the pull request has requested changes.
+create or replace function devart_private.had_change_request(p_pull_request_id bigint)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart_private.github_links l
+        where l.pull_request_id = p_pull_request_id and devart_private.requests_changes(l.id))
+$$;
+
+-- Whether a task of the linked work ended without using its last request to post: the request was
+-- rejected, it expired, or the approved text was never sent.
+create or replace function devart_private.has_unposted_review(p_link devart_private.github_links)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+    select exists (
+        select from devart.tasks t, devart_private.last_request_to_post(t.id) a
+        where (t.id = p_link.task_id or t.workflow_run_id = p_link.run_id)
+          and a.id is not null and a.consumed_at is null)
+$$;
+
+-- Returns why finished work that has no conclusion cannot count as a passed review, or null.
+create or replace function devart_private.missing_verdict(
+    p_link devart_private.github_links, p_feedback jsonb[]
+)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+    select case
+        when exists (
+            select from devart.tasks t
+            where t.workflow_run_id = p_link.run_id and t.status in ('FAILED', 'CANCELLED')
+        ) then 'a task of its workflow did not finish'
+        when p_feedback <> '{}' then 'its result has no conclusion, and nothing was posted' end
+    where not exists (
+        select from devart_private.github_said s
+        where s.link_id = p_link.id and (s.what <> 'check' or s.name <> p_link.kind
+            -- end_open_checks gives neutral to a check that was never concluded.
+            and s.outcome not in ('in_progress', 'neutral')))
+$$;
+
+-- Decides the check run of finished work whose agent did not conclude it. p_feedback, from
+-- feedback_of_work, has been posted. concluded_by is the task whose result gave the conclusion.
+-- problem says why there is no verdict. It quotes no result, because check runs can be public.
+create or replace function devart_private.verdict_of_work(
+    p_link devart_private.github_links, p_feedback jsonb[],
+    out content jsonb, out concluded_by uuid, out problem text
+)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    -- Final tasks finish in any order, so a conclusion that blocks a merge wins.
+    v_entry jsonb := (
+        select f.entry from unnest(p_feedback) with ordinality f (entry, place)
+        order by f.entry #>> '{check,conclusion}' in ('success', 'neutral') nulls last, f.place desc
+        limit 1);
+    v_conclusion text := v_entry #>> '{check,conclusion}';
+    v_is_private boolean := v_entry -> 'is_private';
+    v_summary text := case when not v_is_private then v_entry ->> 'summary' end;
+    v_state text := 'done';
+begin
+    if v_conclusion is null and (
+        devart_private.requests_changes(p_link.id)
+        or to_jsonb(p_feedback) @> '[{"review": {"event": "REQUEST_CHANGES"}}]'
+    ) then
+        v_state := 'changes_requested';
+    elsif v_conclusion is null or v_conclusion in ('success', 'neutral') then
+        problem := coalesce(
+            (select format('the field `%s` of its result is invalid',
+                           substring(f ->> 'error' from '^[][a-z0-9_.]{1,60}'))
+             from unnest(p_feedback) f where f ? 'error' limit 1),
+            case when devart_private.has_unposted_review(p_link)
+                then 'its text needed approval, and was not posted' end,
+            case when v_conclusion is null
+                then devart_private.missing_verdict(p_link, p_feedback) end);
+    end if;
+    if problem is not null then
+        v_state := 'no_verdict';
+        v_summary := concat_ws(e'\n\n', format(
+            'The review has no verdict: %s. `devart why %s` says how to give one. '
+            'Comment /review to request another review.',
+            problem, devart_private.task_of_link(p_link)), v_summary);
+    elsif v_conclusion is not null then
+        concluded_by := v_entry ->> 'task_id';
+        content := case when v_is_private
+            then devart_private.feedback_check(jsonb_build_object('conclusion', v_conclusion))
+            else v_entry -> 'check' end;
+        return;
+    end if;
+    content := devart_private.check_of_state(v_state)
+        || jsonb_strip_nulls(jsonb_build_object('summary', v_summary));
+end
+$$;
+
+-- Dismisses devart's requests for changes if p_check is a success of the pull request's current
+-- head. That can allow a merge, so the caller must have the right to post APPROVE. The message has
+-- the topic and key of reviews, which keeps it in order with them.
+create or replace function devart_private.dismiss_change_requests(
+    p_link devart_private.github_links, p_check jsonb
+)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.message_github(
+        'github.review', devart_private.name_of_pull_request(p), p, jsonb_build_object(
+            'pull_number', p.pull_number, 'head_sha', p.head_sha, 'event', 'DISMISS',
+            'body', format('The review of %s passed.', left(p.head_sha, 7))))
+    from devart_private.pull_requests p
+    where p.id = p_link.pull_request_id and p.head_sha = p_link.head_sha
+      and p_check ->> 'conclusion' = 'success' and devart_private.had_change_request(p.id)
+$$;
+
+-- Posts the results of finished work and concludes its check run. An agent never dismisses a
+-- request for changes of the same review. Returns the number of posts queued.
+create or replace function devart_private.conclude_review(p_link devart_private.github_links)
+returns int language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_feedback jsonb[] := devart_private.feedback_of_work(p_link);
+    v_count int := devart_private.post_feedback(p_link, v_feedback);
+    v_verdict record;
+begin
+    if p_link.found is not null then
+        return v_count + devart_private.say_check(p_link, p_link.kind, p_link.found);
+    end if;
+    select * into v_verdict from devart_private.verdict_of_work(p_link, v_feedback);
+    if devart_private.say_check(p_link, p_link.kind, v_verdict.content) = 0 then
+        return v_count;
+    end if;
+    perform devart_private.dismiss_change_requests(p_link, v_verdict.content)
+    from devart.tasks t
+    where t.id = v_verdict.concluded_by and not devart_private.requests_changes(p_link.id)
+      and not devart_private.requires_approval_outside(t, 'publish')
+      and not devart_private.asks_before_speaking(t.id);
+    return v_count + 1;
+end
+$$;
+
+-- Returns the sentences that devart.why adds for a task of a finished review, or null.
+create or replace function devart_private.explain_verdict(p_task_id uuid)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_link devart_private.github_links := devart_private.link_of_task(p_task_id);
+    v_feedback jsonb[];
+    v_problem text;
+    v_error text;
+begin
+    if v_link.id is null or devart_private.state_of_work(v_link) <> 'done' then
+        return null;
+    end if;
+    v_feedback := devart_private.feedback_of_work(v_link);
+    select (devart_private.verdict_of_work(v_link, v_feedback)).problem into v_problem
+    from devart_private.github_said s
+    where s.link_id = v_link.id and s.what = 'check' and s.name = v_link.kind
+      and s.outcome = 'action_required' and v_link.found is null;
+    select coalesce(min(f ->> 'error'), min(f ->> 'unread') filter (where v_problem is not null))
+    into v_error from unnest(v_feedback) f;
+    return nullif(concat_ws(' ',
+        'The review has no verdict, so its check blocks a merge: ' || v_problem || '.',
+        'A part of the result was not posted: ' || rtrim(v_error, '.') || '.',
+        case when v_problem is not null then
+            'An agent gives a verdict with sdk.conclude, or with the result '
+            '{"check": {"conclusion": "success"}} or "failure". A supervisor can post that object '
+            'with this task_id to /api/integrations/github/pr-feedback.' end), '');
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/github/github_merge_queues.sql ----
+
+begin;
+-- A merge queue requires checks on a commit of its own, the merge group. That commit gets the check
+-- runs of its pull request, and follows their changes until the group is destroyed.
+
+-- Queues a copy of a check message for the commit of a merge group. A group belongs to one pull
+-- request, so the name needs no suffix (name_of_check).
+create or replace function devart_private.copy_check_to_group(
+    p_to devart_private.pull_requests, p_commit text, p_check jsonb
+)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.message_github(
+        'github.check', format('%s@%s/%s', p_to.name, p_commit, k.kind), p_to,
+        p_check || jsonb_build_object('kind', k.kind, 'head_sha', p_commit))
+    from regexp_replace(p_check ->> 'kind', format('/%s$', p_to.pull_number), '') k (kind)
+$$;
+
+-- Returns the latest state of each check run of the pull request's head, oldest first.
+create or replace function devart_private.checks_of_head(p_to devart_private.pull_requests)
+returns setof jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object('kind', c.kind, 'title', c.title, 'summary', c.body) || case
+        when c.outcome in ('queued', 'in_progress') then jsonb_build_object('status', c.outcome)
+        else jsonb_build_object('status', 'completed', 'conclusion', c.outcome) end
+    from (
+        select distinct on (s.name) s.*
+        from devart_private.github_links l join devart_private.github_said s on s.link_id = l.id
+        where l.pull_request_id = p_to.id and l.head_sha = p_to.head_sha and s.what = 'check'
+        order by s.name, s.outbox_id desc
+    ) c
+    order by c.outbox_id
+$$;
+
+-- Gives a new merge group its check runs. If the pull request has no review, the group fails at
+-- once instead of stalling the queue.
+create or replace function devart_private.check_merge_group(
+    p_to devart_private.pull_requests, p_commit text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart_private.pull_requests p
+    set merge_groups = p.merge_groups || jsonb_build_object(p_commit, p.head_sha)
+    where p.id = p_to.id;
+    -- A review that ends now either commits first, or finds the group.
+    perform from devart_private.github_links l
+    where l.pull_request_id = p_to.id and l.head_sha = p_to.head_sha order by l.id for share;
+    perform devart_private.copy_check_to_group(p_to, p_commit, c)
+    from devart_private.checks_of_head(p_to) c;
+    if not found then
+        perform devart_private.copy_check_to_group(
+            p_to, p_commit, '{"kind": "devart/code-review"}' || devart_private.check_of_state(
+                case when (devart_private.open_review(p_to)).id is null
+                    then 'no_verdict' else 'waits' end));
+    end if;
+end
+$$;
+
+-- Handles a merge_group event, applies its rule if it has one, and returns the outcome.
+create or replace function devart_private.take_merge_group(p_payload jsonb, p_subject text)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_commit text := substring(p_payload #>> '{merge_group,head_sha}' from '^[0-9a-f]{40,64}$');
+    -- Only the branch names the pull request: gh-readonly-queue/BASE/pr-NUMBER-COMMIT.
+    v_number int := substring(
+        p_payload #>> '{merge_group,head_ref}' from '/pr-([1-9][0-9]{0,8})-[0-9a-f]+$');
+    v_to devart_private.pull_requests := devart_private.known_pull_request(
+        p_payload, to_jsonb(v_number));
+    v_answer jsonb := coalesce(
+        devart_private.answer_to_replay(p_subject),
+        devart_private.take_other_event('merge_group', p_payload, p_subject, null));
+    v_own jsonb;
+begin
+    v_to.name := devart_private.github_full_name(p_payload #>> '{repository,full_name}');
+    v_to.installation_id := devart_private.github_integer(p_payload #> '{installation,id}', 18);
+    v_to.pull_number := v_number;
+    if v_answer ->> 'status' = 'duplicate' then
+        return v_answer;
+    elsif num_nulls(v_commit, v_number, v_to.name) > 0 then
+        v_own := devart_private.github_answer('unread', 'the merge group names no pull request');
+    elsif p_payload ->> 'action' = 'checks_requested' then
+        perform devart_private.check_merge_group(v_to, v_commit);
+        v_own := devart_private.github_answer(
+            'accepted', format('the merge group gets the checks of #%s', v_number));
+    elsif p_payload ->> 'action' = 'destroyed' then
+        update devart_private.pull_requests p set merge_groups = p.merge_groups - v_commit
+        where p.id = v_to.id;
+        v_own := devart_private.github_answer('ignored', 'the merge group has left the queue');
+    end if;
+    return coalesce(case when v_answer ->> 'status' = 'unread' then v_own end, v_answer);
 end
 $$;
 reset role;
@@ -58833,7 +59690,7 @@ begin;
 -- with name, definition and reads.
 create or replace function devart_private.policies_for(p_call devart.tool_calls)
 returns jsonb language plpgsql stable
-set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan as $$
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan set jit = off as $$
 declare
     v_subject constant text := devart_private.policy_subject(p_call.server, p_call.tool);
 begin
@@ -58866,39 +59723,59 @@ begin
 end
 $$;
 
--- The successful results that these tasks had at p_at, oldest first, each with its tool. p_tools
--- limits the tools, unless it is null. All results of a tool are null if together they exceed
--- 4 MiB.
-create or replace function devart_private.earlier_results(
-    p_task_ids uuid[], p_tools jsonb, p_at timestamptz, out tools text[], out results text[]
+drop function if exists devart_private.earlier_results,
+    devart_private.policy_verdicts(devart.tool_calls, jsonb, timestamptz);
+
+-- The calls that these tasks had made before p_at, oldest first, as judge_policies takes them.
+-- These are the successful calls of p_tools, or all calls, with details, if p_tools is null. All
+-- results of a tool are null if together they exceed 4 MiB, and so are all details. task_ids has a
+-- call's task only if that has more than one attempt.
+create or replace function devart_private.earlier_calls(
+    p_task_ids uuid[], p_tools jsonb, p_at timestamptz, out ids uuid[], out task_ids uuid[],
+    out tools text[], out outcomes text[], out results text[], out details text[]
 )
 language plpgsql stable
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
 set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
 begin
-    select coalesce(array_agg(r.tool), '{}'),
-        coalesce(array_agg(case when r.bytes <= 4 << 20 then r.result end), '{}')
-    into tools, results
+    if p_task_ids is null then
+        return;
+    end if;
+    select array_agg(r.id), array_agg(case when r.attempt = 0 or 1 < (
+            select t.attempt from devart.tasks t where t.id = r.task_id) then r.task_id end),
+        array_agg(r.tool), array_agg(r.outcome),
+        array_agg(case when r.bytes <= 4 << 20 then r.result end),
+        array_agg(case when r.argument_bytes <= 4 << 20 then format('{"at": "%s", "args": %s}',
+            to_char(r.created_at at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"'), r.arguments
+        ) end)
+    into ids, task_ids, tools, outcomes, results, details
     from (
-        select l.tool, l.result, sum(octet_length(l.result)) over (partition by l.tool) as bytes
+        select l.*, sum(octet_length(l.result)) over (partition by l.tool) as bytes,
+            sum(octet_length(l.arguments)) over () as argument_bytes
         from (
-            select distinct on (c.task_id, c.digest, c.occurrence)
-                coalesce(c.server || '/' || c.tool, c.tool) as tool,
-                coalesce(c.result, 'null') as result, c.created_at
-            from devart.tool_calls c
-            where c.task_id = any (p_task_ids) and c.outcome = 'succeeded'
-              and (p_tools is null or p_tools ? coalesce(c.server || '/' || c.tool, c.tool))
-              and coalesce(c.finished_at, c.created_at) <= p_at
+            select distinct on (c.task_id, c.digest, c.occurrence, n.outcome = 'succeeded')
+                c.id, c.task_id, c.attempt, c.created_at, n.tool, n.outcome,
+                case when n.outcome = 'succeeded' then coalesce(c.result, 'null') end as result,
+                case when p_tools is null
+                    then coalesce(c.full_arguments, c.arguments, 'null') end as arguments
+            from devart.tool_calls c, lateral (
+                select coalesce(c.server || '/' || c.tool, c.tool), case
+                    when c.finished_at > p_at then 'running'
+                    when c.denied then 'denied' else c.outcome::text end) n (tool, outcome)
+            where c.task_id = any (p_task_ids) and c.created_at < p_at
+              and c.outcome not in ('waiting', 'refused')
+              and (p_tools is null or p_tools ? n.tool and n.outcome = 'succeeded')
               -- A replay counts only if it has a copy of a result that is not listed otherwise.
               and (c.replay_of is null or c.result is not null and (
                   select o.outcome = 'succeeded' and o.task_id = any (p_task_ids)
                   from devart.tool_calls o where o.id = c.replay_of) is not true)
-            order by c.task_id, c.digest, c.occurrence, c.created_at desc) l
+            order by c.task_id, c.digest, c.occurrence, n.outcome = 'succeeded', c.created_at desc
+        ) l
         order by l.created_at) r;
 end
 $$;
 
--- The facts of a call at p_at, other than args and results, and the tasks that have its results.
+-- The facts of a call at p_at, other than args, results and calls, and the tasks that have those.
 -- p_names lists the facts that are needed. The caller has set p_call.had_untrusted_input.
 create or replace function devart_private.facts_of_call(
     p_call devart.tool_calls, p_names jsonb, p_at timestamptz, out facts jsonb, out task_ids uuid[]
@@ -58917,7 +59794,7 @@ begin
                 'id', t.id, 'title', t.title, 'payload', devart.readable_json(t.payload)) end
         into v_customer, v_has_parent, v_task
         from devart.tasks t where t.id = p_call.task_id;
-        if p_names ? 'results' then
+        if p_names ?| '{results,calls}' then
             task_ids := devart_private.tasks_with_results(p_call.task_id, v_has_parent);
         end if;
     end if;
@@ -58936,31 +59813,54 @@ $$;
 
 -- Evaluates policies, in the format of policies_for, as of p_at. Returns them with the members of
 -- their verdicts (pg_devart/core/src/policy/verdict.rs). A policy holds if it has no reason, and
--- with_count adds none.
+-- with_count adds none. p_steps: the steps that the attempt has replayed, if they are known.
 create or replace function devart_private.policy_verdicts(
-    p_call devart.tool_calls, p_policies jsonb, p_at timestamptz
+    p_call devart.tool_calls, p_policies jsonb, p_at timestamptz,
+    p_with_values boolean default false, p_steps text[] default null
 )
 returns jsonb language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
+set search_path = pg_catalog, pg_temp set jit = off as $$
 declare
-    v_call constant record := devart_private.facts_of_call(
-        p_call, jsonb_path_query_array(p_policies, '$[*].reads.facts[*]'), p_at);
-    v_tools text[] := '{}';
-    v_results text[] := '{}';
-    v_verdicts jsonb;
+    v_names constant jsonb := jsonb_path_query_array(p_policies, '$[*].reads.facts[*]');
+    v_call constant record := devart_private.facts_of_call(p_call, v_names, p_at);
+    v_calls constant record := devart_private.earlier_calls(v_call.task_ids, case
+        when not v_names ? 'calls'
+        then jsonb_path_query_array(p_policies, '$[*].reads.results[*]') end, p_at);
+    v_reached bigint[];
 begin
-    if v_call.task_ids is not null then
-        select r.tools, r.results into v_tools, v_results
-        from devart_private.earlier_results(
-            v_call.task_ids, jsonb_path_query_array(p_policies, '$[*].reads.results[*]'), p_at) r;
+    if array_remove(v_calls.task_ids, null) <> '{}' then
+        select array_agg(case when c.task_id is null or r.id is not null
+            then coalesce(extract(epoch from r.made_at) * 1e6, 0) end order by c.place)
+        into v_reached
+        from unnest(v_calls.ids, v_calls.task_ids) with ordinality c (id, task_id, place)
+        left join (
+            select o.id, max(o.made_at) as made_at
+            from (select distinct unnest(array_remove(v_calls.task_ids, null))) t (id),
+                devart_private.reached_calls(p_call, t.id, p_at, p_steps) o
+            group by o.id) r on r.id = c.id;
     end if;
-    v_verdicts := devart_private.evaluate_policies(
-        jsonb_path_query_array(p_policies, '$[*].definition'), v_call.facts,
-        coalesce(p_call.arguments, ''), v_tools, v_results);
-    for v_index in 0..jsonb_array_length(p_policies) - 1 loop
-        v_verdicts[v_index] := (p_policies -> v_index) || (v_verdicts -> v_index);
-    end loop;
-    return v_verdicts;
+    return devart_private.judge_policies(
+        p_policies, v_call.facts, coalesce(p_call.full_arguments, p_call.arguments, ''),
+        v_calls.tools, v_calls.outcomes, v_calls.results, v_calls.details, v_reached,
+        p_with_values);
+end
+$$;
+
+-- The verdicts that do not hold, as they are stored with calls and requests.
+create or replace function devart_private.objections_among(p_verdicts jsonb)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if not p_verdicts @? '$[*].reason' then
+        return '[]';
+    end if;
+    return (
+        select jsonb_agg(jsonb_strip_nulls(jsonb_build_object(
+            'name', v -> 'name', 'version', v -> 'version', 'action', v -> 'action',
+            'reason', v -> 'reason', 'message', v #> '{definition,message}',
+            'quorum', v #> '{definition,quorum}', 'parts', v -> 'parts',
+            'is_uncounted', nullif(v -> 'definition' ? 'total' and not v ? 'count', false))))
+        from jsonb_array_elements(p_verdicts) v where v ? 'reason');
 end
 $$;
 reset role;
@@ -59014,7 +59914,7 @@ end
 $$;
 
 -- Locks the counts of these verdicts, and creates the missing ones. Returns the verdicts as
--- with_count does, each with its count_id.
+-- with_count does, each with its count_id, and with the count among its parts if it is exceeded.
 create or replace function devart_private.lock_counts(p_project_id uuid, p_verdicts jsonb)
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -59022,6 +59922,7 @@ set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 a
 declare
     v_now constant timestamptz := clock_timestamp();
     v_verdict jsonb;
+    v_checked jsonb;
     v_key devart_private.policy_counts;
     v_id uuid;
     v_used numeric;
@@ -59045,8 +59946,17 @@ begin
             on conflict on constraint policy_counts_key do update set used = c.used
             returning c.id, c.used into v_id, v_used;
         end if;
-        p_verdicts[v_index] := devart_private.with_count(v_verdict, v_used)
-            || jsonb_build_object('count_id', v_id);
+        v_checked := devart_private.with_count(v_verdict, v_used);
+        if v_checked -> 'reason' is distinct from v_verdict -> 'reason' then
+            -- Members can read objections, and a digest without a key would confirm a guess.
+            v_checked['parts'] := v_checked -> 'parts' || (
+                select to_jsonb('count ' || left(encode(sha256(k.secret || sha256(
+                    'count'::bytea || k.secret || uuid_send(p_project_id)
+                    || uuid_send(v_key.per_digest) || timestamptz_send(v_key.window_end)
+                )), 'hex'), 16))
+                from devart_private.lease_key k);
+        end if;
+        p_verdicts[v_index] := v_checked || jsonb_build_object('count_id', v_id);
     end loop;
     return p_verdicts;
 end
@@ -59208,461 +60118,6 @@ $$;
 reset role;
 commit;
 
--- ---- sql/idempotent/policies/policy_requests.sql ----
-
-begin;
--- The approval request of the policies that ask about a call. It has a key of its own, so that no
--- other approval answers it, and no standing grant is looked up for it.
-
--- The verdicts that do not hold, as they are stored with calls and requests.
-create or replace function devart_private.objections_among(p_verdicts jsonb)
-returns jsonb language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    if not p_verdicts @? '$[*].reason' then
-        return '[]';
-    end if;
-    return (
-        select jsonb_agg(jsonb_strip_nulls(jsonb_build_object(
-            'name', v -> 'name', 'version', v -> 'version', 'action', v -> 'action',
-            'reason', v -> 'reason', 'message', v #> '{definition,message}',
-            'quorum', v #> '{definition,quorum}',
-            'is_uncounted', nullif(v -> 'definition' ? 'total' and not v ? 'count', false))))
-        from jsonb_array_elements(p_verdicts) v where v ? 'reason');
-end
-$$;
-
--- Turns a call's ordinary request into that of these objections.
-create or replace function devart_private.for_policies(
-    p_request devart.approvals, p_objections jsonb
-)
-returns devart.approvals language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    p_request.key := p_request.key || ':policy';
-    p_request.detail := p_request.detail || jsonb_build_object('policies', p_objections);
-    select greatest(p_request.quorum, max((o -> 'quorum')::int)),
-        left(concat_ws('. ', p_request.summary, string_agg(concat(
-            'The policy ', o ->> 'name', ' asks. ', o ->> 'reason',
-            case when o ? 'is_uncounted' then ' It will not be counted if you approve it.' end),
-            ' ')), 500)
-    into p_request.quorum, p_request.summary
-    from jsonb_array_elements(p_objections) o;
-    return p_request;
-end
-$$;
-
--- The decision about the call's latest policy request, if it still applies. A request that is
--- about to pass its deadline in place expires here, so that the call is not told to wait elsewhere.
-create or replace function devart_private.policy_answer(p_call devart.tool_calls)
-returns devart.approvals language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_request devart.approvals;
-    v_answer devart.approvals;
-    v_quorum int;
-begin
-    if not exists (
-        select from devart.tool_calls c
-        where c.task_id = p_call.task_id and c.digest = p_call.digest
-          and c.occurrence = p_call.occurrence and c.policies is not null
-    ) then
-        return null;
-    end if;
-    v_request := devart_private.for_policies(devart_private.tool_approval_request(p_call), '[]');
-    update devart.approvals a set status = 'EXPIRED', decided_at = now(), decision = 'expire'
-    where a.subject_id = p_call.task_id and a.key = v_request.key and a.status = 'PENDING'
-      and a.detail ? 'waits_until' and a.expires_at <= clock_timestamp() + interval '1 second';
-    -- A rejection stands even if the quorum has been raised since.
-    v_quorum := v_request.quorum;
-    v_request.quorum := 1;
-    v_answer := devart_private.answer_to(v_request);
-    return case when v_answer.status <> 'APPROVED' or v_answer.quorum >= v_quorum then v_answer end;
-end
-$$;
-
--- The objections of the call's latest policy request if that was rejected, or null. After a manual
--- retry such a call asks again, even if its policies now hold.
-create or replace function devart_private.rejected_objections(p_call devart.tool_calls)
-returns jsonb language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_key constant text := devart_private.tool_step_key(p_call) || ':policy';
-begin
-    return (
-        select case when a.status = 'REJECTED' then a.detail -> 'policies' end
-        from devart.approvals a
-        where a.subject_id = p_call.task_id and a.key = v_key
-          and a.decision in ('approve', 'reject', 'revise')
-        order by a.id desc limit 1);
-end
-$$;
-
--- Whether the approvers were shown each of these objections' policies, as it is defined now.
-create or replace function devart_private.covers_objections(
-    p_approval devart.approvals, p_objections jsonb
-)
-returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    if p_objections = '[]' or p_approval.id is null then
-        return p_objections = '[]';
-    end if;
-    return (
-        select bool_and(o ->> 'action' = 'ask' and p_approval.detail -> 'policies'
-            @> jsonb_build_array(
-                jsonb_build_object('name', o -> 'name', 'version', o -> 'version')))
-        from jsonb_array_elements(p_objections) o);
-end
-$$;
-
--- Whether a step of the agent's code is running that may enclose the call. Only a function tool
--- says which steps enclose it.
-create or replace function devart_private.is_inside_step(p_call devart.tool_calls)
-returns boolean language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select exists (
-        select from devart_private.plain_steps(p_call.task_id) s
-        where s.status = 'RUNNING' and case when p_call.server is null
-            then s.key = any (p_call.nested_in)
-            else s.attempt = p_call.attempt and s.hold_id is null end)
-$$;
-reset role;
-commit;
-
--- ---- sql/idempotent/policies/policy_denials.sql ----
-
-begin;
--- Denials: recording and replaying them, and telling the agent and users.
-
--- Replays the denial of this call, or returns null. Deciding again could run a call that the rest
--- of the record was made without. So a manual retry decides again only if the task has had no
--- effect since.
-create or replace function devart_private.replay_denial(p_call devart.tool_calls)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
-set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
-declare
-    v_denial devart.tool_calls;
-begin
-    select c.* into v_denial from devart.tool_calls c
-    where c.task_id = p_call.task_id and c.digest = p_call.digest
-      and c.occurrence = p_call.occurrence and (c.replay_of is null or c.denied is not true)
-      and c.outcome <> 'refused'
-    order by c.created_at desc limit 1;
-    if v_denial.denied is not true or v_denial.asked_by is distinct from p_call.asked_by then
-        return null;
-    elsif not devart_private.has_not_finished_since(p_call.task_id, v_denial.created_at)
-        and not exists (
-            select from devart.tool_calls c
-            where c.task_id = p_call.task_id and c.created_at > v_denial.created_at
-              and c.effect <> 'pure' and c.replay_of is null
-              and c.outcome in ('running', 'succeeded', 'failed', 'unknown')) then
-        return null;
-    end if;
-    p_call.replay_of := v_denial.id;
-    p_call.policies := v_denial.policies;
-    p_call.denied := true;
-    p_call.arguments := null;
-    return devart_private.record_tool_call(p_call, 'rejected', 'rejected', v_denial.error);
-end
-$$;
-
--- What the model is told: the policies' messages, but neither their names nor their reasons.
-create or replace function devart_private.denial_in_words(p_call devart.tool_calls)
-returns text language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select concat_ws(' ',
-        case when d.is_denied then 'a policy denies this call.'
-            when p_call.task_id is null
-                then 'a policy requires approval, and only a task can wait for that.'
-            else 'a policy requires approval, and a task cannot wait for that inside a step.' end,
-        (select string_agg(distinct o ->> 'message', ' ')
-         from jsonb_array_elements(p_call.policies) o
-         where o ->> 'action' = 'deny' or not d.is_denied))
-    from (select p_call.policies @> '[{"action": "deny"}]') d (is_denied)
-$$;
-
--- Fails a running task permanently. The caller has locked it.
-create or replace function devart_private.fail_denied_task(p_task_id uuid, p_error text)
-returns jsonb language sql
-set search_path = pg_catalog, pg_temp as $$
-    select to_jsonb(devart.report_task_failure(
-        t.id, devart_private.unseal_lease_token(t.lease_token), p_error, false))
-    from devart.tasks t where t.id = p_task_id
-$$;
-
-create or replace function devart_private.emit_denial(p_call devart.tool_calls)
-returns void language sql
-set search_path = pg_catalog, pg_temp as $$
-    select devart_private.emit_webhook_event(
-        p_call.project_id, 'tool.denied', coalesce('/tasks/' || p_call.task_id, '/tools'),
-        jsonb_build_object(
-            'message', format('A policy denied a call of %s.', devart_private.tool_name(p_call)),
-            'tool_call_id', p_call.id, 'tool', devart_private.tool_name(p_call),
-            'policies', jsonb_path_query_array(p_call.policies, '$[*].name'),
-            'task_id', p_call.task_id,
-            'title', (select t.title from devart.tasks t where t.id = p_call.task_id),
-            'agent', (select a.name from devart.agents a where a.id = p_call.agent_id)))
-$$;
-
--- Records that the call is denied because of p_call.policies, and returns the verdict. The
--- twentieth denial of an attempt fails the task.
-create or replace function devart_private.deny_tool_call(p_call devart.tool_calls)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_reason constant text := devart_private.denial_in_words(p_call);
-    v_decision jsonb;
-    v_error text;
-begin
-    p_call.id := devart.uuid_v7();
-    p_call.denied := true;
-    perform devart_private.emit_denial(p_call);
-    if p_call.task_id is null then
-        return devart_private.refuse_server_call(p_call, v_reason) || '{"denied": true}';
-    end if;
-    v_decision := devart_private.record_tool_call(p_call, 'rejected', 'rejected',
-        devart_private.not_run_in_words(p_call) || ': ' || v_reason) || '{"denied": true}';
-    if (select count(*) from devart.tool_calls c
-        where c.task_id = p_call.task_id and c.attempt = p_call.attempt and c.denied
-          and c.replay_of is null) < 20 then
-        return v_decision;
-    end if;
-    v_error := format('Policies denied 20 tool calls in this attempt, the last of them a call of '
-        '%s. `devart why` lists the reasons.', devart_private.tool_name(p_call));
-    if p_call.server is null then
-        perform devart_private.fail_denied_task(p_call.task_id, v_error);
-        -- Every SDK ends its attempt at the verdict waiting.
-        return v_decision || jsonb_build_object('verdict', 'waiting', 'error', v_error);
-    end if;
-    perform devart_private.as_devart(
-        'select devart_private.fail_denied_task(($1 ->> 0)::uuid, $1 ->> 1)',
-        jsonb_build_array(p_call.task_id, v_error));
-    return v_decision || jsonb_build_object('error', v_error);
-end
-$$;
-
--- Turns the verdict rejected into a replayed error, which every SDK raises, unless a model will
--- read the rejection. Code that did not expect one would otherwise continue as if the call had run.
-create or replace function devart_private.raise_for_code(p_call devart.tool_calls, p_decision jsonb)
-returns jsonb language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select case when exists (
-            select from devart.model_calls m
-            where m.id = p_call.asked_by and (m.outcome = 'running'
-                or devart_private.times_called(m.turn, null, p_call.tool) > 0)
-        ) and not exists (select from unnest(p_call.nested_in) n where n like 'tool:%')
-        then p_decision
-        else p_decision || jsonb_build_object('verdict', 'replay', 'result', jsonb_build_object(
-            -- The TypeScript SDK reads the name, and the Python SDK the other members.
-            'name', 'ToolRejected', 'classes', jsonb '[["devart", "ToolRejected"]]',
-            'args', jsonb_build_array(p_decision -> 'error'),
-            'repr', format('ToolRejected(%s)', p_decision -> 'error'))::text) end
-$$;
-
--- A task's ten latest denials, oldest first, for devart.why. Null if it has none. An agent is not
--- told the reasons.
-create or replace function devart_private.denials_of_task(p_task devart.tasks)
-returns jsonb language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select jsonb_agg(jsonb_build_object(
-        'call_id', d.id, 'tool', coalesce(d.server || '/' || d.tool, d.tool), 'attempt', d.attempt,
-        'at', d.created_at, 'policies', (
-            select jsonb_agg(jsonb_build_object('name', o -> 'name', 'reason',
-                case when devart_private.sees_project(p_task.project_id) then o -> 'reason' end))
-            from jsonb_array_elements(d.policies) o
-            where o ->> 'action' = 'deny' or not d.policies @> '[{"action": "deny"}]'))
-        order by d.created_at)
-    from (
-        select c.id, c.server, c.tool, c.attempt, c.created_at, c.policies from devart.tool_calls c
-        where c.task_id = p_task.id and c.denied and c.replay_of is null
-        order by c.created_at desc limit 10) d
-$$;
-reset role;
-commit;
-
--- ---- sql/idempotent/policies/policy_decisions.sql ----
-
-begin;
--- Applies policies to the verdict that a tool call would get without them. The caller has locked
--- the call's task, if it has one.
-
--- Whether a policy covers the call, or has objected to an identical call of its task. Denials and
--- rejections outlast their policies.
-create or replace function devart_private.is_under_policy(
-    p_project_id uuid, p_server text, p_tool text, p_task_id uuid, p_digest uuid
-)
-returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
-set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
-begin
-    return exists (
-        select from devart.policies p
-        where p.project_id = p_project_id
-          and (select devart_private.policy_subject(p_server, p_tool)) like any (p.patterns)
-    ) or exists (
-        select from devart.tool_calls c
-        where c.task_id = p_task_id and c.digest = p_digest and c.policies is not null);
-end
-$$;
-
--- Checks the totals of these verdicts. may_start says whether every policy holds or is covered by
--- p_approval. The counts stay locked only if the call starts next, because a call that waits or is
--- denied can go on to lock other tasks.
-create or replace function devart_private.check_totals(
-    p_project_id uuid, inout verdicts jsonb, p_approval devart.approvals, p_starts_next boolean,
-    out objections jsonb, out may_start boolean
-)
-language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    verdicts := devart_private.lock_counts(p_project_id, verdicts);
-    objections := devart_private.objections_among(verdicts);
-    may_start := devart_private.covers_objections(p_approval, objections);
-    if not (may_start and p_starts_next) then
-        raise sqlstate 'DVPOL';
-    end if;
-exception when sqlstate 'DVPOL' then
-    -- The locks are released, and the variables keep their values.
-    return;
-end
-$$;
-
--- Whether the task was suspended inside this run. The call's next run continues it, and is neither
--- checked nor counted again.
-create or replace function devart_private.was_suspended(p_run devart.tool_calls)
-returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return p_run.yielded is true and p_run.outcome = 'unknown' and exists (
-        select from devart.task_events e
-        where e.task_id = p_run.task_id and e.attempt = p_run.attempt
-          and e.to_status in ('AWAITING_APPROVAL', 'WAITING'));
-end
-$$;
-
--- p_decision is the verdict of decide_tool_call, and p_replays its option replay. Returns it
--- unchanged unless it is run or an ordinary ask. Otherwise the result is a denial, a rejection, or
--- run or ask with the member policy, which has:
---   verdicts, approval_id, runs_each_attempt  for start_under_policies
---   continues                                 for the same: the id of a run that was_suspended
---   objections                                for ask_about_tool_call
---   untrusted                                 the fact of that name, if a policy reads it
-create or replace function devart_private.apply_policies(
-    p_call devart.tool_calls, p_decision jsonb, p_replays boolean
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    -- Such a call does not become `once`, and one approval covers all of its runs.
-    v_runs_each_attempt constant boolean := not p_replays and p_decision = '{"verdict": "run"}';
-    v_run devart.tool_calls;
-    v_approval devart.approvals;
-    v_rejected jsonb;
-    v_policies jsonb;
-    v_verdicts jsonb;
-    v_checked record;
-    v_policy jsonb;
-    v_doubt jsonb;
-begin
-    if p_decision ? 'repeats'
-       or p_decision ->> 'verdict' not in ('run', 'ask') and not p_decision ? 'is_lost_run' then
-        return p_decision;
-    elsif p_call.attempt > 1 and p_decision ->> 'verdict' = 'run' then
-        v_run := devart_private.last_tool_run(p_call);
-        if devart_private.was_suspended(v_run) then
-            return p_decision
-                || jsonb_build_object('policy', jsonb_build_object('continues', v_run.id));
-        end if;
-    end if;
-    v_policies := devart_private.policies_for(p_call);
-    if v_policies @> '[{"reads": {"facts": ["untrusted"]}}]' then
-        p_call.had_untrusted_input := p_call.task_id is not null
-            and devart_private.has_untrusted_input(p_call.task_id);
-    end if;
-    v_verdicts := devart_private.policy_verdicts(p_call, v_policies, clock_timestamp());
-    if p_decision ? 'is_lost_run' then
-        perform devart_private.count_tool_call((p_decision ->> 'call_id')::uuid, null,
-            devart_private.lock_counts(p_call.project_id, v_verdicts));
-        return p_decision;
-    end if;
-
-    v_approval := devart_private.policy_answer(p_call);
-    if v_approval.status <> 'APPROVED' then
-        p_call.policies := v_approval.detail -> 'policies';
-        return devart_private.reject_tool_call(p_call, v_approval);
-    elsif v_approval.consumed_at is not null and not v_runs_each_attempt then
-        v_approval := null;
-    elsif v_approval.id is null and p_call.attempt > 1 then
-        v_rejected := devart_private.rejected_objections(p_call);
-    end if;
-    v_checked := devart_private.check_totals(p_call.project_id, v_verdicts, v_approval,
-        v_rejected is null and (p_decision ->> 'verdict' = 'run' or v_approval.id is not null));
-    if v_checked.may_start and v_rejected is not null then
-        v_checked.may_start := false;
-        v_checked.objections := v_rejected;
-    end if;
-    v_policy := jsonb_build_object('untrusted', p_call.had_untrusted_input);
-    if v_checked.may_start and v_approval.id is null and p_decision ->> 'verdict' = 'ask' then
-        return p_decision || jsonb_build_object('policy', v_policy);
-    elsif v_checked.may_start then
-        -- The policy request also covers the tool's ordinary approval.
-        v_policy := v_policy || jsonb_build_object('verdicts', v_checked.verdicts,
-            'approval_id', v_approval.id, 'runs_each_attempt', v_runs_each_attempt);
-        return p_decision || jsonb_build_object('verdict', 'run', 'policy', v_policy);
-    elsif not v_checked.objections @> '[{"action": "deny"}]' and p_call.task_id is not null
-        and (p_call.server is null or not devart_private.is_inside_step(p_call)) then
-        return p_decision - 'approval_id' || jsonb_build_object('verdict', 'ask',
-            'policy', v_policy || jsonb_build_object('objections', v_checked.objections));
-    end if;
-
-    -- A call that may have run before a restore must not be reported as not run.
-    v_doubt := devart_private.doubt_restored_call(p_call, '{"verdict": "run"}');
-    if v_doubt ->> 'verdict' <> 'run' then
-        return v_doubt;
-    end if;
-    p_call.policies := v_checked.objections;
-    return devart_private.deny_tool_call(p_call);
-end
-$$;
-
--- start_tool_call for a verdict of apply_policies, which also counts the call and uses up the
--- policy request. That request becomes the call's approval, unless the call runs in every attempt.
-create or replace function devart_private.start_under_policies(
-    p_call devart.tool_calls, p_decision jsonb
-)
-returns jsonb language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_policy constant jsonb := p_decision -> 'policy';
-    v_approval_id constant uuid := v_policy ->> 'approval_id';
-    v_started jsonb;
-begin
-    p_call.had_untrusted_input := v_policy ->> 'untrusted';
-    if v_approval_id is not null then
-        update devart.approvals a
-        set consumed_at = clock_timestamp(), consumed_by = 'agent:' || p_call.agent_id
-        where a.id in (v_approval_id, (p_decision ->> 'approval_id')::uuid)
-          and a.consumed_at is null;
-        if not v_policy @> '{"runs_each_attempt": true}' then
-            p_decision := p_decision || jsonb_build_object('approval_id', v_approval_id);
-        end if;
-    end if;
-    v_started := devart_private.start_tool_call(p_call, p_decision - 'policy');
-    if v_policy ? 'continues' then
-        update devart_private.policy_entries e set call_id = (v_started ->> 'call_id')::uuid
-        where e.call_id = (v_policy ->> 'continues')::uuid;
-    else
-        perform devart_private.count_tool_call(
-            (v_started ->> 'call_id')::uuid, p_call.key_id, v_policy -> 'verdicts');
-    end if;
-    return v_started;
-end
-$$;
-reset role;
-commit;
-
 -- ---- sql/idempotent/policies/policy_lists.sql ----
 
 begin;
@@ -59725,6 +60180,33 @@ begin
 end
 $$;
 
+-- The totals of these verdicts, each with the call's amount and its count as it is now.
+create or replace function devart_private.shown_totals(
+    p_project_id uuid, p_verdicts jsonb, p_reads_prompts boolean
+)
+returns table (
+    name text, value text, amount numeric, used numeric, max numeric, resets_at timestamptz
+)
+language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select v ->> 'name', case when p_reads_prompts then v #>> '{count,per}' end,
+        case when s.shows_sum then (v #>> '{count,amount}')::numeric end,
+        case when s.shows_sum then coalesce((
+            select c.used from devart_private.policy_counts c
+            where (c.project_id, c.policy, c.per_digest, c.window_end)
+                = (p_project_id, v ->> 'name', (v #>> '{count,digest}')::uuid, s.window_end)
+        ), 0) end,
+        case when p_reads_prompts or not v #> '{reads,private}' ? 'max'
+            then (v #>> '{count,max}')::numeric end,
+        nullif(s.window_end, 'infinity')
+    from jsonb_array_elements(p_verdicts) v
+    cross join lateral (
+        select p_reads_prompts or not v #> '{reads,private}' ? 'sum',
+            devart_private.end_of_total(v #> '{definition,total}', now())
+    ) s (shows_sum, window_end)
+    where v ? 'count'
+$$;
+
 -- The policies that ask in a request, each with its reason. While the request is pending, a policy
 -- with a total also has the call's amount and its count as it is now. Errors: 42501.
 create or replace function devart.approval_policies(approval_id uuid)
@@ -59752,22 +60234,10 @@ begin
     end if;
     return query
     select o ->> 'name', o ->> 'reason', o ->> 'message', o ? 'is_uncounted',
-        case when v_reads_prompts then v #>> '{count,per}' end,
-        case when s.shows_sum then (v #>> '{count,amount}')::numeric end,
-        case when s.shows_sum then coalesce((
-            select c.used from devart_private.policy_counts c
-            where (c.project_id, c.policy, c.per_digest, c.window_end)
-                = (v_call.project_id, v ->> 'name', (v #>> '{count,digest}')::uuid, s.window_end)
-        ), 0) end,
-        case when v_reads_prompts or not v #> '{reads,private}' ? 'max'
-            then (v #>> '{count,max}')::numeric end,
-        nullif(s.window_end, 'infinity')
+        t.value, t.amount, t.used, t.max, t.resets_at
     from jsonb_array_elements(v_approval.detail -> 'policies') o
-    left join jsonb_array_elements(v_verdicts) v on v -> 'name' = o -> 'name' and v ? 'count'
-    cross join lateral (
-        select v ? 'count' and (v_reads_prompts or not v #> '{reads,private}' ? 'sum'),
-            devart_private.end_of_total(v #> '{definition,total}', now())
-    ) s (shows_sum, window_end)
+    left join devart_private.shown_totals(v_call.project_id, v_verdicts, v_reads_prompts) t
+        on t.name = o ->> 'name'
     order by 1;
 end
 $$;
@@ -59827,25 +60297,157 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/policies/policy_evidence.sql ----
+
+begin;
+-- What the approvers of a policy's request see besides its reasons. None of it is stored with the
+-- request, which every member may read.
+
+-- The last three messages that led to a call, oldest first: those of its conversation, or else the
+-- user messages of the model call that asked for it.
+create or replace function devart_private.messages_before(p_call devart.tool_calls)
+returns text[] language plpgsql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_turn constant devart_private.conversation_turns :=
+        devart_private.turn_of_task(p_call.task_id);
+    v_request devart_private.stored_requests;
+    v_parts uuid[];
+    v_message text;
+    v_messages text[] := '{}';
+begin
+    if v_turn.task_id is not null then
+        return array(
+            select coalesce(nullif(t.description::text, ''), t.title::text)
+            from unnest(
+                array_append(devart_private.turns_before(v_turn.task_id, null, 2), v_turn)) c
+            join devart.tasks t on t.id = c.task_id order by c.turn);
+    end if;
+    select r.* into v_request from devart_private.stored_requests r
+    where r.call_id = p_call.asked_by;
+    if not found then
+        return v_messages;
+    end if;
+    v_parts := devart_private.expand_parts(v_request, v_request.messages);
+    for v_index in reverse coalesce(cardinality(v_parts), 0)..1 loop
+        v_message := devart_private.user_message_in('{"messages":['
+            || devart_private.read_parts(v_request, array[v_parts[v_index]]) || ']}');
+        if v_message ~ '[^[:space:]]' then
+            v_messages := array_prepend(v_message, v_messages);
+            exit when cardinality(v_messages) = 3;
+        end if;
+    end loop;
+    -- A request can have one text instead of a list, or continue a response that the provider has.
+    return case when v_messages <> '{}' then v_messages else array_remove(
+        array[nullif(devart_private.user_message_of(p_call.asked_by), '')], null) end;
+end
+$$;
+
+-- Returns three lists, which are empty unless this is a pending request of policies:
+--   messages      see messages_before
+--   values        the values of `with` in all policies that cover the call
+--   other_totals  the totals of those that do not ask
+-- The first two require the right to read prompts. Errors: 42501.
+create or replace function devart.policy_evidence(approval_id uuid)
+returns jsonb language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_reads_prompts constant boolean := devart.reads_prompts();
+    v_detail jsonb;
+    v_call devart.tool_calls;
+    v_verdicts jsonb := '[]';
+    v_messages text[] := '{}';
+begin
+    perform devart_private.require_member();
+    select a.detail into v_detail from devart.approvals a
+    where a.id = policy_evidence.approval_id and devart_private.in_project(a.project_id)
+      and a.detail ? 'policies' and a.status = 'PENDING';
+    select c.* into v_call from devart.tool_calls c
+    where c.id = (v_detail ->> 'tool_call_id')::uuid;
+    if found then
+        v_verdicts := devart_private.policy_verdicts(
+            v_call, devart_private.policies_for(v_call), now(), v_reads_prompts);
+        if v_reads_prompts then
+            v_messages := devart_private.messages_before(v_call);
+        end if;
+    end if;
+    return jsonb_build_object(
+        'messages', array(select devart_private.cut_text(m, 2000) from unnest(v_messages) m),
+        'values', array(
+            select jsonb_build_object(
+                'policy', v -> 'name', 'name', w.key, 'value', coalesce(w.value, 'null'))
+            from jsonb_array_elements(v_verdicts) v, jsonb_each_text(v -> 'values') w
+            where v_reads_prompts order by v ->> 'name', w.key),
+        'other_totals', array(
+            select to_jsonb(t) || jsonb_build_object('amount', trim_scale(t.amount),
+                'used', trim_scale(t.used), 'max', trim_scale(t.max))
+            from devart_private.shown_totals(v_call.project_id, v_verdicts, v_reads_prompts) t
+            where t.amount is not null
+              and not jsonb_path_query_array(v_detail, '$.policies[*].name') ? t.name
+            order by t.name));
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/policies/renamed_tools.sql ----
+
+begin;
+-- Tells a renamed tool from an unrelated new one, for policy_warnings.sql.
+
+-- The names of a call's arguments, as JSON strings.
+create or replace function devart_private.argument_names(p_call_id uuid)
+returns setof jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_path_query(
+        devart_private.jsonb_or_null(c.arguments), '$.keyvalue().key', '{}', true)
+    from devart.tool_calls c where c.id = p_call_id and octet_length(c.arguments) <= 65536
+$$;
+
+-- How much two calls suggest that a tool was renamed: 1 if one name contains the other, else the
+-- share of argument names that they have in common, or 0 if the new call has none to compare. Null
+-- if that share is less than half, or if the model was still offered the old tool.
+create or replace function devart_private.rename_score(p_old_id uuid, p_new_id uuid)
+returns numeric language sql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+    select case
+        when strpos(n.tool, o.tool) > 0 or strpos(o.tool, n.tool) > 0 then 1
+        when a.of_new > 0 and a.shared * 2 < a.of_both then null
+        when devart_private.offered_tool(n.asked_by, o.server, o.tool) then null
+        else a.shared::numeric / greatest(a.of_both, 1) end
+    from devart.tool_calls o, devart.tool_calls n, (
+        select count(y.name), count(*) filter (where x.name = y.name), count(*)
+        from devart_private.argument_names(p_old_id) x (name)
+        full join devart_private.argument_names(p_new_id) y (name) on x.name = y.name
+    ) a (of_new, shared, of_both)
+    where o.id = p_old_id and n.id = p_new_id
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/policies/policy_warnings.sql ----
 
 begin;
--- Warnings about policies that are valid but probably do not do what their author expects.
+-- Warnings about policies that probably do not do what their author expects.
 
 -- The tools of the project's servers, and those among its latest 100,000 calls of the last 30 days.
 -- effect is that of the latest call that no approval made `once`, and null without such a call.
+-- last_id is the latest call that is not a replay.
+drop function if exists devart_private.known_tools(uuid);
 create or replace function devart_private.known_tools(p_project_id uuid)
 returns table (
-    server text, tool text, effect devart.step_effect, first_at timestamptz, last_at timestamptz
+    server text, tool text, effect devart.step_effect, first_at timestamptz, last_at timestamptz,
+    last_id uuid
 )
 language sql stable
 set search_path = pg_catalog, pg_temp set jit = off as $$
     select k.server, k.tool, (array_agg(k.effect order by k.effect is null, k.last_at desc))[1],
-        min(k.first_at), max(k.last_at)
+        min(k.first_at), max(k.last_at), max(k.last_id)::uuid
     from (
-        select c.server, c.tool, c.effect, min(c.created_at), max(c.created_at)
+        select c.server, c.tool, c.effect, min(c.created_at), max(c.created_at),
+            max(c.id::text collate "C") filter (where c.replay_of is null)
         from (
-            select l.server, l.tool, l.created_at,
+            select l.id, l.replay_of, l.server, l.tool, l.created_at,
                 case when l.approval_id is null and l.replay_of is null then l.effect end as effect
             from devart.tool_calls l
             where l.project_id = p_project_id and (l.outcome <> 'refused' or l.denied)
@@ -59853,26 +60455,46 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
             order by l.id desc limit 100000) c
         group by c.server, c.tool, c.effect
         union all
-        select s.name, t.name, null, null, null
+        select s.name, t.name, null, null, null, null
         from devart.server_tools t join devart.tool_servers s on s.id = t.server_id
         where devart_private.service_usable(s.id, p_project_id)
-    ) k (server, tool, effect, first_at, last_at)
+    ) k (server, tool, effect, first_at, last_at, last_id)
     group by k.server, k.tool
 $$;
 
--- p_policies maps names to valid definitions.
+-- What a definition reads, or why it is invalid, as one stored by an earlier release can be.
+create or replace function devart_private.recheck_policy(
+    p_definition jsonb, out reads jsonb, out problem text
+)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    reads := devart_private.check_policy(p_definition);
+exception when invalid_parameter_value then
+    problem := sqlerrm;
+end
+$$;
+
+-- p_policies maps names to definitions that are valid or stored.
 create or replace function devart_private.warnings_of_policies(p_project_id uuid, p_policies jsonb)
 returns table (policy text, message text) language sql stable
 set search_path = pg_catalog, pg_temp set jit = off as $$
     with known as materialized (
         select coalesce(k.server || '/' || k.tool, k.tool) as name, k.effect, k.first_at, k.last_at,
-            devart_private.policy_subject(k.server, k.tool) as subject
+            devart_private.policy_subject(k.server, k.tool) as subject, k.last_id
         from devart_private.known_tools(p_project_id) k
     ), pattern as materialized (
         select p.key as policy, p.value ? 'total' as has_total, t as written,
             devart_private.policy_pattern(t) as pattern
         from jsonb_each(p_policies) p, jsonb_array_elements_text(p.value -> 'tools') t
+    ), checked as materialized (
+        select p.key, p.value ->> 'else' as action, c.reads, c.problem
+        from jsonb_each(p_policies) p, devart_private.recheck_policy(p.value) c
     )
+    select p.key, format(
+        'it is no longer valid, so `else: %s` applies to every call: %s', p.action, p.problem)
+    from checked p where p.problem is not null
+    union all
     select p.policy, format(
         'the pattern %s matches no tool that a server offers or that was called recently. '
         'Check its spelling', p.written)
@@ -59880,17 +60502,25 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
     union all
     select p.policy, format(
         'no call has matched the pattern %s since the first call of %s, which no policy covers. '
-        'Check whether the tool was renamed', p.written, left(string_agg(n.name, ', '), 200))
-    from pattern p join known n on n.effect is distinct from 'pure'
-        and n.first_at > (select max(k.last_at) from known k where k.subject like p.pattern)
-    where not exists (select from pattern o where n.subject like o.pattern)
+        'Check whether the tool was renamed', p.written,
+        left(string_agg(distinct n.name, ', '), 200))
+    from pattern p join (
+        -- A tool has one former name: the best match, or without any evidence the last one called.
+        select u.name, u.first_at, o.subject, rank() over (partition by u.name
+            order by s.score desc, case when s.score = 0 then o.last_at end desc) as place
+        from known u join known o on o.last_at < u.first_at,
+            devart_private.rename_score(o.last_id, u.last_id) s (score)
+        where u.effect is distinct from 'pure' and s.score is not null
+          and not u.subject like any (array(select c.pattern from pattern c))
+          and o.subject like any (array(select c.pattern from pattern c))
+    ) n on n.place = 1 and n.subject like p.pattern
+    where n.first_at > (select max(k.last_at) from known k where k.subject like p.pattern)
     group by p.policy, p.written
     union all
     select p.key, format(
         'it reads the results of %s, which no server offers and which was not called recently. '
         'Check its spelling', r)
-    from jsonb_each(p_policies) p,
-        jsonb_array_elements_text(devart_private.check_policy(p.value) -> 'results') r
+    from checked p, jsonb_array_elements_text(p.reads -> 'results') r
     where not exists (select from known k where k.name = r)
     union all
     select p.policy, format(
@@ -59975,15 +60605,17 @@ begin
     v_known := devart_private.facts_of_call(
         v_call, '["task", "agent", "results"]', v_call.created_at);
     return devart.readable_json(v_known.facts || jsonb_build_object(
-        'args', devart_private.jsonb_or_null(v_call.arguments), 'results', (
+        'args', devart_private.jsonb_or_null(coalesce(v_call.full_arguments, v_call.arguments)),
+        'results', (
             select coalesce(jsonb_object_agg(l.tool, jsonb_build_array(coalesce(
                 case when octet_length(l.result) <= 16384
                     then devart_private.result_for_policies(l.tool, l.result)::jsonb end,
                 '"(too large to show)"'))), '{}')
             from (
                 select distinct on (r.tool) r.tool, r.result
-                from devart_private.earlier_results(v_known.task_ids, null, v_call.created_at) e,
+                from devart_private.earlier_calls(v_known.task_ids, null, v_call.created_at) e,
                     unnest(e.tools, e.results) with ordinality r (tool, result, place)
+                where e.outcomes[r.place] = 'succeeded'
                 order by r.tool, r.place desc limit 20) l)));
 end
 $$;
@@ -60174,7 +60806,8 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
             select jsonb_agg(jsonb_build_object('name', p -> 'name', 'examples', (
                     select coalesce(jsonb_agg(jsonb_build_object(
                         'call_id', c.id, 'task_id', c.task_id, 'tool', devart_private.tool_name(c),
-                        'arguments', left(c.arguments, 500), 'at', c.created_at,
+                        'arguments', left(coalesce(c.full_arguments, c.arguments), 500),
+                        'at', c.created_at,
                         'reason', e -> 'reason') order by c.id), '[]')
                     from jsonb_array_elements(p_test.examples) e
                     join devart.tool_calls c on c.id = (e ->> 'call_id')::uuid
@@ -64239,6 +64872,8 @@ comment on function devart.update_schedule is
     'Edits a schedule. changes maps columns to new values; is_active pauses or resumes it.';
 comment on function devart.delete_schedule is
     'Deletes a schedule. Its runs are kept.';
+comment on function devart.schedule_problem is
+    'Returns why a schedule cannot start the newest active version of its workflow, or null.';
 comment on function devart.next_starts is
     'Returns the next n start times of a schedule, up to 100.';
 comment on function devart.preview_starts is
@@ -64558,6 +65193,9 @@ comment on table devart.tool_rules is 'Rules that allow tools, deny them or requ
 comment on view devart.tools is 'The tools of all tool servers, with the action that applies.';
 comment on table devart.tool_calls is 'One row for each call of a function tool or a tool server.';
 comment on column devart.tool_calls.server is 'Null for a function tool.';
+comment on column devart.tool_calls.full_arguments is
+    'The arguments with the defaults that they omit, for policies and approvers. Null if they omit '
+    'none, and for a replay.';
 comment on column devart.tool_calls.outcome is
     'running, succeeded, failed, unknown (it may have run), waiting (it suspended the task), '
     'rejected (by an approver) or refused (by devart).';
@@ -65049,6 +65687,10 @@ comment on function devart.policy_totals is
 comment on function devart.approval_policies is
     'Lists the policies that ask in an approval request, with their reasons. While the request is '
     'pending, a total also has the call''s amount and the current count.';
+comment on function devart.policy_evidence is
+    'Returns, for a pending request of policies, the customer''s last messages, the values of '
+    'with, and the other totals that cover the call. The first two require the right to read '
+    'prompts.';
 comment on function devart.tool_activity is
     'Lists function tools and the tools of servers, with their runs, approvals, rejections and '
     'denials of the last seven days, and the policies that cover them.';
@@ -65270,6 +65912,7 @@ grant execute on function
     devart.find_runs(devart.run_status, uuid, uuid, int),
     devart.create_schedule(text, text, text, text, jsonb, text, int, int, int),
     devart.update_schedule(uuid, jsonb), devart.delete_schedule(uuid),
+    devart.schedule_problem(uuid),
     devart.next_starts(uuid, int), devart.preview_starts(text, text, int),
     devart.settings(), devart.reset_setting(text),
     devart.publish_item(text, text, devart.item_type, jsonb, text, text[], text),
@@ -65578,7 +66221,7 @@ grant select on devart.policies to authenticated;
 grant execute on function
     devart.set_policy, devart.delete_policy, devart.reset_policy_counts, devart.policy_totals,
     devart.approval_policies, devart.tool_activity, devart.policy_warnings, devart.policy_facts,
-    devart.test_policies, devart.continue_policy_test
+    devart.test_policies, devart.continue_policy_test, devart.policy_evidence
     to authenticated;
 
 -- Tools and their calls
