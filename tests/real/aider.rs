@@ -71,5 +71,10 @@ async fn aider_takes_its_task_as_text_and_fails_when_the_model_does() -> Result<
         .last_error
         .context("an error")?;
     assert!(error.contains("its last model call failed"), "{error}");
+
+    let empty = json!({"title": "mock:tokens=0", "max_retries": 0});
+    let id = world.create(empty).await?;
+    let error = world.reaches(id, "FAILED").await.last_error;
+    assert!(error.is_some_and(|it| it.contains("after reporting an error")));
     Ok(())
 }
