@@ -13,7 +13,7 @@ use crate::support::cli::{Folder, devart};
 async fn once(db: &Database, folder: &Path, trust: &str) -> Result<(Imported, Vec<String>)> {
     let mut session = db.session().await?;
     let stage = Stage::begin("import");
-    import(&mut session, folder, "wiki", trust, true, &stage).await
+    import(&mut session, folder, "wiki", trust, true, false, &stage).await
 }
 
 #[tokio::test]
@@ -149,5 +149,31 @@ async fn a_book_is_imported_in_parts_that_follow_the_file() -> Result<()> {
     );
     knowledge(&["remove", "x/book.md"])?.ok();
     assert!(stored(&db).await?.is_empty());
+    Ok(())
+}
+
+#[tokio::test]
+async fn ignored_files_are_imported_only_on_request() -> Result<()> {
+    let (db, folder) = (Database::create().await?, Folder::new()?);
+    folder.write("wiki/.gitignore", "secret.md")?;
+    folder.write("wiki/secret.md", "# Password")?;
+    folder.write("wiki/a.md", "# A")?;
+    let import = |flag| {
+        devart(
+            &db.url(),
+            &["knowledge", "import", &folder.path("wiki"), flag],
+        )
+    };
+    import("--include-ignored")?.ok();
+    assert_eq!(
+        stored(&db).await?,
+        ["wiki/a.md = A", "wiki/secret.md = Password"]
+    );
+    let ran = import("--remove-missing")?.ok();
+    let printed = ran.stdout + &ran.stderr;
+    for text in ["1 removed, 2 skipped", "secret.md: ignored by Git"] {
+        assert!(printed.contains(text), "{printed}");
+    }
+    assert_eq!(stored(&db).await?, ["wiki/a.md = A"]);
     Ok(())
 }

@@ -3,6 +3,7 @@
 mod csv_file;
 mod docx;
 mod html;
+mod ignored;
 mod markup;
 mod table;
 
@@ -11,6 +12,8 @@ use std::process::Command;
 
 use anyhow::{Context, Result, bail, ensure};
 use devart_common::text_file;
+
+use ignored::Ignored;
 
 /// The extensions of the files that are read.
 const EXTENSIONS: [&str; 13] = [
@@ -22,6 +25,7 @@ const MAX_PART_BYTES: usize = 1024 * 1024;
 /// The size limit of a text file, or of the XML in a Word file.
 const MAX_TEXT_BYTES: u64 = 64 * 1024 * 1024;
 const MAX_TITLE_CHARS: usize = 480;
+const IGNORED: &str = "ignored by Git, or node_modules; --include-ignored imports it";
 
 /// A document in a file.
 #[derive(Debug, PartialEq, Eq)]
@@ -40,10 +44,15 @@ pub struct Found {
 
 /// The documents below a folder. Links to files outside it are skipped, because the folder's author
 /// may not be allowed to read those files or to show them to agents.
-pub fn find(folder: &Path) -> Result<Found> {
+pub fn find(folder: &Path, include_ignored: bool) -> Result<Found> {
     let root = std::fs::canonicalize(folder);
     let root = root.with_context(|| format!("looking for {}", folder.display()))?;
     ensure!(root.is_dir(), "{} is not a folder", folder.display());
+    let ignored = (!include_ignored).then(|| Ignored::below(&root));
+    let is_ignored = |path: &Path| {
+        let relative = path.strip_prefix(folder).unwrap_or(path);
+        ignored.as_ref().is_some_and(|it| it.contains(relative))
+    };
     let mut found = Found::default();
     let mut open = vec![folder.to_owned()];
     while let Some(folder) = open.pop() {
@@ -54,6 +63,7 @@ pub fn find(folder: &Path) -> Result<Found> {
             let path = entry.path();
             match reason_to_skip(&path, is_folder, &root) {
                 Some(reason) => found.skipped.push((path, reason)),
+                None if is_ignored(&path) => found.skipped.push((path, IGNORED)),
                 None if is_folder => open.push(path),
                 None => found.files.push(path),
             }
@@ -214,7 +224,7 @@ mod tests {
         ] {
             std::fs::write(folder.join(name), text).expect("written");
         }
-        let found = find(&folder).expect("readable");
+        let found = find(&folder, false).expect("readable");
         let skipped = [
             (folder.join("b/.hidden"), "hidden"),
             (folder.join("program.rs"), "unsupported file type"),
@@ -300,7 +310,7 @@ trailer <</Root 1 0 R>>
         for (link, original) in [("b.txt", "a.txt"), ("c.txt", "../private.txt")] {
             std::os::unix::fs::symlink(original, docs.join(link)).expect("linked");
         }
-        let found = find(&docs).expect("readable");
+        let found = find(&docs, false).expect("readable");
         std::fs::remove_dir_all(&folder).expect("removed");
         assert_eq!(found.files, [docs.join("a.txt"), docs.join("b.txt")]);
     }

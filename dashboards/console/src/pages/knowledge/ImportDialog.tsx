@@ -3,6 +3,7 @@ import { type DragEvent, useRef, useState } from "react";
 import { texts } from "@/texts/knowledge";
 import { Button, cx, Dialog, Field, FormDialog, Input, Mark, useForm } from "@/ui";
 import { type Chosen, choose } from "./files";
+import { readIgnored } from "./ignored";
 import { type ImportedFile, useImport } from "./use-import";
 
 const nothing: Chosen = { files: [], leftOut: [], folder: null };
@@ -62,7 +63,14 @@ function FilePicker({ chosen, problem, onChoose }: FilePickerProps) {
   const files = useRef<HTMLInputElement>(null);
   const folder = useRef<HTMLInputElement>(null);
   const [isOver, setOver] = useState(false);
-  const take = (list: FileList | null) => list && onChoose(choose([...list]));
+  const take = (list: FileList | null) => {
+    if (!list) return;
+    const given = [...list];
+    // If the rules cannot be read, any file may be an ignored one.
+    void readIgnored(given)
+      .catch(() => () => true)
+      .then((isIgnored) => onChoose(choose(given, isIgnored)));
+  };
   const drop = (event: DragEvent) => {
     event.preventDefault();
     setOver(false);
@@ -122,6 +130,7 @@ function FilePicker({ chosen, problem, onChoose }: FilePickerProps) {
       {chosen.leftOut.length > 0 && (
         <p className="wrap-anywhere text-person">{texts.leftOut(chosen.leftOut)}</p>
       )}
+      {chosen.ignored && <p className="text-person">{texts.ignored(chosen.ignored)}</p>}
       {problem && (
         <p role="alert" className="text-xs text-failed">
           {problem}

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { decode } from "./decode";
 import { choose, documentOf } from "./files";
+import { readIgnored } from "./ignored";
 
 const titleOf = (path: string, text: string) => documentOf(path, text).title;
 
@@ -15,6 +16,21 @@ test("of a folder, what can be read is taken by its path below it", () => {
   const chosen = choose(paths.map(fileAt));
   expect(chosen.files.map(({ path }) => path)).toEqual(["a.txt", "b/two.MD"]);
   expect(chosen).toMatchObject({ leftOut: ["picture.png"], folder: "notes" });
+});
+
+test("the files that Git ignores are skipped and counted", async () => {
+  const rules = (path: string, text: string) =>
+    Object.assign(fileAt(path), { text: () => Promise.resolve(text) });
+  const kept = ["[id]/b/top.md", "[id]/build/a.md", "[id]/public.txt", "top.md"];
+  const ignored = ["a.txt", "[id]/a.txt", "[id]/top.md", "build/a.md", "b/node_modules/a.md"];
+  const given = [
+    rules("repo/[id]/.gitignore", "!public.txt\n/top.md\n!build/"),
+    rules("repo/.gitignore", "# Secrets\r\n*.txt\r\n\r\nbuild/\r\n"),
+    ...[...kept, ...ignored].map((path) => fileAt(`repo/${path}`)),
+  ];
+  const chosen = choose(given, await readIgnored(given));
+  expect(chosen.files.map(({ path }) => path)).toEqual(kept);
+  expect(chosen.ignored).toBe(ignored.length);
 });
 
 test("single files have no folder", () => {

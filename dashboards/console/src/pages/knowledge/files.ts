@@ -13,6 +13,8 @@ export interface Chosen {
   files: ChosenFile[];
   /** The paths of files in other formats. */
   leftOut: string[];
+  /** The number of files that Git ignores, or in `node_modules`. */
+  ignored?: number;
   /** Of the folder, if it was one. */
   folder: string | null;
 }
@@ -20,18 +22,20 @@ export interface Chosen {
 const readable = /\.(md|mdx|markdown|rst|txt|text|csv|tsv)$/i;
 
 /** Those that can be imported, in the order of their paths; hidden ones never. */
-export function choose(given: readonly File[]): Chosen {
+export function choose(given: readonly File[], isIgnored?: (path: string) => boolean): Chosen {
   const all = given.map((file) => {
     const [folder, ...path] = file.webkitRelativePath.split("/");
     return { folder, path: path.join("/") || file.name, file };
   });
-  const seen = all.filter(({ path }) => !/(^|\/)\./.test(path));
+  const visible = all.filter(({ path }) => !/(^|\/)\./.test(path));
+  const seen = visible.filter(({ path }) => !isIgnored?.(path));
   const files = seen.filter(({ path }) => readable.test(path));
   return {
     files: files
       .map(({ path, file }) => ({ path, file }))
       .sort((one, other) => (one.path < other.path ? -1 : 1)),
     leftOut: seen.map(({ path }) => path).filter((path) => !readable.test(path)),
+    ...(seen.length < visible.length && { ignored: visible.length - seen.length }),
     folder: all[0]?.folder || null,
   };
 }

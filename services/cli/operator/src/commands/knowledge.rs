@@ -47,6 +47,9 @@ pub struct Import {
     /// Delete documents imported under this name that are no longer in the folder
     #[arg(long)]
     remove_missing: bool,
+    /// Also import node_modules and the files that Git ignores
+    #[arg(long)]
+    include_ignored: bool,
     /// Mark the documents as untrusted input: agents see them only while working on an untrusted
     /// task
     #[arg(long)]

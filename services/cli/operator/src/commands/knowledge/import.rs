@@ -33,7 +33,16 @@ pub(super) async fn run(db: &mut impl Store, it: &Import) -> Result<()> {
     };
     let stage = Stage::begin("import");
     let trust = if it.external { "external" } else { "internal" };
-    let imported = import(db, &folder, &name, trust, it.remove_missing, &stage).await;
+    let imported = import(
+        db,
+        &folder,
+        &name,
+        trust,
+        it.remove_missing,
+        it.include_ignored,
+        &stage,
+    )
+    .await;
     let (done, failed) = stage.end(imported.map(|(done, failed)| {
         let summary = format!(
             "{} new, {} changed, {} unchanged, {} removed, {} skipped, as {name}/",
@@ -115,9 +124,10 @@ pub async fn import(
     name: &str,
     trust: &str,
     remove_missing: bool,
+    include_ignored: bool,
     stage: &Stage,
 ) -> Result<(Imported, Vec<String>)> {
-    let found = documents::find(folder)?;
+    let found = documents::find(folder, include_ignored)?;
     let collection = Collection {
         name,
         folder,
