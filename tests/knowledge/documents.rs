@@ -170,3 +170,19 @@ async fn scripts_add_with_their_scope_and_agents_do_not() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn an_embedded_image_is_stored_but_only_its_alternative_text_is_searched() -> Result<()> {
+    let db = super::database().await?;
+    let data = "iVB+R/0K".repeat(7500);
+    let content =
+        format!("See ![the sales chart][image1]\n\n[image1]: <data:image/png;base64,{data}>");
+    let id = add(&db, "Report", &content).await?;
+    let found = sqlx::query_scalar("select content from devart.search_knowledge('sales')");
+    let found: Vec<String> = found.fetch_all(&db.owner).await?;
+    assert_eq!(found, ["See the sales chart"]);
+    let stored = sqlx::query_scalar("select content from devart.knowledge_base where id = $1");
+    let stored: String = stored.bind(id).fetch_one(&db.owner).await?;
+    assert!(stored == content);
+    Ok(())
+}

@@ -19,7 +19,7 @@
 //!   task's record.
 //! - Input limits: `json`, `jsonb`, `moment` and `schema_references`. Invalid arguments are
 //!   reported as `argument_error`.
-//! - Knowledge and the marketplace: `passages`, `feature_hashing` and `marketplace`.
+//! - Knowledge and the marketplace: `passages`, `data_urls`, `feature_hashing` and `marketplace`.
 //! - Formats: `api_key`, `signature`, `traceparent`, `libpq_url` and `delay`.
 
 pub mod aging;
@@ -34,6 +34,7 @@ pub mod claim_round;
 pub mod cost;
 pub mod cron;
 pub mod cursor;
+pub mod data_urls;
 pub mod deferral;
 pub mod delay;
 pub mod feature_hashing;

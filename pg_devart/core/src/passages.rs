@@ -1,6 +1,8 @@
 //! Splits documents into passages. Each passage covers one topic, is small enough to embed whole,
 //! and carries the headings above it.
 
+use crate::data_urls;
+
 /// The maximum size of a passage without its headings, as measured by [`size`]. Any two tokens
 /// measure at least three, so a passage has at most 800 tokens.
 const MOST_BYTES: usize = 1200;
@@ -23,10 +25,10 @@ pub struct Passage {
 }
 
 /// Splits plain text or Markdown at headings and paragraphs. A paragraph that is too long is also
-/// split at lines, sentences or words.
+/// split at lines, sentences or words. Embedded files are left out.
 pub fn split(text: &str) -> Vec<Passage> {
     let mut cutter = Cutter::default();
-    for block in blocks(text) {
+    for block in blocks(&data_urls::remove(text)) {
         match heading(&block) {
             Some((level, title)) => cutter.heading(level, title, &block),
             None => cutter.text(&block),
@@ -318,6 +320,16 @@ mod tests {
                 );
             }
         }
+    }
+
+    #[test]
+    fn an_embedded_image_is_in_no_passage() {
+        let url = format!("data:image/png;base64,{}", "AAAA".repeat(15_000));
+        assert_eq!(split(&format!("![Sales]({url})")), [passage("", "Sales")]);
+        assert_eq!(
+            split(&format!("![]({url})")),
+            [passage("", "(embedded file)")]
+        );
     }
 
     proptest! {

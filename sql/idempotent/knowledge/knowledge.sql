@@ -148,7 +148,8 @@ begin
            = (add_knowledge.title, v_digest, add_knowledge.metadata, add_knowledge.trust) then
         return v_before;
     end if;
-    v_is_long := (
+    -- A document with an embedded file cannot be its own passage, which leaves the file out.
+    v_is_long := add_knowledge.content ~ ';base64,[A-Za-z0-9+/=%]{64}' or (
         select count(*) > 1 from devart_private.split_document(add_knowledge.content));
     if not v_is_long then
         v_input := devart_private.passage_digest(

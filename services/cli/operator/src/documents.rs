@@ -12,6 +12,7 @@ use std::process::Command;
 
 use anyhow::{Context, Result, bail, ensure};
 use devart_common::text_file;
+use devart_core::data_urls;
 
 use ignored::Ignored;
 
@@ -110,6 +111,8 @@ pub fn read(path: &Path) -> Result<Document> {
     // Postgres cannot store U+0000.
     let content = content.replace('\0', "");
     ensure!(!content.trim().is_empty(), "the file contains no text");
+    // The database would not recognize an image that is cut into several parts.
+    let content = data_urls::remove(&content);
     let name = path.file_stem().unwrap_or_default().to_string_lossy();
     let title = title.map(|it| one_line(&it)).filter(|it| !it.is_empty());
     let is_table = matches!(extension(path).as_str(), "csv" | "tsv");
@@ -280,6 +283,16 @@ trailer <</Root 1 0 R>>
             std::fs::remove_file(&file).expect("removed");
             assert!(refusal.contains(cause), "{refusal}");
         }
+    }
+
+    #[test]
+    fn an_image_that_is_larger_than_a_part_is_left_out() {
+        let file = std::env::temp_dir().join(format!("devart-{}.md", random::word(8)));
+        let data = "A".repeat(2 * MAX_PART_BYTES);
+        std::fs::write(&file, format!("![Sales](data:image/png;base64,{data})")).expect("written");
+        let document = read(&file).expect("readable");
+        std::fs::remove_file(&file).expect("removed");
+        assert_eq!(document.content, "Sales");
     }
 
     #[test]
