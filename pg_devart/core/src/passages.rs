@@ -1,6 +1,8 @@
 //! Splits documents into passages. Each passage covers one topic, is small enough to embed whole,
 //! and carries the headings above it.
 
+mod tables;
+
 use crate::data_urls;
 
 /// The maximum size of a passage without its headings, as measured by [`size`]. Any two tokens
@@ -12,6 +14,9 @@ const LONG_WORD: usize = 40;
 
 /// The maximum length of a passage's headings, in bytes.
 const MOST_BYTES_OF_HEADINGS: usize = 300;
+
+/// The maximum size of a table's header where a passage repeats it.
+const MOST_BYTES_OF_HEADER: usize = 700;
 
 /// A passage at least this long ends at the next heading. A shorter one continues past it.
 const ENOUGH_BYTES: usize = 400;
@@ -116,14 +121,14 @@ impl Cutter {
         }
         self.write_waiting();
         for piece in pieces(block) {
-            self.add(piece);
+            self.add(&piece);
         }
     }
 
     fn write_waiting(&mut self) {
         for line in std::mem::take(&mut self.waiting) {
             for piece in pieces(&line) {
-                self.add(piece);
+                self.add(&piece);
             }
         }
     }
@@ -199,35 +204,56 @@ fn is_common(letter: char) -> bool {
     )
 }
 
-/// Returns a prefix of the text that fits in a passage.
-fn fitting(text: &str) -> &str {
-    let most = &text[..text.floor_char_boundary(MOST_BYTES)];
-    match size(most) <= MOST_BYTES {
+/// Returns a prefix of the text that has at most this size.
+fn fitting(text: &str, room: usize) -> &str {
+    let most = &text[..text.floor_char_boundary(room)];
+    match size(most) <= room {
         true => most,
-        false => &text[..text.floor_char_boundary(MOST_BYTES / 2)],
+        false => &text[..text.floor_char_boundary(room / 2)],
     }
 }
 
-/// Splits a block into pieces that each fit in a passage.
-fn pieces(block: &str) -> Vec<&str> {
+/// Splits a block into pieces that each fit in a passage. A piece that starts inside a table
+/// repeats its header.
+fn pieces(block: &str) -> Vec<String> {
+    let tables = tables::find(block);
+    let table_at = |at: usize| {
+        let next = tables.get(tables.partition_point(|it| it.body.end <= at));
+        next.filter(|it| it.body.contains(&at))
+    };
     let mut pieces = Vec::new();
     let mut rest = block;
-    while fitting(rest).len() < rest.len() {
-        let most = fitting(rest);
-        let is_late = |at: &usize| *at >= most.len() / 2;
-        let end = most
-            .rfind('\n')
-            .filter(is_late)
-            .or_else(|| most.rfind(". ").map(|at| at + 1).filter(is_late))
-            .or_else(|| most.rfind(char::is_whitespace).filter(is_late))
-            .unwrap_or(most.len());
+    while !rest.is_empty() {
+        let mut at = block.len() - rest.len();
+        let mut header = String::new();
+        if let Some(table) = table_at(at) {
+            header = format!("{}\n", fitting(&table.header, MOST_BYTES_OF_HEADER));
+            at = at.max(table.first_row);
+            rest = &block[at..];
+        }
+        let most = fitting(rest, MOST_BYTES - size(&header));
+        let end = match most.len() < rest.len() {
+            true => best_end(most, table_at(at + most.len()).is_some()),
+            false => most.len(),
+        };
         let (piece, after) = rest.split_at(end);
-        pieces.push(piece.trim_end());
+        pieces.push(header + piece.trim_end());
         rest = after.trim_start();
     }
-    pieces.push(rest);
     pieces.retain(|piece| !piece.is_empty());
     pieces
+}
+
+/// Returns the end of the last row, or of a line, sentence or word in the second half of the text.
+fn best_end(text: &str, is_table: bool) -> usize {
+    let is_late = |at: &usize| *at >= text.len() / 2;
+    let html_row = text.rfind("</tr>").map(|at| at + "</tr>".len());
+    html_row
+        .filter(|_| is_table)
+        .or_else(|| text.rfind('\n').filter(|at| is_table || is_late(at)))
+        .or_else(|| text.rfind(". ").map(|at| at + 1).filter(is_late))
+        .or_else(|| text.rfind(char::is_whitespace).filter(is_late))
+        .unwrap_or(text.len())
 }
 
 #[cfg(test)]
@@ -332,7 +358,67 @@ mod tests {
         );
     }
 
+    #[test]
+    fn each_passage_of_a_table_has_its_header_and_whole_rows() {
+        for (above, header, row) in [
+            (
+                "Prices:\n",
+                "| Item | Net |\n| --- | --: |",
+                "| item N | 5 |",
+            ),
+            ("", "Item | Net\n-|-", "item N | 5"),
+            (
+                "+---+---+\n",
+                "| Item | Net |\n| | price |\n+===+===+",
+                "| item N | 5 |\n+---+---+",
+            ),
+            ("======== ===\n", "Item     Net\n======== ===", "item N 5"),
+            (
+                "<table>\n",
+                "<tr><th>Item</th></tr>",
+                "<tr><td>item N</td></tr>",
+            ),
+        ] {
+            let rows: Vec<_> = (100..400)
+                .map(|it| row.replace('N', &it.to_string()))
+                .collect();
+            let passages = split(&format!("{above}{header}\n{}", rows.join("\n")));
+            assert!(passages.len() > 2);
+            for it in &passages {
+                assert_eq!(it.content.matches(header).count(), 1, "{}", it.content);
+            }
+            for row in rows.iter().filter_map(|it| it.lines().next()) {
+                assert_eq!(
+                    passages
+                        .iter()
+                        .filter(|it| it.content.contains(row))
+                        .count(),
+                    1
+                );
+            }
+        }
+    }
+
+    #[test]
+    fn a_header_is_repeated_without_padding_and_only_inside_its_table() {
+        let header = format!("| a{} | b |\n|{}|---|\n", " ".repeat(400), "-".repeat(400));
+        let passages = split(&(header + &"| 1 | 2 |\n".repeat(100) + &"Text.\n".repeat(300)));
+        assert!(passages[1].content.starts_with("| a | b |\n|---|---|\n| 1"));
+        assert!(passages[2].content.starts_with("Text."));
+    }
+
     proptest! {
+        #[test]
+        fn no_table_loses_a_cell_or_makes_a_passage_too_long(
+            header in "[aሰ |]{0,1500}",
+            rows in "(\\|[xሰ |]{0,1500}\n){0,4}",
+        ) {
+            let passages = split(&format!("|{header}\n|-|-|\n{rows}"));
+            prop_assert!(passages.iter().all(|it| size(&it.content) <= MOST_BYTES));
+            let cells: usize = passages.iter().map(|it| it.content.matches('x').count()).sum();
+            prop_assert_eq!(cells, rows.matches('x').count());
+        }
+
         #[test]
         fn no_word_is_lost_and_no_passage_is_too_long(text in "([a-zé#`~.]{0,12}[ \n]{1,3}){0,400}") {
             let words = |text: &str| -> String {

@@ -52,6 +52,15 @@ test("front matter gives the title and is not part of the text", () => {
   expect(documentOf("a.md", "---\nA rule above\n---\ntext").content).toContain("A rule above");
 });
 
+test("CSV becomes a table, whatever its delimiter", () => {
+  const table = "|plan|fee|\n|---|---|\n|Basic|5,50|";
+  for (const text of ['plan,fee\r\nBasic,"5,50"\r\n', "plan;fee\nBasic;5,50", "sep=\t\nplan\tfee\n\nBasic\t5,50"]) {
+    expect(documentOf("a.CSV", text).content).toBe(table);
+  }
+  expect(documentOf("a.csv", "Fees;\nplan;fee\nBasic;5,50").content).toBe(`Fees\n\n${table}`);
+  expect(documentOf("a.csv", "Fees\nplan;fee\nBasic;5,50").content).toBe(`Fees\n\n${table}`);
+});
+
 test("text is decoded as it was saved, or rejected", () => {
   for (const bytes of [Buffer.from("\uFEFFGebühr"), Buffer.from("\uFEFFGebühr", "utf16le"), Buffer.from("Gebühr", "latin1")]) {
     expect(decode(bytes)).toBe("Gebühr");

@@ -1,5 +1,6 @@
 import { isMap, parseDocument } from "yaml";
 import { texts } from "@/texts/knowledge";
+import { csvText } from "./csv";
 import { decode } from "./decode";
 import { MOST_BYTES } from "./document";
 
@@ -50,7 +51,7 @@ export function documentOf(path: string, text: string): { title: string; content
   const heading = /^# (.+)$/m.exec(content)?.[1]?.trim();
   const name = path.split("/").at(-1)?.replace(readable, "");
   const title = (typeof given === "string" && given.trim()) || heading || name || path;
-  return { title: title.slice(0, 500), content };
+  return { title: title.slice(0, 500), content: /\.[ct]sv$/i.test(path) ? csvText(content) : content };
 }
 
 /** The file's text. Throws what is wrong with it. */
