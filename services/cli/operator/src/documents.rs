@@ -5,6 +5,7 @@ mod docx;
 mod html;
 mod ignored;
 mod markup;
+mod numerals;
 mod table;
 
 use std::path::{Path, PathBuf};

@@ -1,21 +1,29 @@
 //! The text of a Word document, with its headings, lists and tables as Markdown.
 
-use std::collections::BTreeMap;
+mod numbering;
+mod xml;
+
+use std::collections::{BTreeMap, HashMap};
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
 use devart_common::text_file;
-use roxmltree::{Document, Node};
+use roxmltree::{Document, Node, NodeId};
 use zip::ZipArchive;
 
 use super::{MAX_TEXT_BYTES, table};
+use numbering::Numbering;
+use xml::{attribute, child, is};
 
 const NOT_WORD: &str = "it is not a Word document, or is protected by a password";
 
 /// The names of styles by their ids. Word translates the ids but not the names.
 type Styles = BTreeMap<String, String>;
+
+/// The automatic numbers of paragraphs.
+type Numbers = HashMap<NodeId, String>;
 
 /// The text of a file, with tracked changes applied.
 pub fn read(path: &Path) -> Result<String> {
@@ -25,14 +33,13 @@ pub fn read(path: &Path) -> Result<String> {
         .or(member(&mut archive, "word/document2.xml")?)
         .context(NOT_WORD)?;
     let styles = member(&mut archive, "word/styles.xml")?;
-    let styles = styles
-        .map(|it| style_names(&it))
-        .transpose()?
-        .unwrap_or_default();
-    let mut text = markdown(&body, &styles)?;
+    let styles = parse(styles.as_deref().unwrap_or("<styles/>"))?;
+    let lists = member(&mut archive, "word/numbering.xml")?;
+    let lists = parse(lists.as_deref().unwrap_or("<numbering/>"))?;
+    let mut text = markdown(&body, &styles, &lists)?;
     for notes in ["word/footnotes.xml", "word/endnotes.xml"] {
         if let Some(notes) = member(&mut archive, notes)? {
-            text += &markdown(&notes, &styles)?;
+            text += &markdown(&notes, &styles, &lists)?;
         }
     }
     Ok(text.trim().to_owned())
@@ -56,30 +63,31 @@ fn parse(xml: &str) -> Result<Document<'_>> {
     Document::parse(xml).context("the Word document is damaged")
 }
 
-fn style_names(xml: &str) -> Result<Styles> {
-    let document = parse(xml)?;
+fn style_names(document: &Document) -> Styles {
     let styles = document.descendants().filter(|it| is(*it, "style"));
     let names = styles.filter_map(|style| {
         let name = attribute(child(style, "name")?, "val")?;
         Some((attribute(style, "styleId")?.to_owned(), name.to_lowercase()))
     });
-    Ok(names.collect())
+    names.collect()
 }
 
-fn markdown(xml: &str, styles: &Styles) -> Result<String> {
+fn markdown(xml: &str, styles: &Document, lists: &Document) -> Result<String> {
     let document = parse(xml)?;
+    let numbers = numbers(&document, Numbering::new(lists, styles));
+    let styles = style_names(styles);
     let is_block = |node: Node| is(node, "p") || is(node, "tbl");
     let blocks = document.descendants().filter(|it| is_block(*it));
     let blocks = blocks.filter(|it| !it.ancestors().skip(1).any(is_block));
     let blocks = blocks.map(|block| match is(block, "tbl") {
-        true => table::markdown(&rows(block)),
-        false => paragraph(block, styles),
+        true => table::markdown(&rows(block, &numbers)),
+        false => paragraph(block, &styles, &numbers),
     });
     let blocks = blocks.filter(|it| !it.trim().is_empty());
     Ok(blocks.map(|it| format!("{}\n\n", it.trim_end())).collect())
 }
 
-fn paragraph(node: Node, styles: &Styles) -> String {
+fn paragraph(node: Node, styles: &Styles, numbers: &Numbers) -> String {
     let property = |name| child(child(node, "pPr")?, name);
     let id = property("pStyle")
         .and_then(|it| attribute(it, "val"))
@@ -89,7 +97,7 @@ fn paragraph(node: Node, styles: &Styles) -> String {
         Some(level) => level.trim().parse::<usize>().ok(),
         None => (style == "title").then_some(1),
     };
-    let text = text(node);
+    let text = text(node, numbers);
     match level {
         _ if text.trim().is_empty() => String::new(),
         Some(level) => format!(
@@ -97,6 +105,7 @@ fn paragraph(node: Node, styles: &Styles) -> String {
             "#".repeat(level.clamp(1, 6)),
             super::one_line(&text)
         ),
+        None if numbers.contains_key(&node.id()) => text.trim().to_owned(),
         None if property("numPr").is_some() || style.starts_with("list") => {
             format!("- {}", text.trim())
         }
@@ -104,11 +113,11 @@ fn paragraph(node: Node, styles: &Styles) -> String {
     }
 }
 
-fn rows(table: Node) -> Vec<Vec<String>> {
+fn rows(table: Node, numbers: &Numbers) -> Vec<Vec<String>> {
     let cells = |row| {
         parts(row, "tc").flat_map(|cell| {
             let span = child(cell, "tcPr").and_then(|it| attribute(child(it, "gridSpan")?, "val"));
-            let mut cells = vec![text(cell)];
+            let mut cells = vec![text(cell, numbers)];
             cells.resize(
                 span.and_then(|it| it.parse().ok())
                     .unwrap_or(1)
@@ -132,32 +141,41 @@ fn parts<'a, 'x>(whole: Node<'a, 'x>, name: &'static str) -> impl Iterator<Item 
         .filter(move |it| is(*it, name) && owner(*it) == Some(whole))
 }
 
-fn text(node: Node) -> String {
-    // A text box is stored twice, and moved text also at its old place.
-    let is_copy = |it: Node| is(it, "Fallback") || is(it, "moveFrom") || is(it, "pPr");
-    let nodes = node.descendants().filter(|it| !it.ancestors().any(is_copy));
-    let texts = nodes.map(|it| match it.tag_name().name() {
-        "t" => it.text().unwrap_or_default(),
-        "tab" => " ",
-        "noBreakHyphen" => "-",
-        "br" | "cr" | "p" => "\n",
-        _ => "",
-    });
-    texts.collect()
+fn text(node: Node, numbers: &Numbers) -> String {
+    let mut text = String::new();
+    for it in node.descendants().filter(|it| is_shown(*it)) {
+        text += match it.tag_name().name() {
+            "t" => it.text().unwrap_or_default(),
+            "tab" => " ",
+            "noBreakHyphen" => "-",
+            "br" | "cr" | "p" => "\n",
+            _ => "",
+        };
+        if let Some(number) = numbers.get(&it.id()) {
+            text.extend([number.trim(), " "]);
+        }
+    }
+    text
 }
 
-fn is(node: Node, name: &str) -> bool {
-    node.tag_name().name() == name
+/// A text box is stored twice, and moved text also at its old place.
+fn is_shown(node: Node) -> bool {
+    !node
+        .ancestors()
+        .any(|it| is(it, "Fallback") || is(it, "moveFrom") || is(it, "pPr"))
 }
 
-fn child<'a, 'x>(node: Node<'a, 'x>, name: &str) -> Option<Node<'a, 'x>> {
-    node.children().find(|it| is(*it, name))
-}
-
-fn attribute<'a>(node: Node<'a, '_>, name: &str) -> Option<&'a str> {
-    node.attributes()
-        .find(|it| it.name() == name)
-        .map(|it| it.value())
+fn numbers(document: &Document, mut numbering: Numbering) -> Numbers {
+    let is_deleted = |paragraph| {
+        let mark = child(paragraph, "pPr").and_then(|it| child(it, "rPr"));
+        mark.is_some_and(|it| child(it, "del").or(child(it, "moveFrom")).is_some())
+    };
+    let paragraphs = document
+        .descendants()
+        .filter(|it| is(*it, "p") && is_shown(*it) && !is_deleted(*it));
+    paragraphs
+        .filter_map(|it| Some((it.id(), numbering.count(it)?)))
+        .collect()
 }
 
 #[cfg(test)]
@@ -178,6 +196,55 @@ mod tests {
         <w:tbl><w:tr><w:tc><w:p><w:r><w:t>a</w:t></w:r></w:p></w:tc>
             <w:tc><w:p><w:r><w:t>b</w:t></w:r></w:p></w:tc></w:tr></w:tbl>
         </w:body></w:document>"#;
+
+    #[test]
+    fn clauses_keep_their_automatic_numbers() -> Result<()> {
+        let styles = r#"<styles>
+            <style styleId="Base"><pPr><numPr><numId val="1"/></numPr></pPr></style>
+            <style styleId="Heading1"><basedOn val="Base"/></style></styles>"#;
+        let lists = r#"<numbering><abstractNum abstractNumId="0">
+            <lvl ilvl="0"><start val="1"/><numFmt val="upperRoman"/><lvlText val="Art. %1"/></lvl>
+            <lvl ilvl="1"><start val="1"/><isLgl/><lvlText val="%1.%2"/></lvl>
+            <lvl ilvl="2"><start val="1"/><numFmt val="lowerLetter"/><lvlText val="(%3)"/></lvl>
+            <lvl ilvl="3"><numFmt val="bullet"/><lvlText val="o"/></lvl></abstractNum>
+            <abstractNum abstractNumId="1"><numStyleLink val="Base"/></abstractNum>
+            <num numId="1"><abstractNumId val="0"/></num>
+            <num numId="2"><abstractNumId val="0"/>
+                <lvlOverride ilvl="2"><startOverride val="27"/></lvlOverride></num>
+            <num numId="3"><abstractNumId val="1"/></num></numbering>"#;
+        let paragraph = |properties: &str| format!("<p><pPr>{properties}</pPr><t>x</t></p>");
+        let item = |list: u8, level: u8| {
+            paragraph(&format!(
+                "<numPr><ilvl val='{level}'/><numId val='{list}'/></numPr>"
+            ))
+        };
+        let heading = paragraph("<pStyle val='Heading1'/>");
+        let deleted = "<p><pPr><pStyle val='Heading1'/><rPr><del/></rPr></pPr></p>";
+        let (body, expected): (String, Vec<&str>) = [
+            (heading.clone(), "# Art. I x"),
+            (item(1, 1), "1.1 x"),
+            (heading + deleted, "# Art. II x"),
+            (
+                format!("<tbl><tr><tc>{}</tc></tr></tbl>", item(1, 1)),
+                "| 2.1 x |\n| --- |",
+            ),
+            (item(1, 1), "2.2 x"),
+            (item(1, 2), "(a) x"),
+            (item(1, 3), "- x"),
+            (item(2, 2), "(aa) x"),
+            (item(2, 2), "(bb) x"),
+            (item(3, 1), "2.3 x"),
+        ]
+        .into_iter()
+        .unzip();
+        let text = markdown(
+            &format!("<body>{body}</body>"),
+            &parse(styles)?,
+            &parse(lists)?,
+        )?;
+        assert_eq!(text.trim(), expected.join("\n\n"));
+        Ok(())
+    }
 
     #[test]
     fn a_word_document_keeps_its_headings_lists_and_tables() -> Result<()> {

@@ -1,10 +1,12 @@
 //! The text of an HTML page, with its headings, lists, tables and code as Markdown.
 
+use std::str::FromStr;
+
 use html5ever::tendril::TendrilSink;
 use html5ever::{ParseOpts, parse_document};
 use markup5ever_rcdom::{Handle, NodeData, RcDom};
 
-use super::table;
+use super::{numerals, table};
 
 /// These elements contain no text of the page.
 const SILENT: &[&str] = &[
@@ -18,7 +20,6 @@ const BLOCKS: &[&str] = &[
     "section",
     "article",
     "ul",
-    "ol",
     "dl",
     "dt",
     "dd",
@@ -100,11 +101,8 @@ fn write(node: &Handle, depth: usize, text: &mut String) {
             }
         }
         "pre" => write_block(&format!("```\n{}\n```", raw_text(node).trim_end()), text),
-        "li" => {
-            let item = content(node, depth).trim().replace("\n\n", "\n");
-            end_lines(1, text);
-            *text += &format!("- {}\n", item.replace('\n', "\n  "));
-        }
+        "ol" => write_numbered_list(node, depth, text),
+        "li" => write_item(node, "-", depth, text),
         "table" if !is_layout(node) => write_table(node, depth, text),
         name if BLOCKS.contains(&name) => {
             end_lines(2, text);
@@ -113,6 +111,43 @@ fn write(node: &Handle, depth: usize, text: &mut String) {
         }
         _ => write_children(node, depth, text),
     }
+}
+
+fn write_numbered_list(list: &Handle, depth: usize, text: &mut String) {
+    let children = children(list);
+    let (first, step) = match attribute::<String>(list, "reversed") {
+        Some(_) => (
+            children.iter().filter(|it| name(it) == "li").count() as i64,
+            -1,
+        ),
+        None => (1, 1),
+    };
+    let mut number = attribute(list, "start").unwrap_or(first);
+    end_lines(2, text);
+    for child in &children {
+        if name(child) != "li" {
+            write(child, depth + 1, text);
+            continue;
+        }
+        number = attribute(child, "value").unwrap_or(number);
+        let numeral = match attribute(list, "type") {
+            Some('a') => numerals::letters(number),
+            Some('A') => numerals::letters(number).to_uppercase(),
+            Some('i') => numerals::roman(number),
+            Some('I') => numerals::roman(number).to_uppercase(),
+            _ => number.to_string(),
+        };
+        write_item(child, &format!("{numeral}."), depth + 1, text);
+        number = number.saturating_add(step);
+    }
+    end_lines(2, text);
+}
+
+fn write_item(node: &Handle, marker: &str, depth: usize, text: &mut String) {
+    let item = content(node, depth).trim().replace("\n\n", "\n");
+    let new_line = format!("\n {}", " ".repeat(marker.len()));
+    end_lines(1, text);
+    *text += &format!("{marker} {}\n", item.replace('\n', &new_line));
 }
 
 /// Whether a table is used for layout rather than data: it contains headings or other tables.
@@ -157,16 +192,17 @@ fn row(node: &Handle, depth: usize, spans: &mut Vec<(String, usize)>) -> Vec<Str
     }
 }
 
-fn span(cell: &Handle, attribute: &str) -> usize {
-    let NodeData::Element { attrs, .. } = &cell.data else {
-        return 1;
+fn span(cell: &Handle, name: &str) -> usize {
+    attribute(cell, name).unwrap_or(1).max(1)
+}
+
+fn attribute<T: FromStr>(node: &Handle, name: &str) -> Option<T> {
+    let NodeData::Element { attrs, .. } = &node.data else {
+        return None;
     };
     let attributes = attrs.borrow();
-    let found = attributes.iter().find(|it| &*it.name.local == attribute);
-    found
-        .and_then(|it| it.value.trim().parse().ok())
-        .unwrap_or(1)
-        .max(1)
+    let found = attributes.iter().find(|it| &*it.name.local == name)?;
+    found.value.trim().parse().ok()
 }
 
 fn write_block(block: &str, text: &mut String) {
@@ -241,6 +277,13 @@ mod tests {
         let expected = "# Money\n\nFirst bold\nline.\n\n- one\n  - a\n- two < 3\n\n\
                         ```\nif a:\n    b\n```\n\nend";
         assert_eq!(read(html), (Some("A & B".to_owned()), expected.to_owned()));
+    }
+
+    #[test]
+    fn a_numbered_list_keeps_its_numbers() {
+        let html = "<ol start=2><li>x<ol type=a><li>x<li value=28>x</ol><li>x</ol>\
+                    <ol reversed type=I><li>x<li>x</ol>";
+        assert_eq!(text(html), "2. x\n   a. x\n   ab. x\n3. x\n\nII. x\nI. x");
     }
 
     #[test]
