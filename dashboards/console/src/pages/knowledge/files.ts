@@ -1,5 +1,6 @@
 import { isMap, parseDocument } from "yaml";
 import { texts } from "@/texts/knowledge";
+import { csvText } from "./csv";
 import { decode } from "./decode";
 import { MOST_BYTES } from "./document";
 
@@ -13,6 +14,8 @@ export interface Chosen {
   files: ChosenFile[];
   /** The paths of files in other formats. */
   leftOut: string[];
+  /** The number of files that Git ignores, or in `node_modules`. */
+  ignored?: number;
   /** Of the folder, if it was one. */
   folder: string | null;
 }
@@ -20,18 +23,20 @@ export interface Chosen {
 const readable = /\.(md|mdx|markdown|rst|txt|text|csv|tsv)$/i;
 
 /** Those that can be imported, in the order of their paths; hidden ones never. */
-export function choose(given: readonly File[]): Chosen {
+export function choose(given: readonly File[], isIgnored?: (path: string) => boolean): Chosen {
   const all = given.map((file) => {
     const [folder, ...path] = file.webkitRelativePath.split("/");
     return { folder, path: path.join("/") || file.name, file };
   });
-  const seen = all.filter(({ path }) => !/(^|\/)\./.test(path));
+  const visible = all.filter(({ path }) => !/(^|\/)\./.test(path));
+  const seen = visible.filter(({ path }) => !isIgnored?.(path));
   const files = seen.filter(({ path }) => readable.test(path));
   return {
     files: files
       .map(({ path, file }) => ({ path, file }))
       .sort((one, other) => (one.path < other.path ? -1 : 1)),
     leftOut: seen.map(({ path }) => path).filter((path) => !readable.test(path)),
+    ...(seen.length < visible.length && { ignored: visible.length - seen.length }),
     folder: all[0]?.folder || null,
   };
 }
@@ -46,7 +51,7 @@ export function documentOf(path: string, text: string): { title: string; content
   const heading = /^# (.+)$/m.exec(content)?.[1]?.trim();
   const name = path.split("/").at(-1)?.replace(readable, "");
   const title = (typeof given === "string" && given.trim()) || heading || name || path;
-  return { title: title.slice(0, 500), content };
+  return { title: title.slice(0, 500), content: /\.[ct]sv$/i.test(path) ? csvText(content) : content };
 }
 
 /** The file's text. Throws what is wrong with it. */
