@@ -80,3 +80,15 @@ async fn a_group_without_a_review_does_not_pass_and_its_rule_still_applies() -> 
     assert_eq!(world.checks_of_group().await?, ["action_required"]);
     Ok(())
 }
+
+#[tokio::test]
+async fn a_group_gets_a_conclusion_that_was_given_without_a_task() -> Result<()> {
+    let world = World::create().await?;
+    finish(&world, &world.under_review(1, "a").await?, Value::Null).await?;
+    let overrule = r#"select devart.github_feedback('Codertocat/Hello-World', 1, null,
+        '{"kind": "devart/code-review", "conclusion": "failure"}', null)"#;
+    sql(&world.db, overrule).await?;
+    world.group(1, "checks_requested").await?;
+    assert_eq!(world.checks_of_group().await?, ["failure"]);
+    Ok(())
+}

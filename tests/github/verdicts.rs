@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::checks::{finish, start, template};
 use super::{World, event};
-use crate::support::queue::Claim;
+use crate::support::queue::{Claim, fail};
 use crate::support::{Caller, sqlstate};
 
 fn concluded(conclusion: &str) -> Value {
@@ -69,7 +69,13 @@ async fn the_conclusion_follows_from_the_posts_and_the_result() -> Result<()> {
         [null, {}, "success", ""],
         [null, "", "success", ""],
         [null, {"ok": true}, "success", ""],
+        [null, r#"{"ok": true}"#, "success", ""],
         [null, comment, "success", ""],
+        [comment, {"review": {"comments": 3}}, "success", ""],
+        [null, r#"{"review": {"body": "Do not merge"}}"#, no_verdict, "posted: check "],
+        [null, {"review": {"body": "No"}, "conclusion": "failed"}, no_verdict, "inside check"],
+        [null, {"review": "Two bugs", "check": failed["check"]}, "failure", "posted: review "],
+        [null, format!("{}\n{passed}", change_request()), no_verdict, "same JSON object"],
         [comment, "Posted one note", "success", ""],
         [comment, {"review": "posted"}, "success", ""],
         [null, "Do not merge", no_verdict, "sdk.conclude"],
@@ -124,13 +130,40 @@ async fn a_tasks_token_approves_nothing_and_ends_with_its_lease() -> Result<()> 
 }
 
 #[tokio::test]
-async fn a_failure_of_any_final_task_fails_the_check() -> Result<()> {
+async fn no_task_of_a_workflow_hides_the_objection_or_the_failure_of_another() -> Result<()> {
     let world = World::create().await?;
-    start(&world, json!([template("a", &[]), template("b", &[])])).await?;
-    let first = world.under_review(1, "a").await?;
-    finish(&world, &first, concluded("failure")).await?;
-    finish(&world, &world.take().await?, concluded("success")).await?;
-    assert_eq!(world.checks().await?, ["in_progress", "failure"]);
+    let (passed, failed) = (concluded("success"), concluded("failure"));
+    // Whether the second task follows the first, their results, and the conclusion. A first result
+    // of null stands for a failure.
+    let cases = json!([
+        [false, failed, passed, "failure"],
+        [false, change_request(), passed, "failure"],
+        [false, null, passed, "action_required"],
+        [true, failed, null, "action_required"],
+        [true, null, null, "action_required"],
+        [true, failed, passed, "success"],
+        [true, {"files": ["a.py"]}, null, "success"],
+    ]);
+    let cases: Vec<(bool, Value, Value, String)> = serde_json::from_value(cases)?;
+    for (number, (follows, first, second, conclusion)) in (1..).zip(cases) {
+        let before = Vec::from_iter(follows.then_some("a"));
+        let mut templates = [template("a", &[]), template("b", &before)];
+        templates
+            .iter_mut()
+            .for_each(|it| it["when_exhausted"] = json!("skip"));
+        start(&world, json!(templates)).await?;
+        let claim = world.under_review(number, "a").await?;
+        match first {
+            Value::Null => fail(&world.db.owner, &claim, false).await.map(drop)?,
+            result => finish(&world, &claim, result).await?,
+        }
+        finish(&world, &world.take().await?, second).await?;
+        assert_eq!(
+            world.checks().await?.pop(),
+            Some(conclusion),
+            "case {number}"
+        );
+    }
     Ok(())
 }
 
@@ -163,6 +196,8 @@ async fn only_an_explicit_success_that_may_approve_dismisses_a_change_request() 
         }
         finish(&world, &claim, result).await?;
         assert_eq!(world.dismissals().await?, dismissals, "case {number}");
+        let is_explained = world.why(&claim).await?.contains("did not dismiss");
+        assert!(is_exempt || is_explained, "case {number}");
     }
     Ok(())
 }

@@ -57,7 +57,7 @@ async fn a_command_waits_for_the_diff_and_its_printed_review_is_posted() -> Resu
 }
 
 #[tokio::test]
-async fn a_command_reads_a_long_diff_from_a_file_and_posts_with_its_token() -> Result<()> {
+async fn a_coding_agent_reads_a_long_diff_from_a_file_and_posts_with_its_token() -> Result<()> {
     let (world, github) = (World::start().await?, StandIn::start().await?);
     let patch = format!("@@ -0,0 +1,20000 @@{}", "\n+added".repeat(20_000));
     let file = json!({"filename": "a.txt", "status": "added", "additions": 20_000, "deletions": 0, "patch": patch});
@@ -70,7 +70,11 @@ async fn a_command_reads_a_long_diff_from_a_file_and_posts_with_its_token() -> R
         curl -fsS "$DEVART_API_URL/api/integrations/github/pr-feedback" \
             -H "Authorization: Bearer $DEVART_TASK_TOKEN" \
             --json '{"review": {"body": "'$lines' lines", "event": "REQUEST_CHANGES"}}'"#;
-    let _runner = world.run(&["--allow-untrusted"], script)?;
+    let preset = world
+        .folder
+        .write("shell.toml", r#"command = ["sh", "-c"]"#)?;
+    let arguments = ["--allow-untrusted", "--preset", &preset, "--", script];
+    let _runner = world.command(&arguments)?.spawn()?;
     let seen = reviewed(&github.url(), NAME).await;
     assert_eq!(seen["reviews"][0]["body"], "20000 lines");
     assert_eq!(seen["checks"][0]["conclusion"], "failure");
@@ -78,10 +82,15 @@ async fn a_command_reads_a_long_diff_from_a_file_and_posts_with_its_token() -> R
 }
 
 #[tokio::test]
-async fn silence_passes_a_review_only_if_the_command_is_no_coding_agent() -> Result<()> {
-    for (is_preset, conclusion) in [(false, "success"), (true, "action_required")] {
+async fn silence_passes_a_review_only_for_a_script_that_had_the_whole_diff() -> Result<()> {
+    let too_large = json!([{"filename": "a", "status": "added", "additions": 1, "deletions": 0, "patch": null}]);
+    for (is_preset, files, conclusion) in [
+        (false, None, "success"),
+        (true, None, "action_required"),
+        (false, Some(too_large), "action_required"),
+    ] {
         let (world, github) = (World::start().await?, StandIn::start().await?);
-        world.open_pull_request(&github, None).await?;
+        world.open_pull_request(&github, files).await?;
         let _bridge = GithubBridge::start(&world.db, &github.url()).await?;
         let preset = world.folder.write("silent.toml", r#"command = ["true"]"#)?;
         let arguments = match is_preset {

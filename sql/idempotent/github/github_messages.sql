@@ -176,6 +176,14 @@ begin
     perform devart_private.copy_check_to_group(p_to, g.key, p_message)
     from jsonb_each_text(p_to.merge_groups) g
     where p_what = 'check' and g.value = p_message ->> 'head_sha';
+    -- A check without a task replaces that of the commit's reviews, also for a later merge group.
+    update devart_private.github_said s
+    set outcome = p_message ->> 'conclusion', title = p_message ->> 'title',
+        body = p_message ->> 'summary', digest = v_digest
+    from devart_private.github_links l
+    where p_link.id is null and p_what = 'check' and l.pull_request_id = p_to.id
+      and l.head_sha = p_message ->> 'head_sha'
+      and s.link_id = l.id and s.what = p_what and s.name = v_name;
     -- Replaying an older dead letter must not overwrite this post.
     delete from devart_private.outbox o using devart_private.github_said s
     where s.link_id = p_link.id and s.what = p_what and s.name = v_name

@@ -25,22 +25,39 @@ begin
 end
 $$;
 
+create or replace function devart_private.decoded_result(p_result jsonb)
+returns jsonb language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select case jsonb_typeof(p_result)
+        when 'string' then devart_private.final_json_object(p_result #>> '{}') else p_result end
+$$;
+
+-- Whether no other template of its workflow follows this one.
+create or replace function devart_private.is_final_template(p_template_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select not exists (
+        select from devart.task_templates f
+        where f.workflow_id = e.workflow_id and f.position = any (e.successors))
+    from devart.task_templates e where e.id = p_template_id
+$$;
+
 -- Reads a result. Returns an object with those of these members that apply:
 -- - comment, review: the bridge's messages.
 -- - check, summary: the content of the check run.
 -- - error: why a part of the result is invalid. It begins with the field.
--- - unread: the same for a comment or review that is not an object, and may mean something else.
+-- - unread: the same for a comment or review that may mean something else.
 create or replace function devart_private.feedback_of_result(
     p_link devart_private.github_links, p_to devart_private.pull_requests, p_result jsonb
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_result jsonb := case jsonb_typeof(p_result)
-        when 'string' then devart_private.final_json_object(p_result #>> '{}') else p_result end;
+    v_result jsonb := devart_private.decoded_result(p_result);
     v_summary jsonb := case when jsonb_typeof(v_result -> 'summary') = 'string'
         then jsonb_build_object('summary', left(v_result ->> 'summary', 200000)) else '{}' end;
     v_feedback jsonb := v_summary;
+    v_is_text boolean := jsonb_typeof(p_result) = 'string';
     v_field text;
     v_part jsonb;
 begin
@@ -56,22 +73,31 @@ begin
                 else devart_private.words_to_say(p_link, p_to, v_field, v_part) end);
         exception when invalid_parameter_value then
             v_feedback := v_feedback || jsonb_build_object(
-                case when v_field = 'check' or jsonb_typeof(v_result -> v_field) = 'object'
+                case when v_field = 'check' or v_result -> v_field ?| '{body,event}'
+                        or jsonb_typeof(v_result #> array[v_field, 'comments']) = 'array'
                     then 'error' else 'unread' end, left(sqlerrm, 500));
         end;
     end loop;
     return v_feedback || case
+        when v_is_text and v_result ? 'check' and not v_result ? 'review'
+            and p_result #>> '{}' ~ '"review" *: *[{]'
+            then '{"error": "review must be in the same JSON object as check"}'
         when v_result ->> 'check' is not null then '{}'
         when v_result ->> 'conclusion' in ('failure', 'action_required')
+            or v_result ? 'conclusion' and v_feedback ? 'review'
             then '{"error": "conclusion must be inside check"}'
-        when jsonb_typeof(p_result) = 'string' and p_result #>> '{}' ~ '"check" *: *[{]'
+        when v_result ->> 'event' = 'REQUEST_CHANGES'
+            then '{"error": "event must be inside review"}'
+        -- A model that omits its verdict has not passed the pull request.
+        when v_is_text and (p_result #>> '{}' ~ '"check" *: *[{]'
+            or v_feedback #>> '{review,event}' = 'COMMENT')
             then '{"error": "check must be in a complete JSON object that ends the text"}'
         else '{}' end::jsonb;
 end
 $$;
 
--- Returns the feedback of the linked work in order of completion. For a run, it comes from up to
--- 100 tasks whose templates have no successor, and from the task that finished last. Tasks that
+-- Returns the feedback of the linked work in order of completion. For a run, it comes from the
+-- tasks of its final templates, and from the task that finished last. Tasks that
 -- returned nothing, or only that they succeeded, are left out. Each entry also has task_id, and
 -- is_private if the task may post only approved text.
 create or replace function devart_private.feedback_of_work(p_link devart_private.github_links)
@@ -84,12 +110,7 @@ set max_parallel_workers_per_gather = 0 as $$
     ), ends as (
         (select d.id from done d order by d.finished_at desc, d.id desc limit 1)
         union
-        (select d.id
-         from done d join devart.task_templates e on e.id = d.template_id
-         where not exists (
-             select from devart.task_templates f
-             where f.workflow_id = e.workflow_id and f.position = any (e.successors))
-         order by d.finished_at desc, d.id desc limit 100)
+        select d.id from done d where devart_private.is_final_template(d.template_id)
     )
     select coalesce(array_agg(
         devart_private.feedback_of_result(p_link, p, t.result) || jsonb_build_object(
@@ -99,7 +120,8 @@ set max_parallel_workers_per_gather = 0 as $$
     join devart.tasks t on t.id = e.id
     join devart_private.pull_requests p on p.id = p_link.pull_request_id
     where t.result not in ('null', '[]', '""')
-      and not t.result <@ '{"done": true, "ok": true, "success": true}'
+      and not coalesce(devart_private.jsonb_or_null(t.result #>> '{}'), t.result)
+          <@ '{"done": true, "ok": true, "success": true}'
 $$;
 
 -- Posts the comments and reviews of feedback_of_work, in order. A pull request has one comment per

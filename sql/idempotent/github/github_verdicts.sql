@@ -44,6 +44,11 @@ set max_parallel_workers_per_gather = 0 as $$
             select from devart.tasks t
             where t.workflow_run_id = p_link.run_id and t.status in ('FAILED', 'CANCELLED')
         ) then 'a task of its workflow did not finish'
+        when exists (
+            select from devart.tasks t, devart_private.decoded_result(t.result) r
+            where t.workflow_run_id = p_link.run_id and (r #>> '{review,event}' = 'REQUEST_CHANGES'
+                or r #>> '{check,conclusion}' not in ('success', 'neutral'))
+        ) then 'an earlier task of its workflow objected, and no final task gave a conclusion'
         when p_feedback <> '{}' then 'its result has no conclusion, and nothing was posted' end
     where not exists (
         select from devart_private.github_said s
@@ -70,20 +75,28 @@ declare
     v_conclusion text := v_entry #>> '{check,conclusion}';
     v_is_private boolean := v_entry -> 'is_private';
     v_summary text := case when not v_is_private then v_entry ->> 'summary' end;
-    v_state text := 'done';
+    v_passes boolean := coalesce(v_conclusion in ('success', 'neutral'), true);
+    v_state text := case when p_link.run_id is null or devart_private.has_begun(p_link.run_id)
+        then 'done' else 'skipped' end;
+    v_notice text := (
+        select format('A part of the result was not posted: see `devart why %s`.', f ->> 'task_id')
+        from unnest(p_feedback) f where f ? 'error' or f ? 'unread' and not v_passes limit 1);
 begin
-    if v_conclusion is null and (
-        devart_private.requests_changes(p_link.id)
-        or to_jsonb(p_feedback) @> '[{"review": {"event": "REQUEST_CHANGES"}}]'
+    if v_conclusion is null and devart_private.requests_changes(p_link.id) or v_passes and exists (
+        select from unnest(p_feedback) f
+        where f #>> '{review,event}' = 'REQUEST_CHANGES' and not f ? 'check'
     ) then
         v_state := 'changes_requested';
-    elsif v_conclusion is null or v_conclusion in ('success', 'neutral') then
+    elsif v_passes then
         problem := coalesce(
             (select format('the field `%s` of its result is invalid',
                            substring(f ->> 'error' from '^[][a-z0-9_.]{1,60}'))
              from unnest(p_feedback) f where f ? 'error' limit 1),
             case when devart_private.has_unposted_review(p_link)
                 then 'its text needed approval, and was not posted' end,
+            (select 'a final task of its workflow did not finish' from devart.tasks t
+             where t.workflow_run_id = p_link.run_id and t.status in ('FAILED', 'CANCELLED')
+               and devart_private.is_final_template(t.template_id) limit 1),
             case when v_conclusion is null
                 then devart_private.missing_verdict(p_link, p_feedback) end);
     end if;
@@ -93,11 +106,12 @@ begin
             'The review has no verdict: %s. `devart why %s` says how to give one. '
             'Comment /review to request another review.',
             problem, devart_private.task_of_link(p_link)), v_summary);
-    elsif v_conclusion is not null then
+    elsif v_conclusion is not null and v_state <> 'changes_requested' then
         concluded_by := v_entry ->> 'task_id';
         content := case when v_is_private
             then devart_private.feedback_check(jsonb_build_object('conclusion', v_conclusion))
             else v_entry -> 'check' end;
+        content['summary'] := to_jsonb(concat_ws(e'\n\n', content ->> 'summary', v_notice));
         return;
     end if;
     content := devart_private.check_of_state(v_state)
@@ -111,15 +125,20 @@ $$;
 create or replace function devart_private.dismiss_change_requests(
     p_link devart_private.github_links, p_check jsonb
 )
-returns void language sql
+returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.message_github(
+begin
+    perform devart_private.message_github(
         'github.review', devart_private.name_of_pull_request(p), p, jsonb_build_object(
             'pull_number', p.pull_number, 'head_sha', p.head_sha, 'event', 'DISMISS',
             'body', format('The review of %s passed.', left(p.head_sha, 7))))
     from devart_private.pull_requests p
     where p.id = p_link.pull_request_id and p.head_sha = p_link.head_sha
-      and p_check ->> 'conclusion' = 'success' and devart_private.had_change_request(p.id)
+      and p_check ->> 'conclusion' = 'success' and devart_private.had_change_request(p.id);
+    if found then
+        update devart_private.github_links l set has_dismissed = true where l.id = p_link.id;
+    end if;
+end
 $$;
 
 -- Posts the results of finished work and concludes its check run. An agent never dismisses a
@@ -166,7 +185,8 @@ begin
     from devart_private.github_said s
     where s.link_id = v_link.id and s.what = 'check' and s.name = v_link.kind
       and s.outcome = 'action_required' and v_link.found is null;
-    select coalesce(min(f ->> 'error'), min(f ->> 'unread') filter (where v_problem is not null))
+    select coalesce(min(f ->> 'error'), min(f ->> 'unread') filter (
+        where v_problem is not null or f ? 'check'))
     into v_error from unnest(v_feedback) f;
     return nullif(concat_ws(' ',
         'The review has no verdict, so its check blocks a merge: ' || v_problem || '.',
@@ -174,6 +194,16 @@ begin
         case when v_problem is not null then
             'An agent gives a verdict with sdk.conclude, or with the result '
             '{"check": {"conclusion": "success"}} or "failure". A supervisor can post that object '
-            'with this task_id to /api/integrations/github/pr-feedback.' end), '');
+            'with this task_id to /api/integrations/github/pr-feedback.' end,
+        (select 'The check passed, but devart did not dismiss its earlier request for changes. '
+            'That needs an explicit success, with the approval that APPROVE needs. You can '
+            'dismiss it on GitHub.'
+         from devart_private.github_said s
+         where s.link_id = v_link.id and s.what = 'check' and s.name = v_link.kind
+           and s.outcome = 'success' and (
+               select not l.has_dismissed and l.id < v_link.id from devart_private.github_links l
+               where l.pull_request_id = v_link.pull_request_id
+                 and (l.has_dismissed or devart_private.requests_changes(l.id))
+               order by l.id desc limit 1))), '');
 end
 $$;

@@ -114,7 +114,7 @@ impl Attempt<'_> {
             mut command,
             secrets,
             continues_session,
-            has_pull_request,
+            needs_reply,
         } = launch::prepare(
             self.api,
             self.program,
@@ -178,8 +178,7 @@ impl Attempt<'_> {
                 warn!("task {}: {}", self.lease.task_id, one_line(&problem));
                 self.log(&problem).await;
             }
-            // An empty result passes a review, which is right for a linter but not for a model.
-            if has_pull_request && self.options.preset.is_some() && result.is_empty() {
+            if needs_reply && result.is_empty() {
                 return Ok(Outcome::Completed("(No reply.)".to_owned()));
             }
             return Ok(Outcome::Completed(output::end_of(

@@ -29,7 +29,7 @@ pub struct Launch {
     pub command: Command,
     pub secrets: Vec<String>,
     pub continues_session: bool,
-    pub has_pull_request: bool,
+    pub needs_reply: bool,
 }
 
 pub async fn prepare(
@@ -51,12 +51,12 @@ pub async fn prepare(
         false => preset.prompt_prefix.as_str(),
     };
     let inputs = files::download_inputs(api, lease, &work).await?;
-    let review = pull_request::prompt(api, lease.task_id, task, &work).await?;
+    let review = pull_request::prompt(api, lease.task_id, task, &work, program.has_preset).await?;
     write_task(
         task,
         prefix,
         &inputs,
-        review.as_deref(),
+        review.as_ref().map(|it| it.text.as_str()),
         &task_file,
         &prompt_file,
     )?;
@@ -95,7 +95,7 @@ pub async fn prepare(
         command,
         secrets,
         continues_session,
-        has_pull_request: review.is_some(),
+        needs_reply: review.is_some_and(|it| it.needs_reply),
     })
 }
 

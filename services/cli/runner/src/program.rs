@@ -17,6 +17,7 @@ use crate::preset::Preset;
 pub struct Program {
     pub executable: PathBuf,
     pub preset: Preset,
+    pub has_preset: bool,
     pub arguments: Vec<String>,
     pub passed: Variables,
     pub model: Option<String>,
@@ -42,6 +43,7 @@ impl Program {
         Ok(Self {
             executable: find(&executable)?,
             preset,
+            has_preset: options.preset.is_some(),
             arguments: arguments.into_iter().map(absolute_if_file).collect(),
             passed: environment::passed(&options.variables)?,
             model: options.model.clone().filter(|it| !it.is_empty()),

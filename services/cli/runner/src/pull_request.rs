@@ -49,8 +49,21 @@ impl fmt::Display for DiffPending {
 
 impl std::error::Error for DiffPending {}
 
+/// The end of a task's prompt.
+pub struct Prompt {
+    pub text: String,
+    /// An empty result passes a review. That is right only for a script that had the whole diff.
+    pub needs_reply: bool,
+}
+
 /// Returns `None` if the task has no pull request.
-pub async fn prompt(api: &Api, task_id: Uuid, task: &Value, work: &Path) -> Result<Option<String>> {
+pub async fn prompt(
+    api: &Api,
+    task_id: Uuid,
+    task: &Value,
+    work: &Path,
+    is_for_model: bool,
+) -> Result<Option<Prompt>> {
     let Some(pull) = fetch(api, task_id).await? else {
         return Ok(None);
     };
@@ -67,7 +80,7 @@ pub async fn prompt(api: &Api, task_id: Uuid, task: &Value, work: &Path) -> Resu
     let diff: String = pull.files.iter().flatten().map(numbered).collect();
     if let Some(failure) = &pull.failure {
         text += &format!("The diff could not be read: {failure}\n\n");
-    } else if diff.len() > PROMPT_BYTES {
+    } else if is_for_model && diff.len() > PROMPT_BYTES {
         fs::write(work.join(DIFF_FILE), diff)?;
         text += &format!("Read the diff in the file {DIFF_FILE}.\n\n");
     } else {
@@ -76,7 +89,10 @@ pub async fn prompt(api: &Api, task_id: Uuid, task: &Value, work: &Path) -> Resu
     if pull.is_truncated {
         text += "The diff is incomplete, because the pull request is too large.\n\n";
     }
-    Ok(Some(text + FORMAT))
+    Ok(Some(Prompt {
+        text: text + FORMAT,
+        needs_reply: is_for_model || pull.is_truncated || pull.failure.is_some(),
+    }))
 }
 
 async fn fetch(api: &Api, task_id: Uuid) -> Result<Option<PullRequest>> {
