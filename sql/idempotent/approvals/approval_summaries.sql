@@ -172,7 +172,12 @@ begin
       and c.task_id = p_approval.subject_id;
     v_call.arguments := coalesce(v_call.full_arguments, v_call.arguments);
     select string_agg(case
-            when jsonb_typeof(v.item) = 'boolean' then a.key || ' ' || v.item::text
+            when jsonb_typeof(v.item) = 'boolean'
+                then case when jsonb_typeof(a.value) <> 'object'
+                    then a.key || ' ' || v.item::text end
+            when jsonb_typeof(v.item) = 'object' then (
+                select string_agg(f.key || ' ' || f.value::text, ', ') from jsonb_each(v.item) f
+                where jsonb_typeof(f.value) = 'boolean' and jsonb_typeof(a.value) = 'object')
             when char_length(w.words) > 40 then left(w.words, 39) || '…' else w.words end,
         ', ' order by a.key collate "C", v.place)
     into v_values
@@ -180,7 +185,7 @@ begin
             then devart_private.jsonb_or_null(v_call.arguments) end),
             'strict $ ? (@.type() == "object")') o,
         jsonb_each(o) a,
-        jsonb_path_query(a.value, 'strict $.** ? (@.type() != "object" && @.type() != "array")')
+        jsonb_path_query(a.value, 'strict $.** ? (@.type() != "array")')
             with ordinality v (item, place),
         regexp_replace(v.item #>> '{}', '[[:space:][:cntrl:]]+', ' ', 'g') w (words)
     where w.words <> '';

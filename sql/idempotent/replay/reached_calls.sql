@@ -42,34 +42,45 @@ begin
                 -- A server's call, or a client without an SDK, does not name its steps.
                 else c.created_at between s.started_at and s.finished_at and case
                     when s.is_tool then c.server is not null
-                    else coalesce(p_steps, '{}') = '{}' or s.key = any (p_steps) end end));
+                    else p_steps is null or s.key = any (p_steps)
+                        or p_steps = '{}' and c.server is null end end));
 end
 $$;
 
--- Whether an attempt goes on where the one before it ended, from a checkpoint that no model request
--- shows. It either begins with the tool calls of an earlier response, or follows a wait and does
--- not repeat the task's first call. p_call is its next call, if any.
+-- Whether an attempt goes on where the one before it ended, from a session or checkpoint that no
+-- model request shows. p_call is its next call, if any.
 create or replace function devart_private.continues_attempt(
     p_task_id uuid, p_attempt int, p_call devart.tool_calls
 )
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select case
-        when p_call.server is not null and p_call.attempt_occurrence is null then true
-        when p_call.asked_by is not null then not exists (
-            select from devart.model_calls m where m.task_id = p_task_id and m.attempt = p_attempt)
-        else exists (
+    with own as (
+        select c.digest, c.replay_of, c.created_at from devart.tool_calls c
+        where c.task_id = p_task_id and c.attempt = p_attempt
+    ), requests as (
+        select m.created_at, m.replayed from devart.model_calls m
+        where m.task_id = p_task_id and m.attempt = p_attempt
+    )
+    select p_call.server is not null and p_call.attempt_occurrence is null
+        -- It begins with the tool calls of an earlier response.
+        or p_call.asked_by is not null and not exists (select from requests)
+        -- It began with the call at which the attempt before it waited.
+        or exists (
+            select from (select o.* from own o order by o.created_at limit 1) f
+            join devart.tool_calls w on w.task_id = p_task_id and w.attempt = p_attempt - 1
+                and w.digest = f.digest and w.outcome = 'waiting'
+            where f.replay_of is null
+              and not exists (select from requests r where r.created_at < f.created_at))
+        -- It follows a wait, and has repeated nothing.
+        or exists (
             select from devart.task_events e
-            where e.task_id = p_task_id and e.attempt = p_attempt - 1
-              and e.to_status in ('AWAITING_APPROVAL', 'WAITING')
-        ) and not exists (
-            select from (
-                select c.digest from devart.tool_calls c
-                where c.task_id = p_task_id and c.nested_in is null and c.attempt < p_attempt
-                order by c.created_at limit 1) f
-            where f.digest = p_call.digest or exists (
-                select from devart.tool_calls c
-                where c.task_id = p_task_id and c.digest = f.digest and c.attempt = p_attempt)) end
+            where e.task_id = p_task_id and e.attempt = p_attempt - 1 and (e.to_status = 'WAITING'
+                or e.to_status = 'AWAITING_APPROVAL' and p_call.asked_by is null)
+        ) and not exists (select from requests r where r.replayed) and not exists (
+            select from devart.tool_calls c
+            where c.task_id = p_task_id and c.attempt < p_attempt
+              and c.outcome in ('succeeded', 'failed', 'rejected')
+              and (c.digest = p_call.digest or c.digest in (select o.digest from own o)))
 $$;
 
 -- The calls that an attempt had reached at p_until, and the runs that they replay. made_at is null

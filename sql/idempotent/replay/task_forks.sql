@@ -21,7 +21,7 @@ begin
         task_id, key, effect, status, attempt, trust, repository, started_at, finished_at)
     select p_fork_id, s.key, s.effect,
         case p_call.outcome when 'succeeded' then 'DONE' else 'FAILED' end::devart.step_status,
-        0, s.trust, s.repository, now(), now()
+        0, s.trust, s.repository, s.started_at, coalesce(s.finished_at, now())
     from devart.task_steps s
     where s.task_id = p_call.task_id and s.key = devart_private.tool_step_key(p_call)
     on conflict do nothing;
@@ -199,7 +199,9 @@ begin
         task_id, key, effect, status, attempt, result, result_json, error, trust, repository,
         started_at, finished_at)
     select v_fork.id, s.key, s.effect, case s.status when 'DONE' then s.status else 'FAILED' end,
-        0, s.result, s.result_json, s.error, s.trust, s.repository, now(), now()
+        0, s.result, s.result_json, s.error, s.trust, s.repository,
+        -- The times show which calls were made inside the step.
+        s.started_at, coalesce(s.finished_at, now())
     from devart_private.plain_steps(v_id) s
     where s.effect = 'once' and s.tries > 0
        or s.status = 'DONE' and s.finished_at < v_from.created_at

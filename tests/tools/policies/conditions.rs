@@ -161,6 +161,7 @@ async fn a_denial_is_replayed_until_a_manual_retry_that_follows_no_effect() -> R
     work.crash().await?;
     assert_eq!(work.refund("B-2", 10).await?, "raises");
     work.retry_by_hand().await?;
+    work.look_up("B-2", 100).await?;
     assert_eq!(work.refund("B-2", 10).await?, "run");
 
     // A call that ran is replayed, whatever the policies say now.

@@ -100,3 +100,25 @@ async fn calls_shows_which_check_failed() -> Result<()> {
     assert_eq!(work.call("end", &json!({}), "'pure'").await?, "run");
     Ok(())
 }
+
+#[tokio::test]
+async fn a_restart_after_a_wait_is_no_checkpoint_although_its_first_call_varies() -> Result<()> {
+    let shop = shop().await?;
+    for (restarts, expected) in [(true, "raises"), (false, "run")] {
+        let mut work = shop.task("customer => 'grace'").await?;
+        work.look_up("first", 1).await?;
+        work.verify("Ada", "'pure'").await?;
+        work.verify("Bo", "'pure'").await?;
+        work.call("ask", &json!({}), "approval => true").await?;
+        work.decide("approve").await?;
+        if restarts {
+            work.look_up("second", 1).await?;
+            work.verify("Ada", "'pure'").await?;
+        } else {
+            work.call("ask", &json!({}), "approval => true").await?;
+            work.look_up("first", 1).await?;
+        }
+        assert_eq!(work.refund("A", 1).await?, expected);
+    }
+    Ok(())
+}

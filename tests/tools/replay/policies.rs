@@ -111,3 +111,29 @@ async fn a_lookup_counts_only_for_a_conversation_that_contains_it() -> Result<()
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn a_servers_lookup_inside_a_step_counts_in_a_fork_that_replays_the_step() -> Result<()> {
+    let world = start().await?;
+    set_policies(&world.db, look_up_first()).await?;
+    let mut attempt = Attempt::first(&world, true).await?;
+    attempt
+        .value("select devart.begin_step(TASK, LEASE, 's')")
+        .await?;
+    attempt.call("look_up", &json!({})).await?;
+    attempt
+        .value("select devart.complete_step(TASK, LEASE, 's')")
+        .await?;
+    Conversation::new("Hello.").ask(&attempt).await?;
+    queue::complete(&world.db.owner, &attempt.claim).await?;
+    attempt.value("select devart.fork_task(TASK, 1)").await?;
+    attempt.next().await?;
+    for (number, steps, is_denied) in [(1, "{}", true), (2, "{s}", false)] {
+        let call = format!(
+            "select denied from devart.begin_tool_call(
+                 TASK, LEASE, 'send_email', occurrence => {number}, replayed_steps => '{steps}')"
+        );
+        assert_eq!(attempt.value(&call).await?, is_denied);
+    }
+    Ok(())
+}

@@ -47,12 +47,16 @@ impl History {
 
     /// `look` is called now and then, and may cancel the evaluation.
     pub fn judge(&mut self, policy: &Policy, with_values: bool, look: &dyn Fn()) -> Verdict {
-        let judge = |facts: &mut Facts| {
-            let mut adapted = policy.adapt(facts);
+        let judge_as = |facts: &mut Facts, wraps_all| {
+            let mut adapted = policy.adapt(facts, wraps_all);
             let facts = adapted.as_mut().unwrap_or(facts);
             let mut verdict = policy.judge(facts, &Work::of_a_call(look));
             verdict.values = with_values.then(|| policy.values(facts, &Work::of_a_call(look)));
             verdict
+        };
+        let judge = |facts: &mut Facts| match judge_as(facts, false) {
+            verdict if verdict.is_error && !facts.unwrapped.is_empty() => judge_as(facts, true),
+            verdict => verdict,
         };
         let recorded = judge(&mut self.recorded);
         match self.reached.as_mut().map(judge) {
@@ -84,6 +88,9 @@ fn stricter(recorded: Verdict, reached: Verdict) -> Verdict {
     };
     verdict.is_premature = is_premature;
     let mut reasons = Vec::from_iter(verdict.reason.take());
+    if is_premature {
+        reasons.push("It holds only with calls that this attempt has not repeated.".to_owned());
+    }
     if !other.parts.is_subset(&verdict.parts) {
         verdict.parts.extend(other.parts);
         reasons.extend(other.reason);
@@ -240,6 +247,16 @@ mod tests {
         ] {
             assert!(holds(require, &calls), "{require}");
         }
+        let own = [call(
+            "s/a",
+            r#"{"structuredContent": {"result": {"result": "fail"}}}"#,
+            Some(0),
+        )];
+        assert!(!holds("(results['s/a'] | last).result != 'fail'", &own));
+        assert!(holds(
+            "(results['s/a'] | last).result.result == 'fail'",
+            &own
+        ));
         let named =
             json!({"with": {"ok": "results['s/ok'] | last"}, "require": "ok.result == false"});
         assert_eq!(judge(named, &calls).reason, None);

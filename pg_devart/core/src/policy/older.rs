@@ -2,15 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{Facts, Policy};
 use crate::workflow::expression;
 
 impl Policy {
     /// A copy of the facts if this policy defines `calls` itself, or reads the field `result` of a
-    /// tool whose results were unwrapped.
-    pub(super) fn adapt(&self, facts: &Facts) -> Option<Facts> {
+    /// tool whose results were unwrapped. A value that has such a field itself is wrapped only with
+    /// `wraps_all`.
+    pub(super) fn adapt(&self, facts: &Facts, wraps_all: bool) -> Option<Facts> {
         let tools = match facts.unwrapped.is_empty() {
             true => BTreeSet::new(),
             false => self.tools_with_wrapper(),
@@ -22,7 +23,10 @@ impl Policy {
         }
         for (tool, index) in facts.unwrapped.iter().filter(|(it, _)| tools.contains(it)) {
             let value = &mut copy.context["results"][tool][index];
-            *value = json!({"result": value.take()});
+            let first: &Value = value.get(0).unwrap_or(value);
+            if wraps_all || first.get("result").is_none() {
+                *value = json!({"result": value.take()});
+            }
         }
         Some(copy)
     }

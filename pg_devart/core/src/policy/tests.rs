@@ -329,6 +329,9 @@ fn a_number_equals_its_text() {
         ("'9007199254740993' == 9007199254740992", Some(false)),
         ("' 07001' != 7001", None),
         ("1 != true", None),
+        ("'true' != true", None),
+        ("'Yes' is not true", None),
+        ("'maybe' != true and false is false", Some(true)),
     ] {
         assert_eq!(outcome(require), expected, "{require}");
     }

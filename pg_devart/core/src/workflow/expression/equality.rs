@@ -29,6 +29,24 @@ pub fn equals_number(value: &Value, number: &Number) -> Result<bool, ExpressionE
     }
 }
 
+/// Whether a value is this boolean.
+///
+/// # Errors
+/// When a tool could convert the value to it, as Pydantic does with "true" or "yes".
+pub fn equals_flag(value: &Value, flag: bool) -> Result<bool, ExpressionError> {
+    let spellings = match flag {
+        true => ["true", "t", "yes", "y", "on", "1"],
+        false => ["false", "f", "no", "n", "off", "0"],
+    };
+    match value {
+        Value::Number(number) => equals_number(&Value::Bool(flag), number),
+        Value::String(text) if spellings.iter().any(|it| text.eq_ignore_ascii_case(it)) => Err(
+            ExpressionError::Fails(format!("{flag} is compared with text")),
+        ),
+        _ => Ok(*value == flag),
+    }
+}
+
 /// Replaces numbers with their text, so that 7001, 7001.0 and "7001" have the same JSON text.
 pub fn normalize(value: &mut Value) {
     match value {

@@ -323,6 +323,9 @@ impl<'v> View<'v> {
                 work.spend(value.as_str().map_or(0, str::len))?;
                 equality::equals_number(value, number)
             }
+            (Value::Bool(flag), value) | (value, Value::Bool(flag)) if is_strict => {
+                equality::equals_flag(value, *flag)
+            }
             (one, other) => Ok(one == other),
         }
     }

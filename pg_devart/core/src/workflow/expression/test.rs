@@ -3,9 +3,9 @@
 use minijinja::machinery::ast::CompareOpKind;
 use serde_json::{Number, Value};
 
-use super::ExpressionError;
 use super::evaluation::{Arguments, Evaluation, compares};
 use super::operand::Operand;
+use super::{ExpressionError, equality};
 
 pub const NAMES: &[&str] = &[
     "defined",
@@ -86,6 +86,9 @@ pub fn holds(
         "defined" => !value.is_null(),
         "undefined" => value.is_null(),
         "none" => value.is_null(),
+        "true" | "false" if evaluation.is_strict => {
+            json.map_or(Ok(false), |it| equality::equals_flag(it, name == "true"))?
+        }
         "true" => json == Some(&Value::Bool(true)),
         "false" => json == Some(&Value::Bool(false)),
         "boolean" => json.is_some_and(Value::is_boolean),
