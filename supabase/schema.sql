@@ -7727,6 +7727,18 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0910_merge_groups.sql', '5962f06bfe190e327c57d4f74eabc4c15a8df1ddc58057beb43e5f6e0c84ee23');
 commit;
 
+-- ---- sql/incremental/0911_dismissals.sql ----
+
+begin;
+-- Whether a review has dismissed the earlier requests for changes on its pull request.
+
+set local role devart_owner;
+
+alter table devart_private.github_links add column has_dismissed boolean not null default false;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0911_dismissals.sql', 'ee0b618064c7683ce7c65ce2acf22b97409323e381f8b414e2d66184e8ed13c8');
+commit;
+
 -- ---- sql/incremental/0920_full_arguments.sql ----
 
 begin;
@@ -36977,7 +36989,12 @@ begin
       and c.task_id = p_approval.subject_id;
     v_call.arguments := coalesce(v_call.full_arguments, v_call.arguments);
     select string_agg(case
-            when jsonb_typeof(v.item) = 'boolean' then a.key || ' ' || v.item::text
+            when jsonb_typeof(v.item) = 'boolean'
+                then case when jsonb_typeof(a.value) <> 'object'
+                    then a.key || ' ' || v.item::text end
+            when jsonb_typeof(v.item) = 'object' then (
+                select string_agg(f.key || ' ' || f.value::text, ', ') from jsonb_each(v.item) f
+                where jsonb_typeof(f.value) = 'boolean' and jsonb_typeof(a.value) = 'object')
             when char_length(w.words) > 40 then left(w.words, 39) || '…' else w.words end,
         ', ' order by a.key collate "C", v.place)
     into v_values
@@ -36985,7 +37002,7 @@ begin
             then devart_private.jsonb_or_null(v_call.arguments) end),
             'strict $ ? (@.type() == "object")') o,
         jsonb_each(o) a,
-        jsonb_path_query(a.value, 'strict $.** ? (@.type() != "object" && @.type() != "array")')
+        jsonb_path_query(a.value, 'strict $.** ? (@.type() != "array")')
             with ordinality v (item, place),
         regexp_replace(v.item #>> '{}', '[[:space:][:cntrl:]]+', ' ', 'g') w (words)
     where w.words <> '';
@@ -41526,7 +41543,7 @@ begin
         task_id, key, effect, status, attempt, trust, repository, started_at, finished_at)
     select p_fork_id, s.key, s.effect,
         case p_call.outcome when 'succeeded' then 'DONE' else 'FAILED' end::devart.step_status,
-        0, s.trust, s.repository, now(), now()
+        0, s.trust, s.repository, s.started_at, coalesce(s.finished_at, now())
     from devart.task_steps s
     where s.task_id = p_call.task_id and s.key = devart_private.tool_step_key(p_call)
     on conflict do nothing;
@@ -41704,7 +41721,9 @@ begin
         task_id, key, effect, status, attempt, result, result_json, error, trust, repository,
         started_at, finished_at)
     select v_fork.id, s.key, s.effect, case s.status when 'DONE' then s.status else 'FAILED' end,
-        0, s.result, s.result_json, s.error, s.trust, s.repository, now(), now()
+        0, s.result, s.result_json, s.error, s.trust, s.repository,
+        -- The times show which calls were made inside the step.
+        s.started_at, coalesce(s.finished_at, now())
     from devart_private.plain_steps(v_id) s
     where s.effect = 'once' and s.tries > 0
        or s.status = 'DONE' and s.finished_at < v_from.created_at
@@ -43118,34 +43137,45 @@ begin
                 -- A server's call, or a client without an SDK, does not name its steps.
                 else c.created_at between s.started_at and s.finished_at and case
                     when s.is_tool then c.server is not null
-                    else coalesce(p_steps, '{}') = '{}' or s.key = any (p_steps) end end));
+                    else p_steps is null or s.key = any (p_steps)
+                        or p_steps = '{}' and c.server is null end end));
 end
 $$;
 
--- Whether an attempt goes on where the one before it ended, from a checkpoint that no model request
--- shows. It either begins with the tool calls of an earlier response, or follows a wait and does
--- not repeat the task's first call. p_call is its next call, if any.
+-- Whether an attempt goes on where the one before it ended, from a session or checkpoint that no
+-- model request shows. p_call is its next call, if any.
 create or replace function devart_private.continues_attempt(
     p_task_id uuid, p_attempt int, p_call devart.tool_calls
 )
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select case
-        when p_call.server is not null and p_call.attempt_occurrence is null then true
-        when p_call.asked_by is not null then not exists (
-            select from devart.model_calls m where m.task_id = p_task_id and m.attempt = p_attempt)
-        else exists (
+    with own as (
+        select c.digest, c.replay_of, c.created_at from devart.tool_calls c
+        where c.task_id = p_task_id and c.attempt = p_attempt
+    ), requests as (
+        select m.created_at, m.replayed from devart.model_calls m
+        where m.task_id = p_task_id and m.attempt = p_attempt
+    )
+    select p_call.server is not null and p_call.attempt_occurrence is null
+        -- It begins with the tool calls of an earlier response.
+        or p_call.asked_by is not null and not exists (select from requests)
+        -- It began with the call at which the attempt before it waited.
+        or exists (
+            select from (select o.* from own o order by o.created_at limit 1) f
+            join devart.tool_calls w on w.task_id = p_task_id and w.attempt = p_attempt - 1
+                and w.digest = f.digest and w.outcome = 'waiting'
+            where f.replay_of is null
+              and not exists (select from requests r where r.created_at < f.created_at))
+        -- It follows a wait, and has repeated nothing.
+        or exists (
             select from devart.task_events e
-            where e.task_id = p_task_id and e.attempt = p_attempt - 1
-              and e.to_status in ('AWAITING_APPROVAL', 'WAITING')
-        ) and not exists (
-            select from (
-                select c.digest from devart.tool_calls c
-                where c.task_id = p_task_id and c.nested_in is null and c.attempt < p_attempt
-                order by c.created_at limit 1) f
-            where f.digest = p_call.digest or exists (
-                select from devart.tool_calls c
-                where c.task_id = p_task_id and c.digest = f.digest and c.attempt = p_attempt)) end
+            where e.task_id = p_task_id and e.attempt = p_attempt - 1 and (e.to_status = 'WAITING'
+                or e.to_status = 'AWAITING_APPROVAL' and p_call.asked_by is null)
+        ) and not exists (select from requests r where r.replayed) and not exists (
+            select from devart.tool_calls c
+            where c.task_id = p_task_id and c.attempt < p_attempt
+              and c.outcome in ('succeeded', 'failed', 'rejected')
+              and (c.digest = p_call.digest or c.digest in (select o.digest from own o)))
 $$;
 
 -- The calls that an attempt had reached at p_until, and the runs that they replay. made_at is null
@@ -46306,7 +46336,8 @@ begin
            = (add_knowledge.title, v_digest, add_knowledge.metadata, add_knowledge.trust) then
         return v_before;
     end if;
-    v_is_long := (
+    -- A document with an embedded file cannot be its own passage, which leaves the file out.
+    v_is_long := add_knowledge.content ~ ';base64,[A-Za-z0-9+/=%]{64}' or (
         select count(*) > 1 from devart_private.split_document(add_knowledge.content));
     if not v_is_long then
         v_input := devart_private.passage_digest(
@@ -54586,6 +54617,14 @@ begin
     perform devart_private.copy_check_to_group(p_to, g.key, p_message)
     from jsonb_each_text(p_to.merge_groups) g
     where p_what = 'check' and g.value = p_message ->> 'head_sha';
+    -- A check without a task replaces that of the commit's reviews, also for a later merge group.
+    update devart_private.github_said s
+    set outcome = p_message ->> 'conclusion', title = p_message ->> 'title',
+        body = p_message ->> 'summary', digest = v_digest
+    from devart_private.github_links l
+    where p_link.id is null and p_what = 'check' and l.pull_request_id = p_to.id
+      and l.head_sha = p_message ->> 'head_sha'
+      and s.link_id = l.id and s.what = p_what and s.name = v_name;
     -- Replaying an older dead letter must not overwrite this post.
     delete from devart_private.outbox o using devart_private.github_said s
     where s.link_id = p_link.id and s.what = p_what and s.name = v_name
@@ -55394,22 +55433,39 @@ begin
 end
 $$;
 
+create or replace function devart_private.decoded_result(p_result jsonb)
+returns jsonb language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select case jsonb_typeof(p_result)
+        when 'string' then devart_private.final_json_object(p_result #>> '{}') else p_result end
+$$;
+
+-- Whether no other template of its workflow follows this one.
+create or replace function devart_private.is_final_template(p_template_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select not exists (
+        select from devart.task_templates f
+        where f.workflow_id = e.workflow_id and f.position = any (e.successors))
+    from devart.task_templates e where e.id = p_template_id
+$$;
+
 -- Reads a result. Returns an object with those of these members that apply:
 -- - comment, review: the bridge's messages.
 -- - check, summary: the content of the check run.
 -- - error: why a part of the result is invalid. It begins with the field.
--- - unread: the same for a comment or review that is not an object, and may mean something else.
+-- - unread: the same for a comment or review that may mean something else.
 create or replace function devart_private.feedback_of_result(
     p_link devart_private.github_links, p_to devart_private.pull_requests, p_result jsonb
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_result jsonb := case jsonb_typeof(p_result)
-        when 'string' then devart_private.final_json_object(p_result #>> '{}') else p_result end;
+    v_result jsonb := devart_private.decoded_result(p_result);
     v_summary jsonb := case when jsonb_typeof(v_result -> 'summary') = 'string'
         then jsonb_build_object('summary', left(v_result ->> 'summary', 200000)) else '{}' end;
     v_feedback jsonb := v_summary;
+    v_is_text boolean := jsonb_typeof(p_result) = 'string';
     v_field text;
     v_part jsonb;
 begin
@@ -55425,22 +55481,31 @@ begin
                 else devart_private.words_to_say(p_link, p_to, v_field, v_part) end);
         exception when invalid_parameter_value then
             v_feedback := v_feedback || jsonb_build_object(
-                case when v_field = 'check' or jsonb_typeof(v_result -> v_field) = 'object'
+                case when v_field = 'check' or v_result -> v_field ?| '{body,event}'
+                        or jsonb_typeof(v_result #> array[v_field, 'comments']) = 'array'
                     then 'error' else 'unread' end, left(sqlerrm, 500));
         end;
     end loop;
     return v_feedback || case
+        when v_is_text and v_result ? 'check' and not v_result ? 'review'
+            and p_result #>> '{}' ~ '"review" *: *[{]'
+            then '{"error": "review must be in the same JSON object as check"}'
         when v_result ->> 'check' is not null then '{}'
         when v_result ->> 'conclusion' in ('failure', 'action_required')
+            or v_result ? 'conclusion' and v_feedback ? 'review'
             then '{"error": "conclusion must be inside check"}'
-        when jsonb_typeof(p_result) = 'string' and p_result #>> '{}' ~ '"check" *: *[{]'
+        when v_result ->> 'event' = 'REQUEST_CHANGES'
+            then '{"error": "event must be inside review"}'
+        -- A model that omits its verdict has not passed the pull request.
+        when v_is_text and (p_result #>> '{}' ~ '"check" *: *[{]'
+            or v_feedback #>> '{review,event}' = 'COMMENT')
             then '{"error": "check must be in a complete JSON object that ends the text"}'
         else '{}' end::jsonb;
 end
 $$;
 
--- Returns the feedback of the linked work in order of completion. For a run, it comes from up to
--- 100 tasks whose templates have no successor, and from the task that finished last. Tasks that
+-- Returns the feedback of the linked work in order of completion. For a run, it comes from the
+-- tasks of its final templates, and from the task that finished last. Tasks that
 -- returned nothing, or only that they succeeded, are left out. Each entry also has task_id, and
 -- is_private if the task may post only approved text.
 create or replace function devart_private.feedback_of_work(p_link devart_private.github_links)
@@ -55453,12 +55518,7 @@ set max_parallel_workers_per_gather = 0 as $$
     ), ends as (
         (select d.id from done d order by d.finished_at desc, d.id desc limit 1)
         union
-        (select d.id
-         from done d join devart.task_templates e on e.id = d.template_id
-         where not exists (
-             select from devart.task_templates f
-             where f.workflow_id = e.workflow_id and f.position = any (e.successors))
-         order by d.finished_at desc, d.id desc limit 100)
+        select d.id from done d where devart_private.is_final_template(d.template_id)
     )
     select coalesce(array_agg(
         devart_private.feedback_of_result(p_link, p, t.result) || jsonb_build_object(
@@ -55468,7 +55528,8 @@ set max_parallel_workers_per_gather = 0 as $$
     join devart.tasks t on t.id = e.id
     join devart_private.pull_requests p on p.id = p_link.pull_request_id
     where t.result not in ('null', '[]', '""')
-      and not t.result <@ '{"done": true, "ok": true, "success": true}'
+      and not coalesce(devart_private.jsonb_or_null(t.result #>> '{}'), t.result)
+          <@ '{"done": true, "ok": true, "success": true}'
 $$;
 
 -- Posts the comments and reviews of feedback_of_work, in order. A pull request has one comment per
@@ -55561,6 +55622,11 @@ set max_parallel_workers_per_gather = 0 as $$
             select from devart.tasks t
             where t.workflow_run_id = p_link.run_id and t.status in ('FAILED', 'CANCELLED')
         ) then 'a task of its workflow did not finish'
+        when exists (
+            select from devart.tasks t, devart_private.decoded_result(t.result) r
+            where t.workflow_run_id = p_link.run_id and (r #>> '{review,event}' = 'REQUEST_CHANGES'
+                or r #>> '{check,conclusion}' not in ('success', 'neutral'))
+        ) then 'an earlier task of its workflow objected, and no final task gave a conclusion'
         when p_feedback <> '{}' then 'its result has no conclusion, and nothing was posted' end
     where not exists (
         select from devart_private.github_said s
@@ -55587,20 +55653,28 @@ declare
     v_conclusion text := v_entry #>> '{check,conclusion}';
     v_is_private boolean := v_entry -> 'is_private';
     v_summary text := case when not v_is_private then v_entry ->> 'summary' end;
-    v_state text := 'done';
+    v_passes boolean := coalesce(v_conclusion in ('success', 'neutral'), true);
+    v_state text := case when p_link.run_id is null or devart_private.has_begun(p_link.run_id)
+        then 'done' else 'skipped' end;
+    v_notice text := (
+        select format('A part of the result was not posted: see `devart why %s`.', f ->> 'task_id')
+        from unnest(p_feedback) f where f ? 'error' or f ? 'unread' and not v_passes limit 1);
 begin
-    if v_conclusion is null and (
-        devart_private.requests_changes(p_link.id)
-        or to_jsonb(p_feedback) @> '[{"review": {"event": "REQUEST_CHANGES"}}]'
+    if v_conclusion is null and devart_private.requests_changes(p_link.id) or v_passes and exists (
+        select from unnest(p_feedback) f
+        where f #>> '{review,event}' = 'REQUEST_CHANGES' and not f ? 'check'
     ) then
         v_state := 'changes_requested';
-    elsif v_conclusion is null or v_conclusion in ('success', 'neutral') then
+    elsif v_passes then
         problem := coalesce(
             (select format('the field `%s` of its result is invalid',
                            substring(f ->> 'error' from '^[][a-z0-9_.]{1,60}'))
              from unnest(p_feedback) f where f ? 'error' limit 1),
             case when devart_private.has_unposted_review(p_link)
                 then 'its text needed approval, and was not posted' end,
+            (select 'a final task of its workflow did not finish' from devart.tasks t
+             where t.workflow_run_id = p_link.run_id and t.status in ('FAILED', 'CANCELLED')
+               and devart_private.is_final_template(t.template_id) limit 1),
             case when v_conclusion is null
                 then devart_private.missing_verdict(p_link, p_feedback) end);
     end if;
@@ -55610,11 +55684,12 @@ begin
             'The review has no verdict: %s. `devart why %s` says how to give one. '
             'Comment /review to request another review.',
             problem, devart_private.task_of_link(p_link)), v_summary);
-    elsif v_conclusion is not null then
+    elsif v_conclusion is not null and v_state <> 'changes_requested' then
         concluded_by := v_entry ->> 'task_id';
         content := case when v_is_private
             then devart_private.feedback_check(jsonb_build_object('conclusion', v_conclusion))
             else v_entry -> 'check' end;
+        content['summary'] := to_jsonb(concat_ws(e'\n\n', content ->> 'summary', v_notice));
         return;
     end if;
     content := devart_private.check_of_state(v_state)
@@ -55628,15 +55703,20 @@ $$;
 create or replace function devart_private.dismiss_change_requests(
     p_link devart_private.github_links, p_check jsonb
 )
-returns void language sql
+returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.message_github(
+begin
+    perform devart_private.message_github(
         'github.review', devart_private.name_of_pull_request(p), p, jsonb_build_object(
             'pull_number', p.pull_number, 'head_sha', p.head_sha, 'event', 'DISMISS',
             'body', format('The review of %s passed.', left(p.head_sha, 7))))
     from devart_private.pull_requests p
     where p.id = p_link.pull_request_id and p.head_sha = p_link.head_sha
-      and p_check ->> 'conclusion' = 'success' and devart_private.had_change_request(p.id)
+      and p_check ->> 'conclusion' = 'success' and devart_private.had_change_request(p.id);
+    if found then
+        update devart_private.github_links l set has_dismissed = true where l.id = p_link.id;
+    end if;
+end
 $$;
 
 -- Posts the results of finished work and concludes its check run. An agent never dismisses a
@@ -55683,7 +55763,8 @@ begin
     from devart_private.github_said s
     where s.link_id = v_link.id and s.what = 'check' and s.name = v_link.kind
       and s.outcome = 'action_required' and v_link.found is null;
-    select coalesce(min(f ->> 'error'), min(f ->> 'unread') filter (where v_problem is not null))
+    select coalesce(min(f ->> 'error'), min(f ->> 'unread') filter (
+        where v_problem is not null or f ? 'check'))
     into v_error from unnest(v_feedback) f;
     return nullif(concat_ws(' ',
         'The review has no verdict, so its check blocks a merge: ' || v_problem || '.',
@@ -55691,7 +55772,17 @@ begin
         case when v_problem is not null then
             'An agent gives a verdict with sdk.conclude, or with the result '
             '{"check": {"conclusion": "success"}} or "failure". A supervisor can post that object '
-            'with this task_id to /api/integrations/github/pr-feedback.' end), '');
+            'with this task_id to /api/integrations/github/pr-feedback.' end,
+        (select 'The check passed, but devart did not dismiss its earlier request for changes. '
+            'That needs an explicit success, with the approval that APPROVE needs. You can '
+            'dismiss it on GitHub.'
+         from devart_private.github_said s
+         where s.link_id = v_link.id and s.what = 'check' and s.name = v_link.kind
+           and s.outcome = 'success' and (
+               select not l.has_dismissed and l.id < v_link.id from devart_private.github_links l
+               where l.pull_request_id = v_link.pull_request_id
+                 and (l.has_dismissed or devart_private.requests_changes(l.id))
+               order by l.id desc limit 1))), '');
 end
 $$;
 reset role;

@@ -13502,6 +13502,11 @@ export interface components {
             error: string | null;
             /** @description The provider did not report its usage. */
             estimated: boolean;
+            /**
+             * @description `length` or `content_filter` if the response was cut off, or else `tool_calls` if it asks
+             *     for tools. Null for any other end, and for calls before version 0.9.0.
+             */
+            finish_reason: string | null;
             /** Format: int32 */
             first_byte_ms: number | null;
             /** Format: uuid */
@@ -15162,6 +15167,11 @@ export interface components {
                 error: string | null;
                 /** @description The provider did not report its usage. */
                 estimated: boolean;
+                /**
+                 * @description `length` or `content_filter` if the response was cut off, or else `tool_calls` if it asks
+                 *     for tools. Null for any other end, and for calls before version 0.9.0.
+                 */
+                finish_reason: string | null;
                 /** Format: int32 */
                 first_byte_ms: number | null;
                 /** Format: uuid */
@@ -15470,6 +15480,11 @@ export interface components {
                 overlap: components["schemas"]["Overlap"];
                 /** Format: int32 */
                 pause_after_failures: number;
+                /**
+                 * @description Why it cannot start the newest active version, such as a missing variable. Null in the
+                 *     response to a change.
+                 */
+                problem: string | null;
                 /** @description Why it has paused itself. */
                 reason: string | null;
                 /** @example Europe/Berlin */
@@ -16466,7 +16481,7 @@ export interface components {
             comment?: components["schemas"]["FeedbackComment"] | null;
             /**
              * Format: uuid
-             * @description Required with `task_id` if the caller is an agent.
+             * @description Required with `task_id` if the caller is an agent. A task token implies both.
              */
             lease_token?: string | null;
             /**
@@ -17015,6 +17030,11 @@ export interface components {
             overlap: components["schemas"]["Overlap"];
             /** Format: int32 */
             pause_after_failures: number;
+            /**
+             * @description Why it cannot start the newest active version, such as a missing variable. Null in the
+             *     response to a change.
+             */
+            problem: string | null;
             /** @description Why it has paused itself. */
             reason: string | null;
             /** @example Europe/Berlin */
