@@ -154,7 +154,7 @@ async fn a_policy_is_applied_explained_tested_reset_and_removed() -> Result<()> 
         "1 allowed, 1 asked about, 1 denied",
         "monthly: matches 2 calls, asks about 1, denies 0",
         "users approved 0 and rejected 1",
-        r#"refund {"dollars":50}"#,
+        r#"refund {"close_account":true,"dollars":50}"#,
         "an estimate",
     ];
     assert_has(&tested, &parts);
