@@ -298,8 +298,13 @@ pub const MAY: &[(&str, &str)] = &[
             null, null, '{\"body\": \"b\"}', null, null, '{own}', '{token}')",
         "----+--+---",
     ),
+    // The pull request of the token's task, and another one.
     (
         "select devart.github_feedback('acme/app', 7, '{\"body\": \"b\"}', null, null)",
+        "--++---+++-",
+    ),
+    (
+        "select devart.github_feedback('acme/app', 8, '{\"body\": \"b\"}', null, null)",
         "--++----++-",
     ),
     ("read: select from devart.task_counts()", "-+++----++-"),
