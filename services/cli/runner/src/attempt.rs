@@ -20,7 +20,6 @@ use crate::launch::{self, Launch};
 use crate::leases::{Interruption, Lease, Leases};
 use crate::options::Options;
 use crate::output::{self, Tail};
-use crate::process::Process;
 use crate::program::Program;
 use crate::pull_request::DiffPending;
 
@@ -60,7 +59,8 @@ pub struct Attempt<'a> {
 impl Attempt<'_> {
     pub async fn run(self, interrupted: oneshot::Receiver<Interruption>) {
         let id = self.lease.task_id;
-        let outcome = if self.task["trust"] == "external" && !self.options.allow_untrusted {
+        let takes_untrusted = self.options.allow_untrusted || self.options.sandbox.is_enabled;
+        let outcome = if self.task["trust"] == "external" && !takes_untrusted {
             Outcome::Untrusted
         } else {
             say!("task {id}: started: {}", one_line(self.text_of("title")));
@@ -111,7 +111,8 @@ impl Attempt<'_> {
             );
         }
         let Launch {
-            mut command,
+            command,
+            input,
             secrets,
             continues_session,
             needs_reply,
@@ -134,7 +135,8 @@ impl Attempt<'_> {
             self.log(note).await;
         }
         let starting = || format!("starting {}", self.program.executable.display());
-        let mut process = Process::start(&mut command).with_context(starting)?;
+        let started = self.program.start(&command, input, &directory.path).await;
+        let mut process = started.with_context(starting)?;
 
         let (result, errors) = (Tail::new(RESULT_BYTES), Tail::new(ERROR_BYTES));
         let (log, lines) = mpsc::unbounded_channel();

@@ -2,7 +2,6 @@
 
 use std::fs::{self, File};
 use std::path::Path;
-use std::process::Stdio;
 
 use anyhow::Result;
 use reqwest::Method;
@@ -27,6 +26,7 @@ const CONTINUE: &str = "You were interrupted. Continue the task below, and do no
 /// A command that is ready to start.
 pub struct Launch {
     pub command: Command,
+    pub input: Option<File>,
     pub secrets: Vec<String>,
     pub continues_session: bool,
     pub needs_reply: bool,
@@ -86,13 +86,14 @@ pub async fn prepare(
 
     // A program that has its prompt from the file would take standard input for a user's replies.
     let input = match preset.uses("DEVART_PROMPT_FILE") {
-        true => Stdio::null(),
-        false => Stdio::from(File::open(prompt_file)?),
+        true => None,
+        false => Some(File::open(prompt_file)?),
     };
     let mut command = command(program, &variables, &servers, continues_session);
-    command.current_dir(work).stdin(input);
+    command.current_dir(work);
     Ok(Launch {
         command,
+        input,
         secrets,
         continues_session,
         needs_reply: review.is_some_and(|it| it.needs_reply),
@@ -148,9 +149,7 @@ fn command(
         .envs(environment::inherited())
         .envs(preset.env.iter().map(|(name, it)| (name, expand(it))))
         .envs(&program.passed)
-        .envs(variables)
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped());
+        .envs(variables);
     if continues_session && let Some(resume) = &preset.resume {
         command.args(resume.arguments.iter().map(expand));
     }

@@ -49,6 +49,17 @@ pub struct Preset {
     pub unfinished: Option<Unfinished>,
     pub tools: Option<Tools>,
     pub resume: Option<Resume>,
+    pub sandbox: InSandbox,
+}
+
+/// What changes with `--sandbox`.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct InSandbox {
+    /// Appended to the command.
+    pub arguments: Vec<String>,
+    /// Programs that must be on `PATH`.
+    pub needs: Vec<String>,
 }
 
 /// Repeated for each server of `--tools`, with `${TOOL_SERVER}` and `${TOOL_URL}`.
