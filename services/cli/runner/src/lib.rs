@@ -21,6 +21,7 @@ mod pull_request;
 #[cfg_attr(not(target_os = "linux"), path = "sandbox/unsupported.rs")]
 mod sandbox;
 mod worker;
+mod workspace;
 
 use anyhow::Result;
 #[cfg(target_os = "linux")]

@@ -31,6 +31,11 @@ pub struct Options {
     /// Keep a task's directories until it ends, and continue a preset's session in the next attempt
     #[arg(long)]
     pub resume: bool,
+    /// A shell command that prepares the directory in each attempt, such as a checkout
+    #[arg(long, value_name = "COMMAND", conflicts_with = "resume")]
+    pub setup: Option<String>,
+    #[command(flatten)]
+    pub workspace: crate::workspace::Options,
     /// Tool servers of the gateway to give the command, separated by commas
     #[arg(long, value_name = "SERVERS", value_delimiter = ',')]
     pub tools: Vec<String>,
