@@ -36,16 +36,6 @@ pub const ALWAYS: &[&str] = &[
     "--new-session",
     "--proc",
     "/proc",
-    // Hide bubblewrap's own process, whose memory any process in the sandbox could write. It has no
-    // limits and no seccomp filter (`inside::seccomp`).
-    "--perms",
-    "0555",
-    "--size",
-    "4096",
-    "--tmpfs",
-    "/proc/1",
-    "--remount-ro",
-    "/proc/1",
     "--dev",
     "/dev",
     "--perms",
@@ -74,6 +64,10 @@ impl Bubblewrap<'_> {
         let mut command = program();
         command
             .args(ALWAYS)
+            // Hide bubblewrap's own process, whose memory any process in the sandbox could write.
+            // It has no limits and no seccomp filter (`inside::seccomp`).
+            .args(["--perms", "0555", "--size", "4096", "--tmpfs", "/proc/1"])
+            .args(["--remount-ro", "/proc/1"])
             .args(["--die-with-parent", "--symlink", "work/.tmp", "/tmp"])
             .args(self.image.arguments()?)
             .args(etc::link(etc::HOSTS))

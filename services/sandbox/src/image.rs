@@ -135,6 +135,16 @@ mod tests {
     use super::*;
 
     #[test]
+    fn an_image_keeps_its_etc_without_hosts() -> io::Result<()> {
+        let folder = std::env::temp_dir().join(format!("devart-image-{}", uuid::Uuid::new_v4()));
+        fs::create_dir_all(folder.join("etc/ssl"))?;
+        fs::write(folder.join("etc/hosts"), "")?;
+        let arguments = Image::Folder(folder.clone()).arguments()?;
+        assert_eq!(arguments[2..], ["/etc/ssl"]);
+        fs::remove_dir_all(folder)
+    }
+
+    #[test]
     fn a_name_leads_to_no_other_folder() {
         let images = std::env::temp_dir();
         assert_eq!(Image::find("host", None), Ok(Image::Host));

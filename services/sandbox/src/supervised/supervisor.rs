@@ -107,9 +107,9 @@ fn supervise(addresses: Vec<String>) -> Result<()> {
 
 fn prepare_sandbox() -> Result<()> {
     // Make these processes the OOM killer's first choice.
-    fs::write("/proc/self/oom_score_adj", "1000")?;
+    fs::write("/proc/self/oom_score_adj", "1000").context("setting the OOM score")?;
     seccomp::install().context("filtering system calls")?;
-    etc::write(&[etc::HOSTS, etc::GIT_IDENTITY])?;
+    etc::write(&[etc::HOSTS, etc::GIT_IDENTITY]).context("writing /etc")?;
     Ok(set_dumpable_behavior(DumpableBehavior::NotDumpable)?)
 }
 

@@ -96,3 +96,48 @@ impl Drop for Stopped {
         self.0.iter().rev().for_each(|it| it.signal(Signal::CONT));
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+    use std::process::Command;
+
+    use super::*;
+
+    /// Writers that fork all the time. `bash -m` would exit if it saw its job stop.
+    const WRITERS: &str = r#"
+        write='while [ -e "$0" ]; do /bin/echo >>"$0/$1"; done'
+        setsid sh -c "$write" "$0" session &
+        setsid bash -mc 'sh -c "$1" "$0" job; touch "$0/noticed"' "$0" "$write" &
+        wait"#;
+
+    #[test]
+    fn stopped_processes_write_nothing_and_then_continue() -> Result<()> {
+        let folder = std::env::temp_dir().join(format!("devart-tree-{}", uuid::Uuid::new_v4()));
+        fs::create_dir(&folder)?;
+        let mut shell = Command::new("sh")
+            .args(["-c", WRITERS])
+            .arg(&folder)
+            .spawn()?;
+        let tree = Tree::below(shell.id()).expect("a process");
+        let size = |name| folder.join(name).metadata().map_or(0, |it| it.len());
+        let sizes = || ["session", "job"].map(size);
+        let (mut before, mut were_still) = ([0, 0], true);
+        for _ in 0..10 {
+            while sizes().iter().zip(before).any(|(now, then)| *now == then) {
+                sleep(LOOK);
+            }
+            let _stopped = tree.stop_blocking()?;
+            before = sizes();
+            sleep(20 * LOOK);
+            were_still &= sizes() == before;
+        }
+        let _stopped = tree.stop_blocking()?;
+        let was_noticed = folder.join("noticed").exists();
+        fs::remove_dir_all(folder)?;
+        tree.signal(&[Signal::KILL]);
+        shell.wait()?;
+        assert_eq!((were_still, was_noticed), (true, false));
+        Ok(())
+    }
+}
