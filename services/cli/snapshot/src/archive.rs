@@ -20,7 +20,7 @@ pub struct TooLarge;
 
 impl fmt::Display for TooLarge {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str("the changes exceed the task's size limit")
+        formatter.write_str("the changes exceed the task's limit of 1 GiB")
     }
 }
 

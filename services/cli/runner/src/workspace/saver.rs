@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::{Error, Result};
+use anyhow::{Error, Result, anyhow};
 use devart_common::{output::one_line, say, warn};
 use devart_snapshot::TooLarge;
 use serde_json::json;
@@ -122,16 +122,14 @@ impl Saver {
     }
 
     /// Makes the next save a full one, and explains the error.
-    fn failed(&mut self, error: Error) -> Error {
+    fn failed(&mut self, mut error: Error) -> Error {
         self.tracker.is_in_sync = false;
-        if !error.is::<TooLarge>() {
-            return error.context("the workspace was not saved");
+        if error.is::<TooLarge>() {
+            let largest = self.tracker.changes.largest_folders();
+            let advice = "Leave folders out with --exclude NAME, or create them in --setup";
+            error = anyhow!("the largest are in {largest}. {advice}").context(TooLarge);
         }
-        error.context(format!(
-            "the workspace was not saved. The largest changes are in {}. Leave folders out with \
-             --exclude NAME, or create them in --setup",
-            self.tracker.changes.largest_folders()
-        ))
+        error.context("the workspace was not saved")
     }
 
     async fn warn(&mut self, error: &Error) {

@@ -1,6 +1,7 @@
 //! Decides what each save contains: the latest changes, or all of them.
 
 use std::fs::File;
+use std::path::Path;
 
 use anyhow::Result;
 use devart_snapshot::{Changes, Scanner, TooLarge, write_archive};
@@ -73,13 +74,22 @@ impl Tracker {
         self.stored.count += 1;
         self.stored.weight += changes.weight();
         self.stored.bytes += bytes;
-        let files = changes.files().take(MAX_LISTED).map(|(path, status, size)| {
-            json!({"path": path.to_string_lossy(), "status": status, "size": size})
-        });
+        let files = changes.files().take(MAX_LISTED).map(
+            |(path, status, size)| json!({"path": shortened(path), "status": status, "size": size}),
+        );
         Ok(Snapshot {
             archive,
             is_full,
             files: files.collect(),
         })
+    }
+}
+
+/// Keeps the list of files within the 1 MiB of a request. JSON takes up to six bytes per character.
+fn shortened(path: &Path) -> String {
+    let path = path.to_string_lossy();
+    match json!(path).to_string().len() > 900 {
+        true => path.chars().take(150).chain(['…']).collect(),
+        false => path.into_owned(),
     }
 }
