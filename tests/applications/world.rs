@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use crate::support::api::Api;
 use crate::support::http::{Answer, Http, send};
+use crate::support::wait::eventually;
 use crate::support::{Database, run_sql};
 
 pub struct World {
@@ -43,10 +44,10 @@ impl World {
         self.claim().await
     }
 
+    /// A claim skips a task while another transaction has locked it, so this waits for one.
     pub async fn claim(&self) -> Result<Attempt> {
-        Attempt::claim(&self.agent)
-            .await?
-            .context("nothing to claim")
+        let claim = async || Attempt::claim(&self.agent).await.transpose();
+        eventually("a task can be claimed", claim).await
     }
 
     /// The first column of the first row.

@@ -4,7 +4,7 @@ use axum::extract::{FromRequest, FromRequestParts, Request};
 use axum::response::{IntoResponse, Response};
 use devart_api_base::auth::task_access::{TaskAccess, presented_token};
 use devart_api_base::error::{ApiError, ApiResult};
-use devart_api_base::http::change::Change;
+use devart_api_base::http::change::{Change, await_abort};
 use devart_api_base::http::reply::Reply;
 use devart_api_base::intake::body::JsonBody;
 use devart_api_base::model::Validate;
@@ -46,7 +46,9 @@ impl<T> TaskChange<T> {
             }
             Self::Token(access, body) => {
                 let mut db = access.begin().await?;
-                let reply = work(&mut db, body, access.token().map(str::to_owned)).await?;
+                let reply = work(&mut db, body, access.token().map(str::to_owned)).await;
+                await_abort(&mut db, &reply).await;
+                let reply = reply?;
                 db.commit().await?;
                 Ok(reply.into_response())
             }

@@ -1,12 +1,14 @@
 //! A request that changes something: one transaction, at most once per Idempotency-Key.
 
+use std::time::Duration;
+
 use axum::extract::{FromRequest, FromRequestParts, Request};
 use axum::http::HeaderMap;
 use axum::response::{IntoResponse, Response};
 use devart_kit::db::{self, AsCaller, OneTrip, Transaction};
 use futures::future::BoxFuture;
 use serde::de::DeserializeOwned;
-use sqlx::PgConnection;
+use sqlx::{Connection, PgConnection};
 use uuid::Uuid;
 
 use super::idempotency_key::{IdempotencyKey, Reservation, Reserved};
@@ -168,6 +170,18 @@ impl Head {
     }
 }
 
+/// Postgres reports an error before it releases the transaction's locks. This waits until it has,
+/// so that a claim that follows a refusal does not skip the task as locked.
+pub async fn await_abort(db: &mut PgConnection, reply: &ApiResult<Reply>) {
+    if reply
+        .as_ref()
+        .is_err_and(|it| it.status().is_client_error())
+    {
+        // The rollback deals with a broken connection.
+        let _ = tokio::time::timeout(Duration::from_secs(2), db.ping()).await;
+    }
+}
+
 enum Begun {
     Open(Box<Open>),
     /// The change was already made under its key, and this is the stored response.
@@ -198,6 +212,7 @@ impl Open {
     fn finish(self: Box<Self>, reply: ApiResult<Reply>) -> BoxFuture<'static, ApiResult<Response>> {
         Box::pin(async move {
             let mut open = *self;
+            await_abort(open.connection(), &reply).await;
             let member_with_nul = open.head.member_with_nul.take();
             let reply = reply.map_err(|error| nul::name_member(error, member_with_nul))?;
             match open.transaction {
