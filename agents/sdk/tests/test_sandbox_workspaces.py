@@ -296,4 +296,6 @@ def test_a_change_that_cannot_be_recorded_warns_the_approver(
 
     attempts.run(handle)
     [approval] = admin.pending_approvals(attempts.id)
-    assert "/work" in str(admin._send("GET", f"/api/approvals/{approval}"))
+    pending = admin._send("GET", "/api/approvals?status=PENDING&limit=200")["items"]
+    assert "not a workspace (/work" in next(it["summary"] for it in pending if it["id"] == approval)
+    admin.cancel(attempts.id)

@@ -123,15 +123,20 @@ def test_with_other_files_only_steps_and_tools_without_files_are_replayed(
 
 
 def test_an_approval_is_void_for_other_files(
-    client: Client, attempts: Attempts, shell: Shell
+    admin: Admin, client: Client, attempts: Attempts, shell: Shell, eventually: Callable[..., None]
 ) -> None:
     def handle(task: Task) -> object:
         sh(client.workspace(), f"echo {min(task.attempt, 2)} > a")
         return shell.push("cat a")
 
-    assert (attempts.twice(handle)["status"], shell.ran) == ("AWAITING_APPROVAL", [])
+    attempts.run(handle)
     attempts.approve()
-    assert attempts.run(handle)["result"] == "2"
+    with ThreadPoolExecutor(1) as threads:
+        second = threads.submit(attempts.run, handle)  # A repeated request waits in place.
+        eventually(lambda: admin.pending_approvals(attempts.id))
+        ran = list(shell.ran)
+        attempts.approve()
+    assert (ran, second.result()["result"]) == ([], "2")
 
 
 def test_a_once_call_with_other_files_asks_a_user(
@@ -178,6 +183,20 @@ def test_parallel_tools_and_steps_are_replayed_in_their_recorded_order(
         return shell.push("cat a")
 
     assert (attempts.result(handle), len(shell.ran)) == ("012", 4)
+
+
+def test_a_read_that_an_edit_overtakes_on_replay_runs_again(
+    client: Client, attempts: Attempts, shell: Shell
+) -> None:
+    commands = ["ls", "printf 1 >> a"]
+
+    async def handle(_: Task) -> object:
+        client.workspace()
+        results = await asyncio.gather(*map(shell.run_async, commands))
+        commands.reverse()
+        return [*results, shell.push("cat a")]
+
+    assert attempts.result(handle) == ["", "a", "1"]
 
 
 def test_steps_that_return_coroutines_take_turns(
@@ -234,11 +253,11 @@ def test_a_nested_change_belongs_to_the_outer_work_too(
 def test_a_call_gives_up_its_turn_for_a_wait(
     client: Client, attempts: Attempts, shell: Shell
 ) -> None:
-    @client.tool
+    @client.tool(workspace=False)
     async def waits() -> None:
         await asyncio.to_thread(client.request_approval, "go on")
 
-    @client.tool
+    @client.tool(workspace=False)
     async def approves() -> None:
         attempts.approve()
 

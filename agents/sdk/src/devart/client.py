@@ -370,7 +370,7 @@ class Client(
         alone = functools.partial(self._report, task.id, "PUT", "status", body)
         with self._in_use():
             if recorder := recorder_of(task):
-                recorder.complete()
+                recorder.complete(self)
             buffers.flush_before("/status", body)
             flush_stream_before("/status", body, self._patience)
             state = self._own_completions().complete(item, self._call, alone)

@@ -14,6 +14,7 @@ from typing import Any
 from devart._core.attempt import Work
 from devart._core.errors import DevartError, LeaseLost, StepRefused, TaskStopped, TaskWaits
 from devart._core.models import Task
+from devart._transport.calls import Calls
 from devart._workspaces.disk.states import Refused
 from devart._workspaces.disk.tree import MAX_NAMED
 from devart._workspaces.store import Store
@@ -157,12 +158,13 @@ class Recorder:
                 self.scan()
                 self.start(work)
 
-    def complete(self) -> None:
+    def complete(self, client: Calls) -> None:
         """Make this attempt's files the saved state, before the task is completed."""
         if self._failure is not None:
             raise self._failure
         with self.lock:
             for store in self._stores:
+                store.client = client  # The handler may have closed a client of its own.
                 store.flush()
 
     def end(self) -> None:

@@ -27,7 +27,7 @@ class Store:
 
     def __init__(self, client: Calls, task: Task[Any], name: str, path: str) -> None:
         self.name = name
-        self._client = client
+        self.client = client
         self._task = task
         self._replayed: list[str] = []
         self._has_reported = False
@@ -86,7 +86,7 @@ class Store:
         task = self._task
         while True:
             try:
-                return self._client._call(method, f"/api/tasks/{task.id}/{path}", *request)
+                return self.client._call(method, f"/api/tasks/{task.id}/{path}", *request)
             except Unavailable:
                 is_outage = task.attempt_state.missed_heartbeat and not task.reported
                 if not is_outage or task.lease_lost.wait(delay_seconds(4)):
