@@ -104,11 +104,11 @@ mod tests {
 
     use super::*;
 
-    /// Writers that fork all the time. `bash -m` would exit if it saw its job stop.
+    /// Writers that fork all the time. bash would go on if it saw its job stop.
     const WRITERS: &str = r#"
         write='while [ -e "$0" ]; do /bin/echo >>"$0/$1"; done'
         setsid sh -c "$write" "$0" session &
-        setsid bash -mc 'sh -c "$1" "$0" job; touch "$0/noticed"' "$0" "$write" &
+        setsid bash -c 'set -m; sh -c "$1" "$0" job; touch "$0/noticed"' "$0" "$write" &
         wait"#;
 
     #[test]
