@@ -25,8 +25,8 @@ async fn has_only_its_own_files(world: &World, mut runner: Command) -> Result<()
         .path(&format!("devart-task-{other}/work/draft"));
     assert_ne!(fs::metadata(&draft)?.uid(), 0, "the command ran as root");
 
-    let script = format!("ls {key_file} {draft} 2>/dev/null || echo neither");
-    assert_eq!(output(world, &script).await?, "neither");
+    let script = format!("ls {key_file} {draft} /dev/fd/7 2>/dev/null || echo none");
+    assert_eq!(output(world, &script).await?, "none");
     let processes = output(world, "cat /proc/[0-9]*/environ /proc/[0-9]*/cmdline || :").await?;
     assert!(processes.contains("DEVART_TASK_ID"), "{processes}");
     assert!(!processes.contains(key) && !processes.contains(&other.to_string()));
@@ -44,7 +44,10 @@ async fn has_only_its_own_files(world: &World, mut runner: Command) -> Result<()
 #[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
 async fn the_command_reads_neither_the_runners_key_nor_another_tasks_files() -> Result<()> {
     let world = World::start().await?;
-    has_only_its_own_files(&world, shell(&world, &OPTIONS)?).await
+    let devart = program::path("devart")?.display().to_string();
+    let with_open_home = ["sh", "-c", r#"exec "$0" "$@" 7<"$HOME""#, &devart];
+    let runner = through(&with_open_home, &shell(&world, &OPTIONS)?);
+    has_only_its_own_files(&world, runner).await
 }
 
 #[tokio::test]

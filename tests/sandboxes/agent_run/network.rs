@@ -9,7 +9,8 @@ use crate::runner::World;
 use crate::sandboxes::local::egress::{address, serve};
 
 const SERVICES: &str = r#"
-curl -fsS -o /dev/null -H "Authorization: Bearer $DEVART_TASK_TOKEN" $DEVART_API_URL/api/tasks/$DEVART_TASK_ID
+curl -fsS -o /dev/null -H "Authorization: Bearer $DEVART_TASK_TOKEN" \
+    $DEVART_API_URL/api/tasks/$DEVART_TASK_ID
 curl -fsS -o /dev/null -H "Authorization: Bearer $OPENAI_API_KEY" $OPENAI_BASE_URL/models
 "#;
 

@@ -8,7 +8,7 @@ use std::ffi::OsString;
 use std::fs;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::TcpListener;
-use std::os::fd::AsFd;
+use std::os::fd::{AsFd, BorrowedFd};
 use std::os::unix::net::UnixStream;
 use std::os::unix::process::CommandExt;
 use std::process::{Command, Stdio, exit};
@@ -17,6 +17,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use nix::sys::signal::SigSet;
+use rustix::io::{FdFlags, fcntl_setfd};
 use rustix::process::{
     DumpableBehavior, Pid, Signal, WaitOptions, getpid, set_child_subreaper, set_dumpable_behavior,
     set_parent_process_death_signal, wait,
@@ -108,9 +109,22 @@ fn supervise(addresses: Vec<String>) -> Result<()> {
 fn prepare_sandbox() -> Result<()> {
     // Make these processes the OOM killer's first choice.
     fs::write("/proc/self/oom_score_adj", "1000").context("setting the OOM score")?;
+    withhold_descriptors().context("closing inherited files")?;
     seccomp::install().context("filtering system calls")?;
     etc::write(&[etc::HOSTS, etc::GIT_IDENTITY]).context("writing /etc")?;
     Ok(set_dumpable_behavior(DumpableBehavior::NotDumpable)?)
+}
+
+/// Bubblewrap passes on whatever the runner's parent has left open.
+fn withhold_descriptors() -> Result<()> {
+    for entry in fs::read_dir("/proc/self/fd")? {
+        let number: i32 = entry?.file_name().to_string_lossy().parse()?;
+        if number > libc::STDERR_FILENO {
+            // SAFETY: the descriptor is open, and there is no other thread that could close it.
+            fcntl_setfd(unsafe { BorrowedFd::borrow_raw(number) }, FdFlags::CLOEXEC)?;
+        }
+    }
+    Ok(())
 }
 
 fn greet(runner: &UnixStream, addresses: &[String]) -> Result<()> {

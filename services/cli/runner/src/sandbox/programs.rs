@@ -1,5 +1,5 @@
 //! Finds the programs outside `/usr` that a sandbox needs, such as those of nvm, pipx or a virtual
-//! environment. The folder above a `bin` is not shown whole: `~/.cargo` and `~/.local` hold secrets.
+//! environment. The parent of a `bin` is not shown whole: `~/.cargo` and `~/.local` hold secrets.
 
 use std::path::{Path, PathBuf};
 use std::{env, fs};
