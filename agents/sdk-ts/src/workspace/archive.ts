@@ -1,6 +1,7 @@
 // A stored change: a gzipped tar file with `manifest.json`, and then each new content as `blobs/SHA256`.
 import { StepRefused } from "../errors.js";
-import { type Change, chunksOf, ignoreMissing, parentOf, type State, toRaw, toText } from "./disk.js";
+import type { Change, State } from "./change.js";
+import { chunksOf, ignoreMissing, parentOf, toRaw, toText } from "./disk.js";
 import { crypto, fs, stream, zlib } from "./node.js";
 import { MAX_MEMBER_BYTES, type Member, readTar, whole, writeTar } from "./tar.js";
 import type { Scan } from "./tree.js";
@@ -14,6 +15,9 @@ interface Manifest {
   excluded?: string[];
 }
 
+// A call waits for its save, so speed counts more than size.
+const GZIP = { level: 1, chunkSize: 128 * 1024 };
+
 /** A file no longer has the content that the scan saw. */
 export class StillChanging extends Error {}
 
@@ -23,7 +27,7 @@ const byPath = (a: Change, b: Change): number => (a.path < b.path ? -1 : 1);
 /** Writes an archive of at most `room` bytes to `file`. */
 export async function pack(root: string, scan: Scan, file: string, room: number): Promise<void> {
   if (scan.changes.some((it) => sizeOf(it.after) > MAX_MEMBER_BYTES)) throw tooLarge(scan.changes);
-  await stream.promises.pipeline(writeTar(membersOf(root, scan)), zlib.createGzip(), (chunks) =>
+  await stream.promises.pipeline(writeTar(membersOf(root, scan)), zlib.createGzip(GZIP), (chunks) =>
     write(file, chunks as AsyncIterable<Buffer>, (chunk) => {
       room -= chunk.length;
       if (room < 0) throw tooLarge(scan.changes);
@@ -34,7 +38,7 @@ export async function pack(root: string, scan: Scan, file: string, room: number)
 /** Writes an archive's contents into `folder`, named by their hashes, and returns its changes in order. */
 export async function unpack(source: AsyncIterable<Uint8Array>, folder: string): Promise<Scan> {
   let manifest: Manifest | undefined;
-  await stream.promises.pipeline(source, zlib.createGunzip(), async (chunks) => {
+  await stream.promises.pipeline(source, zlib.createGunzip(GZIP), async (chunks) => {
     for await (const member of readTar(chunks as AsyncIterable<Buffer>)) {
       if (member.name !== "manifest.json") await extract(member, folder);
       else manifest = JSON.parse(String(await whole(member.content))) as Manifest;

@@ -1,6 +1,7 @@
 // The files that have changed since the last tool call. With these, the API names the files in
 // which two attempts differ.
-import { type Change, hashOf, identity, toText } from "./disk.js";
+import { type Change, identity } from "./change.js";
+import { hashOf, toText } from "./disk.js";
 import { isInGit } from "./git.js";
 import type { Tree } from "./tree.js";
 

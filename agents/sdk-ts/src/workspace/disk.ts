@@ -1,18 +1,8 @@
 // Reads and removes files. A name need not be UTF-8, so paths and the targets of links are "raw"
 // strings, with one character for each byte.
 import type { Stats } from "node:fs";
+import type { State } from "./change.js";
 import { crypto, fs, timers } from "./node.js";
-
-export type State =
-  | { type: "file"; mode: number; size: number; sha256: string }
-  | { type: "link"; target: string }
-  | { type: "dir"; mode: number };
-
-export interface Change {
-  path: string;
-  before: State | null;
-  after: State | null;
-}
 
 const CHUNK_BYTES = 64 * 1024;
 const MAX_BLOCKING_MS = 20;
@@ -27,12 +17,6 @@ export const hashOf = (text: string): string => crypto.createHash("sha256").upda
 /** Returns a raw path in the form that `fs` takes. */
 export function native(raw: string): string | Buffer {
   return /[\x80-\xff]/.test(raw) ? Buffer.from(raw, "latin1") : raw;
-}
-
-/** Returns what makes two states equal. Of a mode, that is only what does not depend on the umask. */
-export function identity(state: State | null): string {
-  if (state?.type === "file") return `${state.sha256} ${state.mode & 0o100}`;
-  return state?.type === "link" ? `link ${state.target}` : (state?.type ?? "");
 }
 
 /** Lets heartbeats run. The file system is used synchronously, which is several times faster. */

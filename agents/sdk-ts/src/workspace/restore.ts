@@ -1,18 +1,7 @@
 // Repeats a stored change. Nothing outside the folder is read or written, also not through a link.
 import { StepRefused } from "../errors.js";
-import {
-  type Change,
-  identity,
-  lstat,
-  namesIn,
-  native,
-  parentOf,
-  readState,
-  remove,
-  type State,
-  toText,
-  yieldIfDue,
-} from "./disk.js";
+import { type Change, identity, type State } from "./change.js";
+import { lstat, namesIn, native, parentOf, readState, remove, toText, yieldIfDue } from "./disk.js";
 import type { Exclusions } from "./exclusions.js";
 import { isChecked, isInGit, isObject } from "./git.js";
 import { fs } from "./node.js";

@@ -1,17 +1,7 @@
 // The last seen state of a folder. A scan reads only what has changed since, going by `lstat`.
 import type { Stats } from "node:fs";
-import {
-  type Change,
-  hashOf,
-  identity,
-  lstat,
-  namesIn,
-  native,
-  readState,
-  type State,
-  toText,
-  yieldIfDue,
-} from "./disk.js";
+import { type Change, identity, type State } from "./change.js";
+import { hashOf, lstat, namesIn, native, readState, toText, yieldIfDue } from "./disk.js";
 import { type Exclusions, fingerprint } from "./exclusions.js";
 import { headOf, isInGit, trackedIn } from "./git.js";
 
