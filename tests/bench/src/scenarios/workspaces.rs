@@ -9,6 +9,7 @@ use devart_common::run_as;
 use tokio::io::{AsyncBufReadExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdout, Command};
 
+use super::create_by_api::{supervisor, token_of};
 use super::memory::BenchApi;
 use super::pickup::python_agent;
 use crate::cluster::BenchCluster;
@@ -49,7 +50,9 @@ pub async fn in_sdks(cluster: &BenchCluster, report: &mut Report) -> Result<()> 
     cluster.fill(0)?;
     let api = BenchApi::start(cluster).await?;
     let (_, key) = cluster.register_agent("sdk workspaces")?;
-    for line in run_as::run(&mut python_agent("sdk_workspaces.py", &api.url, &key))?.lines() {
+    let mut script = python_agent("sdk_workspaces.py", &api.url, &key);
+    script.env("DEVART_TOKEN", token_of(&supervisor(cluster)?)?);
+    for line in run_as::run(&mut script)?.lines() {
         match Vec::from_iter(line.split('\t'))[..] {
             [what, measured, "", _] => report.note(what, measured.to_owned()),
             [what, measured, target, met] => {
@@ -122,7 +125,8 @@ impl Bench<'_> {
     /// The runner's peak memory in MB, after it has saved and restored a file of this size.
     async fn peak(&self, size: &str) -> Result<f64> {
         let script = format!(
-            "[ -e large ] && exit; head -c {size} /dev/urandom > large
+            "grep -q 'attempt.:1,' $DEVART_TASK_FILE || exec test -e large
+             head -c {size} /dev/urandom > large
              touch $DEVART_STATE_DIR/session; kill -KILL $$"
         );
         let mut runner = self.runner(size, "3600", &script)?;
