@@ -160,6 +160,12 @@ it("gives the lock to at most one contender, and does not take a link for its fo
   await assert.rejects(Folder.open(path), /not a folder of this user/);
 });
 
+it("names TMPDIR if another worker's path cannot be created", async (t) => {
+  const file = `${temporary(t)}/file`;
+  fs.writeFileSync(file, "");
+  await assert.rejects(Folder.open(`${file}/${newPath().split("/").pop()}`), /same writable TMPDIR/);
+});
+
 it("shows bundlers no module of Node.js but async_hooks", () => {
   const files = fs.readdirSync("dist", { recursive: true }).filter((it) => it.endsWith(".js"));
   const code = files.map((it) => fs.readFileSync(`dist/${it}`, "utf8")).join();

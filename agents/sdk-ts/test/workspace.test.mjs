@@ -422,3 +422,37 @@ it("validates the options of a workspace", OPTIONS, async () => {
   });
   await done();
 });
+
+describe("a workspace whose surroundings change between attempts", OPTIONS, () => {
+  /** Returns a setup that clones a repository, which gets a new commit each time. */
+  async function moving(t) {
+    const origin = temporary(t);
+    await sh(origin, "git init -qb main; touch a; git add .; git commit -qm one; git tag base");
+    return async (folder) => {
+      await sh(folder, `git clone -q ${origin} .`);
+      await sh(origin, "echo x >>b; git add .; git commit -qm more");
+    };
+  }
+
+  it("does not restore an index onto another commit", async (t) => {
+    const { twice, live, failed } = await coder();
+    await twice((task) => task.step("edit", () => live("echo x >a; git add a")), { setup: await moving(t) });
+    await failed(/\.git\/HEAD is neither/);
+  });
+
+  it("restores the checkout of a branch that has moved", async (t) => {
+    const { twice, outside, shell } = await coder();
+    const body = async () => {
+      await outside("git checkout -qb fix base");
+      await shell("git checkout -q main");
+      return outside("git status --short");
+    };
+    assert.deepEqual(await twice(body, { setup: await moving(t) }), ["", ""]);
+  });
+
+  it("does not replay a step from before the workspace", async () => {
+    const { twice, failed } = await coder({ fetch: changing("/open", (it) => ({ ...it, unrecorded_steps: ["edit"] })) });
+    await twice((task) => task.step("edit", () => 1));
+    await failed(/ran before the task had a workspace/);
+  });
+});

@@ -180,9 +180,23 @@ def test_a_plain_sandbox_that_lacks_a_change_fails_the_task(
 
 @pytest.mark.usefixtures("python")
 def test_a_later_workspace_still_lacks_the_change(sdk: SplitClient, attempts: Attempts) -> None:
-    assert "start a new task" in attempts.error(
-        lambda task: fixes(sdk, workspace=task.attempt > 1 or None)(task)
-    )
+    def handle(task: Task) -> object:
+        with sdk.sandbox(workspace=task.attempt > 1 or None) as box:
+            sh(box, "echo bug > app")
+            sdk.shell(box, "echo fixed > app", workspace=False)  # Other tools run again.
+            sdk.request_approval("go on")
+            return sh(box, "cat app")
+
+    assert "start a new task" in attempts.error(handle)
+
+
+@pytest.mark.usefixtures("python")
+def test_a_retry_with_a_workspace_makes_the_change_again(
+    admin: Admin, sdk: SplitClient, attempts: Attempts
+) -> None:
+    attempts.error(fixes(sdk))
+    admin._send("POST", f"/api/tasks/{attempts.id}/retry", {})
+    assert attempts.result(fixes(sdk, workspace=True)) == "fixed"
 
 
 def test_parallel_edits_are_guarded_and_other_files_can_be_read(
@@ -299,3 +313,27 @@ def test_a_change_that_cannot_be_recorded_warns_the_approver(
     pending = admin._send("GET", "/api/approvals?status=PENDING&limit=200")["items"]
     assert "not a workspace (/work" in next(it["summary"] for it in pending if it["id"] == approval)
     admin.cancel(attempts.id)
+
+
+@pytest.mark.parametrize("way", ["step", "tool"])
+def test_without_a_later_tool_call_the_request_and_the_log_warn(
+    admin: Admin, sdk: SplitClient, attempts: Attempts, way: str
+) -> None:
+    def handle(_: Task) -> object:
+        with sdk.sandbox() as box:
+            if way == "step":
+                sdk.step("edit")(lambda: sh(box, ": > a"))
+            else:
+                sdk.shell(box, ": > a")
+            sh(box, "true")
+            return sdk.request_approval("git push", summary="Push.").id
+
+    attempts.run(handle)
+    [approval] = admin.pending_approvals(attempts.id)
+    pending = admin._send("GET", "/api/approvals?status=PENDING&limit=200")["items"]
+    summary = next(it["summary"] for it in pending if it["id"] == approval)
+    attempts.approve()
+    assert attempts.run(handle)["result"] == approval
+    [(_, message)] = admin.logs(attempts.id)
+    assert "not a workspace (/work/a)" in message
+    assert summary == f"Push. {message}"

@@ -232,3 +232,33 @@ def test_the_harness_refuses_a_sandboxs_workspace() -> None:
     harness = Rehearsal()
     with pytest.raises(StepRefused, match="Rehearsal runs no commands"):
         harness.run(lambda _: harness.sdk.sandbox(workspace=True).__enter__())
+
+
+def test_an_index_is_not_restored_onto_another_commit(new: New) -> None:
+    origin = new(f"git init -qb main; touch a; {_COMMIT}").path
+    first = new(f"git clone -q {origin} .")
+    sh(origin, f"touch b; {_COMMIT}")
+    second = new(f"git clone -q {origin} .")
+    first.save("git fetch -q")
+    second.apply(first)
+    first.save("echo x > a; git add a")
+    with pytest.raises(Refused, match="HEAD is at another commit"):
+        second.apply(first)
+
+
+def test_a_checkout_is_restored_although_its_branch_has_moved(new: New) -> None:
+    origin = new(f"git init -qb main; touch a; {_COMMIT}; git tag base").path
+    clone = f"git clone -q {origin} .; git checkout -qb fix base"
+    first = new(clone)
+    sh(origin, f"touch b; {_COMMIT}")
+    second = new(clone)
+    assert first.save("git checkout -q main")["digest"] == second.apply(first)["digest"]
+    assert sh(second.path, "git status --short") == ""
+
+
+def test_a_path_from_another_workers_tmpdir_is_created_or_named(tmp_path: Path) -> None:
+    name = "/".join(Path(new_path()).parts[-2:])
+    LocalFolder(f"{tmp_path}/missing/{name}", ()).close()
+    (tmp_path / "file").touch()
+    with pytest.raises(TaskFailed, match="same writable TMPDIR"):
+        LocalFolder(f"{tmp_path}/file/{name}", ())

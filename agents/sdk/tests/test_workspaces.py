@@ -17,7 +17,7 @@ from flaky_server import Answer
 from stand_in import StandIn
 
 from devart import DEFAULT_EXCLUDE, AsyncAgentSDK, Client, StepRefused, Task, TaskThreads
-from devart._workspaces import local, turns
+from devart._workspaces import local, store, turns
 from devart.testing import Recording, make_task, offline_environment
 
 
@@ -369,6 +369,30 @@ def test_a_setup_that_undoes_a_change_fails_the_task(
 ) -> None:
     assert "and changed packages" in attempts.error(_installs(client, shell, ": > packages"))
     assert len(shell.ran) == 2
+
+
+def test_a_setup_that_cannot_run_again_fails_before_a_once_call_begins(
+    admin: Admin, client: Client, attempts: Attempts, shell: Shell
+) -> None:
+    assert "setup ran again" in attempts.error(_installs(client, shell, "mkdir checkout"))
+    calls = admin._send("GET", f"/api/tool-calls?task_id={attempts.id}")["items"]
+    assert [it["outcome"] for it in calls if it["tool"] == "push"] == ["waiting"]
+
+
+def test_a_step_from_before_the_workspace_is_not_replayed_in_it(
+    client: Client, attempts: Attempts, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    post, steps = store.Store._post, {"unrecorded_steps": ["plan", "edit"]}
+    monkeypatch.setattr(store.Store, "_post", lambda *request: steps | post(*request))
+
+    def handle(task: Task) -> None:
+        client.step("plan")(list)
+        if task.attempt > 1:
+            client.workspace()
+        client.step("edit")(list)
+        client.request_approval("go on")
+
+    assert "step edit cannot be replayed: it ran before" in attempts.error(handle)
 
 
 def test_without_a_setup_the_log_names_the_folder(

@@ -13,6 +13,7 @@ interface Manifest {
   entries: { path: string; path_hex?: string; before: StoredState; after: StoredState }[];
   /** The excluded folders with dependencies that changed too. */
   excluded?: string[];
+  heads?: Scan["heads"];
 }
 
 // A call waits for its save, so speed counts more than size.
@@ -50,7 +51,7 @@ export async function unpack(source: AsyncIterable<Uint8Array>, folder: string):
     before: decoded(it.before),
     after: decoded(it.after),
   }));
-  return { changes: changes.sort(byPath), dependencies: manifest.excluded?.map(toRaw) ?? [] };
+  return { changes: changes.sort(byPath), dependencies: manifest.excluded?.map(toRaw) ?? [], heads: manifest.heads };
 }
 
 export function tooLarge(changes: Change[]): Error {
@@ -67,14 +68,14 @@ export function tooLarge(changes: Change[]): Error {
   );
 }
 
-function* membersOf(root: string, { changes, dependencies }: Scan): Generator<Member> {
+function* membersOf(root: string, { changes, dependencies, heads }: Scan): Generator<Member> {
   const entries = changes.toSorted(byPath).map(({ path, before, after }) => ({
     path: toText(path),
     path_hex: hexOf(path),
     before: encoded(before),
     after: encoded(after),
   }));
-  const manifest: Manifest = { version: 1, entries };
+  const manifest: Manifest = { version: 1, entries, heads };
   if (dependencies.length > 0) manifest.excluded = dependencies.map(toText);
   const bytes = Buffer.from(JSON.stringify(manifest));
   yield { name: "manifest.json", size: bytes.length, content: [bytes] };

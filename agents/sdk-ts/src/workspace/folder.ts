@@ -69,7 +69,9 @@ export class Folder {
   async #acquire(): Promise<void> {
     const own = newSocket(this.path);
     const locks = parentOf(own);
-    fs.mkdirSync(locks, { recursive: true, mode: 0o700 });
+    await fs.promises.mkdir(locks, { recursive: true, mode: 0o700 }).catch((error: unknown) => {
+      throw new Error(`cannot create the workspace: ${String(error)}. Give all workers the same writable TMPDIR`);
+    });
     for (const it of [locks, this.path, this.scratch]) checkOwner(it);
     const inUse = new TaskDeferred(`the workspace ${this.path} is in use by an earlier attempt or a fork`);
     await events.once(this.#lock.listen({ path: own, exclusive: true }), "listening").catch((error: unknown) => {

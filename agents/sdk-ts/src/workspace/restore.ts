@@ -3,7 +3,7 @@ import { StepRefused } from "../errors.js";
 import { type Change, identity, type State } from "./change.js";
 import { lstat, namesIn, native, parentOf, readState, remove, toText, yieldIfDue } from "./disk.js";
 import type { Exclusions } from "./exclusions.js";
-import { isChecked, isInGit, isObject } from "./git.js";
+import { type Bases, isChecked, isInGit, isObject, movedHead } from "./git.js";
 import { fs } from "./node.js";
 
 export class Restore {
@@ -15,6 +15,7 @@ export class Restore {
     private readonly root: string,
     private readonly changes: Change[],
     private readonly blobs: string,
+    private readonly heads: Bases = {},
   ) {
     const contents = new Set(fs.readdirSync(blobs));
     for (const { path, after } of changes) {
@@ -40,7 +41,8 @@ export class Restore {
         .find((it) => !listed.has(it) && this.#isRecorded(it, exclusions));
       if (unknown) return { isAsFound: false, conflict: unknown };
     }
-    return { isAsFound };
+    const conflict = await movedHead(this.root, this.heads);
+    return { isAsFound: isAsFound && !conflict, conflict };
   }
 
   async apply(): Promise<void> {

@@ -3,7 +3,7 @@ import type { Stats } from "node:fs";
 import { type Change, identity, type State } from "./change.js";
 import { hashOf, lstat, namesIn, native, readState, toText, yieldIfDue } from "./disk.js";
 import { type Exclusions, fingerprint } from "./exclusions.js";
-import { headOf, isInGit, trackedIn } from "./git.js";
+import { type Bases, headOf, isInGit, trackedIn } from "./git.js";
 
 class Entry {
   state: State | null = null;
@@ -46,6 +46,7 @@ export interface Scan {
   changes: Change[];
   /** The excluded folders with dependencies that have changed. */
   dependencies: string[];
+  heads?: Bases;
 }
 
 export class Tree {

@@ -62,6 +62,12 @@ export class Turn {
   /** Repeats the changes of `subject`, by default those of the step. */
   replay(subject: string, events: FileEvent[] = this.workspace.steps.get(this.work.key) ?? []): Promise<void> {
     return this.workspace.guarded(async () => {
+      if (this.workspace.unrecordedSteps.includes(this.work.key)) {
+        throw new StepRefused(
+          `${subject} cannot be replayed: it ran before the task had a workspace, so its changes to files ` +
+            "were not recorded. Start a new task",
+        );
+      }
       for (const event of events) {
         if (typeof event === "string") await this.workspace.replay(event, subject, () => this.standAside());
         else await this.#awaitFiles(event.digest, subject);

@@ -11,7 +11,7 @@ import { type Change, identity } from "./change.js";
 import { remove, toRaw, toText } from "./disk.js";
 import { Exclusions } from "./exclusions.js";
 import type { Folder } from "./folder.js";
-import { isInGit } from "./git.js";
+import { basesOf, isInGit, withBranches } from "./git.js";
 import { fs } from "./node.js";
 import type { WorkspaceOptions } from "./options.js";
 import { Restore } from "./restore.js";
@@ -33,6 +33,8 @@ export class Workspace {
   readonly changedFiles: ChangedFiles;
   /** The changes of the steps that earlier attempts finished. */
   readonly steps: Map<string, string[]>;
+  /** The steps that finished before the task had a workspace. */
+  readonly unrecordedSteps: string[];
   /** The steps and calls whose code is running, with their events so far. */
   readonly running = new Map<Work, FileEvent[]>();
   /** The digest at the start of each turn. */
@@ -44,7 +46,7 @@ export class Workspace {
   constructor(
     readonly lease: Lease,
     readonly folder: Folder,
-    record: Api["OpenWorkspace"],
+    record: Api["OpenWorkspace"] & { unrecorded_steps?: string[] },
     options: WorkspaceOptions,
   ) {
     this.#exclusions = new Exclusions(options.exclude);
@@ -54,6 +56,7 @@ export class Workspace {
     this.tree = new Tree(folder.root, this.#exclusions, () => folder.now());
     this.changedFiles = new ChangedFiles(this.tree);
     this.steps = new Map(Object.entries(record.steps));
+    this.unrecordedSteps = record.unrecorded_steps ?? [];
   }
 
   /** After an error the files may differ from the record, so it ends the attempt even if it is caught. */
@@ -90,8 +93,8 @@ export class Workspace {
   async replay(id: string, subject: string, standAside: () => Promise<boolean>): Promise<void> {
     if (this.store.applied.has(id)) return;
     const blobs = fs.mkdtempSync(`${this.folder.scratch}/`);
-    const { changes, dependencies } = await this.store.load(id, blobs);
-    const restore = new Restore(this.folder.root, changes, blobs);
+    const { changes, dependencies, heads } = await this.store.load(id, blobs);
+    const restore = new Restore(this.folder.root, changes, blobs, heads);
     let found = await restore.compare(this.#exclusions);
     for (let isPatient = true; isPatient && !found.isAsFound; ) {
       isPatient = await standAside();
@@ -121,16 +124,18 @@ export class Workspace {
   }
 
   async #scan(): Promise<Scan> {
+    const before = this.tree.heads;
     const scan = await this.tree.scan();
     this.changedFiles.add(scan.changes);
-    return scan;
+    return { ...scan, heads: basesOf(scan.changes, before, this.tree.heads) };
   }
 
   async #save(scan: Scan, attempt = 1): Promise<void> {
     const authors = this.#authors();
     if (authors.length === 0 || scan.changes.length + scan.dependencies.length === 0) return;
     try {
-      const id = await this.store.save(scan, authors);
+      const changes = await withBranches(this.folder.root, scan.changes);
+      const id = await this.store.save({ ...scan, changes }, authors);
       for (const work of authors) this.running.get(work)?.push(id);
     } catch (error) {
       if (!(error instanceof StillChanging) || attempt === SAVE_ATTEMPTS) throw error;
@@ -145,6 +150,7 @@ function merged(first: Scan, second: Scan): Scan {
   return {
     changes: [...changes.values()].filter((it) => it.before ?? it.after),
     dependencies: [...first.dependencies, ...second.dependencies],
+    heads: { ...second.heads, ...first.heads },
   };
 }
 

@@ -50,7 +50,8 @@ class TaskFiles:
                 raise self._task.attempt_state.interrupt(StepRefused(_NOT_IN_HARNESS))
             return
         at_end.callback(self._guard.close)
-        self._guard.open(partial(_output, box), is_workspace=self._name is not None)
+        warn = partial(self._client._log_warning, self._task)
+        self._guard.open(partial(_output, box), warn, is_workspace=self._name is not None)
         box._guard = self._guard
         if name := self._name:
             recorder = self._client._recorder(self._task)

@@ -21,6 +21,7 @@ from devart._core.usd import exact_usd
 from devart._steps.durable import _between_steps, _leave, _wait_key
 from devart._steps.parallel import suspending
 from devart._transport.calls import Calls
+from devart._workspaces.guard import with_warning
 
 _KINDS = frozenset({"sandbox", "publish", "command"})
 _STATUSES = frozenset({"PENDING", "APPROVED", "REJECTED", "EXPIRED"})
@@ -135,7 +136,7 @@ class Approvals(Calls):
             "action": _written(action),
             "subject": kind,
             "key": _wait_key(task, key),
-            "summary": summary and arguments.text("summary", summary),
+            "summary": with_warning(task, summary and arguments.text("summary", summary)),
             "cost_usd": exact_usd("cost", cost),
             "preconditions": arguments.names("preconditions", preconditions),
             "quorum": None if quorum is None else arguments.whole("quorum", quorum, 1, 20),

@@ -20,6 +20,7 @@ from devart._workspaces.probe import Run, checksums, list_files
 ROOT = PurePosixPath("/work")
 _MAX_PATHS = 100
 _MAX_WARNED = 20
+_MAX_SUMMARY = 500
 # A server in the background writes these during any call.
 _LOGS = (".log", ".out")
 
@@ -31,6 +32,14 @@ def guards_of(task: Task[Any]) -> Guards:
     """Return the guards of an attempt."""
     guards: Guards = task.attempt_state.files.setdefault(Guards, Guards(task.attempt_state))
     return guards
+
+
+def with_warning(task: Task[Any], summary: str | None) -> str | None:
+    """Add a warning to an approval's summary, if the wait will lose changes to a sandbox."""
+    paths = guards_of(task).unrecorded()
+    if not paths or len(summary or "") > _MAX_SUMMARY:
+        return summary
+    return " ".join(filter(None, [summary, _warning(paths)]))[:_MAX_SUMMARY]
 
 
 class Guards:
@@ -80,6 +89,7 @@ class Guard:
         self._attempt = attempt
         self._lock = threading.Lock()
         self._run: Run = lambda _: None
+        self._warn: Callable[[str], None] | None = None
         self._is_workspace = False
         self._creators: list[Work] = []
         # The files before each running call's first use. None if they are unknown.
@@ -87,10 +97,12 @@ class Guard:
         self._nested: dict[Work, _Changed] = {}
         self._created: set[str] = set()
         self._lacking: dict[str, str] = {}
+        # Changes that cannot be checked: those of steps, and the new files of replayed calls.
+        self._doubtful: set[str] = set()
 
-    def open(self, run: Run, *, is_workspace: bool) -> None:
+    def open(self, run: Run, warn: Callable[[str], None], *, is_workspace: bool) -> None:
         """Start to watch. A workspace can lack only what was recorded before it became one."""
-        self._run, self._is_workspace = run, is_workspace
+        self._run, self._warn, self._is_workspace = run, warn, is_workspace
         self._creators = self._attempt.enclosing()
 
     def close(self) -> None:
@@ -124,6 +136,9 @@ class Guard:
                 if found != self._lacking[path]:
                     raise self._attempt.interrupt(StepRefused(_lacks(path)))
                 del self._lacking[path]
+            if self._warn and self._doubtful:
+                self._warn(_warning([str(ROOT / it) for it in sorted(self._doubtful)]))
+                self._warn = None
 
     def replay(self, work: Work, changed: _Changed) -> None:
         """Note what a replayed call had changed."""
@@ -132,6 +147,7 @@ class Guard:
         with self._lock:
             self.unrecorded.update(changed)
             self._lacking.update({it: found for it, found in changed.items() if found is not None})
+            self._doubtful.update(it for it, found in changed.items() if found is None)
             for outer in filter(self._watches, work.enclosing):
                 self._nested.setdefault(outer, {}).update(changed)
 
@@ -146,6 +162,8 @@ class Guard:
             elif work in self._before:
                 changed |= self._changes(work, self._before.pop(work))
             self.unrecorded.update(changed)
+            if work.call_id is None:
+                self._doubtful.update(changed)
             return changed
 
     def _changes(self, work: Work, before: dict[str, str] | None) -> _Changed:
@@ -163,6 +181,13 @@ class Guard:
 
     def _others(self, works: list[Work]) -> list[Work]:
         return [it for it in self._before if it.is_open and it not in works]
+
+
+def _warning(paths: list[str]) -> str:
+    return (
+        "After a wait or a retry, the task continues without its changes to a sandbox that is not "
+        f"a workspace ({', '.join(paths[:3])}). Open the sandbox with workspace=True."
+    )
 
 
 def _lacks(path: str) -> str:

@@ -65,8 +65,15 @@ class LocalFolder:
 
 
 def _lock(folder: str) -> int | None:
+    try:
+        with contextlib.suppress(FileExistsError):
+            os.makedirs(folder, 0o700)
+    except OSError as error:
+        raise TaskFailed(
+            f"cannot create the workspace {folder}: {error.strerror}. It has the same path in "
+            "every attempt, so give all workers the same writable TMPDIR"
+        ) from error
     with contextlib.suppress(BlockingIOError, FileNotFoundError), contextlib.ExitStack() as undo:
-        os.makedirs(folder, 0o700, exist_ok=True)
         if os.path.islink(folder) or os.lstat(folder).st_uid != os.geteuid():
             raise TaskFailed(f"the workspace {folder} is a link or another user's: delete it")
         lock = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW)

@@ -127,9 +127,13 @@ class Recorder:
 
     def start(self, work: Work) -> None:
         """Prepare the files for work that runs, and give it the changes from now on."""
+        self.update_dependencies()
+        self._writer = work
+
+    def update_dependencies(self) -> None:
+        """Install what replayed calls had installed."""
         for workspace in list(self.open.values()):
             workspace.update_dependencies(self._warn)
-        self._writer = work
 
     def release(self, work: Work) -> None:
         """Return the turn to the enclosing work."""

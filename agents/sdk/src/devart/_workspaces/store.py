@@ -22,6 +22,7 @@ class Store:
     Attributes:
         path: the folder of the first attempt.
         steps: the changes of the finished steps, by key.
+        unrecorded_steps: the steps that finished before the task had this workspace.
         room: the bytes that the task could still store at the last request.
     """
 
@@ -39,6 +40,7 @@ class Store:
             raise
         self.path: str = opened["path"]
         self.steps: dict[str, list[str]] = opened["steps"]
+        self.unrecorded_steps: list[str] = opened.get("unrecorded_steps", [])
         self.room: int = opened["room_bytes"]
 
     def save(self, archive: Path, files: list[Any], owners: list[Work]) -> str:

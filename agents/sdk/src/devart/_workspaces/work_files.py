@@ -55,6 +55,9 @@ class WorkFiles:
             self._is_patient = recorder.turns.take(self._work)
             with recorder.exactly("the workspace cannot be saved"):
                 recorder.scan()
+            if self._work.is_once:  # After it has begun, a failed setup leaves its outcome unknown.
+                with recorder.exactly(f"{self._label} cannot start"):
+                    recorder.update_dependencies()
 
     def describe(self, *, with_digest: bool) -> dict[str, Any]:
         """Return the `files` of a tool call's request."""
@@ -104,6 +107,12 @@ class WorkFiles:
     def replay_step(self) -> None:
         """Repeat a step's changes, and end the turn."""
         stores = [it.store for it in list(self._recorder.open.values())] if self._recorder else []
+        if any(self._work.key in it.unrecorded_steps for it in stores):
+            problem = (
+                f"{self._label} cannot be replayed: it ran before the task had a workspace, so its "
+                "changes to files were not recorded. Start a new task"
+            )
+            raise self._work.attempt.interrupt(StepRefused(problem))
         self._replay([(it.name, one) for it in stores for one in it.steps.get(self._work.key, ())])
 
     def pause(self) -> None:

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any, Protocol
 
 from devart._core.attempt import Work
+from devart._core.errors import DevartError, StepRefused, TaskFailed, TaskStopped
 from devart._workspaces.disk.states import Refused
 from devart._workspaces.store import Store
 
@@ -89,7 +90,15 @@ class Workspace:
                 "not restore. Pass setup= to install dependencies again."
             )
         elif outdated:
-            self.set_up()
+            try:
+                self.set_up()
+            except (DevartError, StepRefused, TaskStopped):
+                raise
+            except Exception as error:
+                raise TaskFailed(
+                    f"setup ran again to restore {outdated}, so it must also work in a folder that "
+                    f"has files. It raised {type(error).__name__}: {error}"
+                ) from error
             if changed := list(self.folder.call("scan")["changed"]):
                 raise Refused(
                     f"setup ran again to restore {outdated}, and changed {', '.join(changed[:5])}. "

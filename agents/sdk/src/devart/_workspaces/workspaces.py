@@ -63,10 +63,13 @@ class Workspaces(TaskLogs):
 
     def _recorder(self, task: Task[Any]) -> Recorder:
         if (recorder := recorder_of(task)) is None:
-            new = Recorder(task, lambda text: buffers.add(self, task, line(text, "warning")))
+            new = Recorder(task, partial(self._log_warning, task))
             recorder = task.attempt_state.files.setdefault(Recorder, new)
             task.attempt_state.on_end = recorder.end
         return recorder
+
+    def _log_warning(self, task: Task[Any], text: str) -> None:
+        buffers.add(self, task, line(text, "warning"))
 
 
 def checked_options(setup: object, exclude: Iterable[str]) -> tuple[str, ...]:

@@ -20,6 +20,11 @@ def is_object(path: str) -> bool:
     return _OBJECT.search(path) is not None
 
 
+def branch_file(root: str, head: str) -> str:
+    """Return the path of the branch that the file `head` names, which may not exist."""
+    return head.removesuffix("HEAD") + _text(f"{root}/{head}").removeprefix("ref: ")
+
+
 class Repository:
     """A folder that has a `.git`."""
 

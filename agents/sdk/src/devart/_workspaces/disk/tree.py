@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from devart._workspaces.disk.archive import StillChanging, pack, unpack
-from devart._workspaces.disk.repository import is_in_git
+from devart._workspaces.disk.repository import branch_file, is_in_git
 from devart._workspaces.disk.restore import restore
 from devart._workspaces.disk.scanner import Scanner
 from devart._workspaces.disk.states import Changes, Refused, identity, is_a, printable
@@ -51,9 +51,9 @@ class Tree:
             excluded = sorted({printable(path) for path, _ in differing})[:20]
             if not (changes or excluded):
                 return self._report(changes)
+            notes = {"digest": self._digest(), "excluded": excluded, "heads": self._bases(changes)}
             try:
-                notes = {"digest": self._digest(), "excluded": excluded}
-                pack(self._archive, self._root, changes, notes, room)
+                pack(self._archive, self._root, self._branches(changes) | changes, notes, room)
             except StillChanging as error:
                 path = str(error)
             else:
@@ -72,6 +72,7 @@ class Tree:
             os.unlink(self._archive)
             if if_same and manifest.get("digest") not in (None, self._digest()):
                 return None
+            self._check_bases(manifest.get("heads", {}))
             restore(self._root, changes, blobs, self._scanner.states)
         return {**self.scan(), "excluded": manifest.get("excluded", [])}
 
@@ -86,6 +87,29 @@ class Tree:
             top = "".join(path.partition("/")[:2])
             sums[top] = sums.get(top, 0) + number
         return _short(sums)
+
+    def _branches(self, changes: Changes) -> Changes:
+        """Return the branches that were checked out, which may have moved in a later clone."""
+        states = self._scanner.states
+        paths = [branch_file(self._root, it) for it in self._scanner.heads if it in changes]
+        return {it: (states[it], states[it]) for it in paths if it in states}
+
+    def _bases(self, changes: Changes) -> dict[str, list[str]]:
+        """Return HEAD's commits before and after, for each repository whose index has changed."""
+        return {
+            path: [self._heads.get(path, ""), commit]
+            for path, commit in self._scanner.heads.items()
+            if f"{path.removesuffix('HEAD')}index" in changes
+        }
+
+    def _check_bases(self, bases: dict[str, list[str]]) -> None:
+        """With the index of another commit, the next commit would revert the difference."""
+        for path, commits in bases.items():
+            if self._heads.get(path, "") not in commits:
+                raise Refused(
+                    f"{printable(path)} is at another commit than when it was recorded. Choose the "
+                    "commit of a checkout in a step, and make commits in tools or steps"
+                )
 
     def _report(self, changes: Changes) -> dict[str, Any]:
         texts = {it: identity(after) for it, (_, after) in changes.items() if not is_in_git(it)}
