@@ -90,6 +90,9 @@ async fn programs_in_a_private_home_run_without_showing_the_rest_of_it() -> Resu
          test ! -e {home}v1/credentials; test ! -e {home}.env"
     );
     assert_eq!(output(&world, &script).await?, "library module mount");
+    let linked_settings = "test -s /etc/os-release
+        find /usr/lib/jvm -name java.security -xtype l || :";
+    assert_eq!(output(&world, linked_settings).await?, "");
     Ok(())
 }
 

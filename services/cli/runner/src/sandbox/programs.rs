@@ -12,6 +12,12 @@ use crate::program::{Program, is_executable};
 
 /// What belongs to an installation, beside its `bin`.
 const BESIDE_BIN: [&str; 5] = ["include", "lib", "lib64", "libexec", "pyvenv.cfg"];
+/// Public files that the system's programs link to. Maven's `settings.xml` can hold passwords.
+const SETTINGS: [&str; 3] = [
+    "/etc/maven/logging",
+    "/etc/maven/m2.conf",
+    "/etc/os-release",
+];
 const CERTIFICATES: [&str; 4] = [
     "NODE_EXTRA_CA_CERTS",
     "REQUESTS_CA_BUNDLE",
@@ -32,6 +38,9 @@ pub fn view(program: &Program, mounts: &[PathBuf]) -> Result<View> {
     for path in files.chain(CERTIFICATES.iter().filter_map(|it| variables.get(*it))) {
         search.add(path.as_ref());
     }
+    for path in settings() {
+        search.add(&path);
+    }
     let mut view = search.view;
     for path in mounts {
         let missing = || format!("--mount: {} does not exist", path.display());
@@ -46,6 +55,13 @@ pub fn view(program: &Program, mounts: &[PathBuf]) -> Result<View> {
         );
     }
     Ok(view)
+}
+
+/// Also the folder of each version of Java.
+fn settings() -> impl Iterator<Item = PathBuf> {
+    let entries = fs::read_dir("/etc").into_iter().flatten().flatten();
+    let java = entries.filter(|it| it.file_name().as_encoded_bytes().starts_with(b"java"));
+    java.map(|it| it.path()).chain(SETTINGS.map(PathBuf::from))
 }
 
 /// The folders that no sandbox may see, their contents, and the variables that move them.
