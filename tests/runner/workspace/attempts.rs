@@ -137,3 +137,33 @@ async fn setup_can_fail_an_attempt_and_exclusions_can_be_changed() -> Result<()>
     world.logs(id, "were not saved: .venv, dist").await;
     Ok(())
 }
+
+#[tokio::test]
+async fn a_branch_that_the_command_switched_to_must_not_have_moved() -> Result<()> {
+    let world = World::start().await?;
+    create_origin(&world)?;
+    shell(&world.folder.path("origin"), "git tag pin")?;
+    let setup = format!("{}; git checkout -qb work pin", CLONE[2]);
+    let script = "[ -e $session ] && exec git status --short; touch $session
+        git checkout -q $(cat); echo fix > new
+        cd $HOME/origin; echo upstream >> old; git commit -qam upstream; kill -KILL $$";
+    let _runner = start(&world, "a", &["--workspace", "--setup", &setup], script)?;
+    let id = world.create(json!({"title": "work"})).await?;
+    assert_eq!(result(&world, id).await?, "?? new");
+    world.create(json!({"title": "main"})).await?;
+    world.prints("is no longer at").await;
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_signal_during_the_setup_is_a_crash() -> Result<()> {
+    let world = World::start().await?;
+    let setup = "if mkdir $HOME/once; then kill -TERM $$; fi";
+    let _runner = start(&world, "a", &["--setup", setup], "echo done")?;
+    let id = world.create(json!({"title": "t"})).await?;
+    world
+        .prints("requeued: the command crashed (SIGTERM)")
+        .await;
+    assert_eq!(result(&world, id).await?, "done");
+    Ok(())
+}

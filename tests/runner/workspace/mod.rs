@@ -18,7 +18,8 @@ use crate::support::wait::eventually;
 
 /// The start of every script.
 const SHELL: &str = r#"set -e
-git() { command git -c user.name=a -c user.email=a@example.org -c init.defaultBranch=main "$@"; }
+git() { command git -c user.name=a -c user.email=a@example.org -c init.defaultBranch=main \
+    -c maintenance.auto=false "$@"; }
 send() { python3 "$HOME/send.py"; }
 session=$DEVART_STATE_DIR/session
 "#;

@@ -128,3 +128,75 @@ fn a_bad_archive_is_refused_and_writes_nothing_outside() -> Result<()> {
     }
     Ok(())
 }
+
+/// Saves an edit, restores it after another `setup`, and returns the output of `inspect` there.
+fn restored(setup: [&str; 2], edit: &str, inspect: &str) -> Result<String> {
+    let ((folder, mut scanner), mut archives) = (prepared(setup[0])?, Archives::new()?);
+    shell(&folder.path("work"), edit)?;
+    let changes = scanner.scan()?;
+    archives.add(write_archive(&changes, &[&scanner], Value::Null, u64::MAX)?)?;
+    let (other, baseline) = prepared(setup[1])?;
+    restore(&archives, &baseline)?;
+    shell(&other.path("work"), inspect)
+}
+
+#[test]
+fn a_git_configuration_is_saved_unless_it_has_credentials() -> Result<()> {
+    for (setting, expected) in [
+        ("remote.a.url https://x:old@git.invalid/a", "new"),
+        ("http.extraHeader 'Authorization: old'", "new"),
+        ("remote.a.url https://git.invalid/old@", "old"),
+        ("remote.a.url ssh://git@git.invalid/old", "old"),
+    ] {
+        let old = format!("git init; git config {setting}");
+        let new = old.replace("old", "new");
+        for (setup, edit) in [(&*old, "git config user.email b@c"), ("git init", &*old)] {
+            let found = restored([setup, &new], edit, "grep -Eo 'old|new' .git/config")?;
+            assert_eq!(found, expected, "{setup}; {edit}");
+        }
+    }
+    Ok(())
+}
+
+#[test]
+fn a_source_stays_newer_than_its_outdated_build() -> Result<()> {
+    let edit = "echo 1 > a.o; touch -d @1 a.o; echo 2 > a.c";
+    assert_eq!(restored([":", ":"], edit, "find a.* -newer a.o")?, "a.c");
+    Ok(())
+}
+
+#[test]
+fn a_list_of_reftables_is_restored_with_all_its_tables() -> Result<()> {
+    let add =
+        |it| format!("mkdir -p .git/reftable; cd .git/*; echo {it} | tee -a {it} tables.list");
+    let inspect = "cd .git/*; xargs cat < tables.list";
+    assert_eq!(
+        restored([&add("a"), &add("b")], &add("c"), inspect)?,
+        "a\nc"
+    );
+    Ok(())
+}
+
+#[test]
+fn a_checkout_is_its_commit_or_else_its_files() -> Result<()> {
+    let commit = "export GIT_AUTHOR_DATE=2020-01-01T00:00Z GIT_COMMITTER_DATE=2020-01-01T00:00Z
+        git init --template=; touch a; git add a; git commit -m";
+    for (setup, is_same) in [
+        ("mkdir src; echo $n > src/a", false),
+        ("git init; echo $n > a", false),
+        ("mkdir inputs .venv; touch a inputs/$n .venv/$n", true),
+        (&format!("{commit} $n"), false),
+        (&format!("{commit} $n; git pack-refs --all"), false),
+        (&format!("{commit} same; echo $n > built"), true),
+    ] {
+        let checkout = |n| {
+            anyhow::Ok(
+                prepared(&format!("n={n}; {setup}"))?
+                    .1
+                    .checkout(&["inputs"]),
+            )
+        };
+        assert_eq!(checkout(1)? == checkout(2)?, is_same, "{setup}");
+    }
+    Ok(())
+}

@@ -18,7 +18,7 @@ const FORMAT: &str = include_str!("review_format.txt");
 const FETCH_TIMEOUT: Duration = Duration::from_secs(5);
 /// A longer diff could fill a model's context, so it goes into a file.
 const PROMPT_BYTES: usize = 200_000;
-const DIFF_FILE: &str = "pull-request.diff";
+pub const DIFF_FILE: &str = "pull-request.diff";
 
 #[derive(Deserialize)]
 struct PullRequest {

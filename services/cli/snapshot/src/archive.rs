@@ -4,12 +4,13 @@ use std::collections::HashSet;
 use std::fmt;
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom, Write};
+use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
 use flate2::{Compression, read::GzDecoder, write::GzEncoder};
 use serde_json::Value;
 
-use crate::changes::{Changes, State};
+use crate::changes::{Change, Changes, State};
 use crate::content::Hashing;
 use crate::manifest;
 use crate::scan::Scanner;
@@ -39,7 +40,7 @@ pub fn write_archive(
     append(&mut tar, "manifest.json", manifest.len() as u64, &*manifest)?;
     let mut written = HashSet::new();
     for scanner in scanners {
-        for (path, change) in changes.of(scanner.area) {
+        for (path, change) in oldest_first(changes, scanner) {
             if let Some(State::File { size, sha256, .. }) = &change.after
                 && written.insert(sha256)
             {
@@ -59,6 +60,14 @@ pub fn write_archive(
     tar.into_inner()?.finish()?.rewind()?;
     ensure!(file.metadata()?.len() <= max_bytes, TooLarge);
     Ok(file)
+}
+
+/// A restore writes the files in this order, which tells `make` what is out of date.
+fn oldest_first<'a>(changes: &'a Changes, scanner: &Scanner) -> Vec<(&'a Path, &'a Change)> {
+    let modified = |path: &Path| scanner.root.read(path)?.metadata()?.modified();
+    let mut sorted = Vec::from_iter(changes.of(scanner.area));
+    sorted.sort_by_cached_key(|(path, _)| modified(path).ok());
+    sorted
 }
 
 fn append(

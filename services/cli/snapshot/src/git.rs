@@ -1,5 +1,5 @@
-//! What git tracks. The index is read directly, because a repository's configuration can make git
-//! run any command. See gitformat-index(5).
+//! What git has checked out. Its files are read directly, because a repository's configuration can
+//! make git run any command. See gitformat-index(5).
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
@@ -13,6 +13,7 @@ use sha2::{Digest, Sha256};
 use crate::folder::Folder;
 
 const MAX_INDEX_BYTES: u64 = 256 << 20;
+const MAX_TEXT_BYTES: u64 = 16 << 20;
 const MAX_PATH_BYTES: usize = 0xfff;
 
 pub fn is_internal(path: &Path) -> bool {
@@ -25,6 +26,41 @@ pub fn is_object(path: &Path) -> bool {
     inside
         .take_while(|it| *it != "refs")
         .any(|it| it == "objects")
+}
+
+/// Whether the path is the configuration of a repository or submodule.
+pub fn is_config(path: &Path) -> bool {
+    path.ends_with("config") && is_internal(path) && path.iter().all(|it| it != "refs")
+}
+
+/// Whether a configuration has credentials in a URL or a header.
+pub fn has_credentials(folder: &Folder, config: &OsStr) -> bool {
+    let text = text(folder, config.as_ref()).unwrap_or_default();
+    let urls = ["http://", "https://"]
+        .into_iter()
+        .flat_map(|it| text.split(it).skip(1));
+    let mut hosts = urls.filter_map(|it| it.split(['/', '\n']).next());
+    hosts.any(|it| it.contains('@')) || text.to_lowercase().contains("extraheader")
+}
+
+/// The commit that the HEAD beside this index leads to.
+pub fn head(root: &Folder, index: &Path) -> Option<String> {
+    let read = |name: &str| text(root, &index.with_file_name(name));
+    let head = read("HEAD")?;
+    let Some(branch) = head.strip_prefix("ref: ") else {
+        return Some(head);
+    };
+    read(branch).or_else(|| {
+        let packed = read("packed-refs")?;
+        let mut refs = packed.lines().filter_map(|it| it.split_once(' '));
+        refs.find(|it| it.1 == branch).map(|it| it.0.to_owned())
+    })
+}
+
+fn text(folder: &Folder, path: &Path) -> Option<String> {
+    let (file, mut bytes) = (folder.read(path).ok()?, Vec::new());
+    file.take(MAX_TEXT_BYTES).read_to_end(&mut bytes).ok()?;
+    Some(String::from_utf8_lossy(&bytes).trim_end().to_owned())
 }
 
 /// The path of a repository's index within `root`. `None` if it is elsewhere.
@@ -52,6 +88,7 @@ pub struct Index {
     paths: BTreeSet<PathBuf>,
     /// Of the paths and their object ids.
     pub digest: Sha256,
+    pub entries: usize,
 }
 
 impl Index {
@@ -76,7 +113,8 @@ impl Index {
         let rest = &mut bytes.strip_prefix(b"DIRC")?;
         let version = number(rest, 4).filter(|it| (2..=4).contains(it))?;
         let (mut index, mut name) = (Self::default(), Vec::new());
-        for _ in 0..number(rest, 4)? {
+        index.entries = number(rest, 4)?;
+        for _ in 0..index.entries {
             index
                 .digest
                 .update(entry(rest, version, id_bytes, &mut name)?);

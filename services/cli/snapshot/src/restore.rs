@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::io::{self, Read, Seek};
 use std::path::Path;
+use std::time::SystemTime;
 
 use anyhow::{Context, Result, bail, ensure};
 
@@ -47,6 +48,8 @@ fn prepare(root: &Folder, path: &Path, after: Option<&State>) -> Result<()> {
     match after {
         // Another clone may have packed its objects differently, so none is removed.
         None if git::is_object(path) || root.parent(path, false).is_err() => (),
+        // It was left out when it gained credentials.
+        None if git::is_config(path) => (),
         None | Some(State::File { .. }) => root.edit(path, Folder::remove)?,
         Some(State::Dir { .. }) => root.edit(path, Folder::create_folder)?,
         Some(State::Link { target, target_hex }) => {
@@ -73,7 +76,9 @@ fn write(root: &Folder, files: &[(&Path, u32)], sha256: &str, content: impl Read
             }
             let mut file = parent.create(name)?;
             set_mode(&file, mode)?;
-            io::copy(content, &mut file).map(|_| file)
+            io::copy(content, &mut file)?;
+            // The file system's own clock is too coarse to keep the archive's order.
+            file.set_modified(SystemTime::now()).map(|()| file)
         });
         created.with_context(|| format!("restoring {path:?}"))
     };

@@ -1,5 +1,7 @@
 //! Finds what has changed in a folder since the previous scan.
 
+mod checkout;
+
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ffi::{OsStr, OsString};
 use std::io;
@@ -8,7 +10,6 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use anyhow::{Context, Result, ensure};
 use rustix::fs::{FileType, Stat, fstat, readlinkat};
-use sha2::{Digest, Sha256};
 
 use crate::changes::{Area, Change, Changes, State};
 use crate::content::Hashing;
@@ -87,11 +88,13 @@ pub struct Scanner {
     selection: Selection,
     tree: Node,
     started: Duration,
+    is_first: bool,
     /// By repository. They are dropped when their stamps change.
     indexes: HashMap<PathBuf, (Option<Stamp>, Option<Index>)>,
     repositories: Vec<PathBuf>,
     changes: Changes,
-    /// The excluded folders in which the last scan left something out.
+    /// The excluded folders in which the last scan left something out, and git configurations
+    /// with credentials.
     pub left_out: BTreeSet<PathBuf>,
 }
 
@@ -104,6 +107,7 @@ impl Scanner {
             selection,
             tree: Node::default(),
             started: Duration::ZERO,
+            is_first: true,
             indexes: HashMap::new(),
             repositories: Vec::new(),
             changes: Changes::default(),
@@ -127,19 +131,8 @@ impl Scanner {
         };
         let mut tree = std::mem::take(&mut self.tree);
         let walked = self.walk(place, &mut tree);
-        self.tree = tree;
+        (self.tree, self.is_first) = (tree, false);
         walked.map(|()| std::mem::take(&mut self.changes))
-    }
-
-    /// Identifies what the repositories of the last scan have checked out.
-    pub fn checkout(&mut self) -> String {
-        let mut hasher = Sha256::new();
-        for repository in self.repositories.clone() {
-            if let Some(index) = self.index(&repository) {
-                hasher.update(index.digest.clone().finalize());
-            }
-        }
-        hex::encode(hasher.finalize())
     }
 
     /// Fails if the last scan found a path neither as a change found it nor as it left it. `.git`
@@ -201,6 +194,11 @@ impl Scanner {
             return Ok(());
         }
         let path = &place.path.join(name);
+        if git::is_config(path) && git::has_credentials(place.folder, name) {
+            self.left_out.insert(path.clone());
+            self.set(path, node, None);
+            return Ok(());
+        }
         let is_excluded = is_dir && self.selection.excludes(name) && !git::is_internal(path);
         let excluded = place.excluded.or(is_excluded.then_some(path));
         let place = Place {
@@ -234,7 +232,10 @@ impl Scanner {
                 .any(|it| it.starts_with(path) || path.starts_with(it));
         }
         let Some(excluded) = place.excluded else {
-            return !(name.as_encoded_bytes().ends_with(b".lock") && git::is_internal(path));
+            // Tables of refs have other names in every clone, so all of them count as added.
+            let is_skipped = name.as_encoded_bytes().ends_with(b".lock")
+                || (self.is_first && name == "reftable");
+            return !(is_skipped && git::is_internal(path));
         };
         let is_tracked = place.repository.is_some_and(|repository| {
             let inside = path.strip_prefix(repository).unwrap_or(path);

@@ -10,6 +10,7 @@ use tokio::sync::oneshot::Receiver;
 use tokio::time::sleep;
 
 use super::{Attempt, Outcome};
+use crate::crashes;
 use crate::directory::Directory;
 use crate::launch::{Launch, Launcher};
 use crate::leases::Interruption;
@@ -107,6 +108,10 @@ impl Attempt<'_> {
             .await?;
         let cause = match ended {
             Ok(status) if status.success() => return Ok(None),
+            Ok(status) if crashes::signal(status).is_some() => {
+                let printed = format!("in --setup\n{}", printed.ends());
+                return Ok(Some(self.diagnose(status, String::new(), &printed).await));
+            }
             Ok(status) => status.to_string(),
             Err(Outcome::Failed(cause)) => cause,
             Err(outcome) => return Ok(Some(outcome)),

@@ -1,5 +1,7 @@
 //! What an attempt tells the next one, in each archive.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -8,9 +10,11 @@ use serde_json::Value;
 pub struct Notes {
     /// Identifies what `--setup` checked out.
     pub checkout: String,
+    /// The commit of each repository at the save.
+    pub heads: BTreeMap<String, String>,
     /// In an attempt that started over, the digest of the previous attempt's changes.
     pub previous_changes: Option<String>,
-    /// The excluded folders that exist.
+    /// The excluded paths that exist.
     pub left_out: Vec<String>,
     /// The `once` calls that a save has missed. They are passed on, because a program can be
     /// interrupted again before its session has the prompt that names them.
@@ -29,8 +33,8 @@ impl Notes {
         }
         if !self.left_out.is_empty() {
             text += &format!(
-                "Your changes to untracked files in these folders are lost, so install or build \
-                 again if necessary: {}\n\n",
+                "Your changes to untracked files at these paths are lost, so install, build or \
+                 configure again if necessary: {}\n\n",
                 self.left_out.join(", ")
             );
         }

@@ -15,9 +15,11 @@ use crate::api::Api;
 use crate::directory;
 use crate::leases::Lease;
 use crate::preset::Preset;
+use crate::pull_request::DIFF_FILE;
 
-const OTHER_SETUP: &str = "cannot restore the workspace. --setup must make the same files in every \
-    attempt, so check out a commit instead of a branch. To start over, create a new task";
+const OTHER_SETUP: &str = "cannot restore the workspace. --setup must make the same files and \
+    commits in every attempt, so check out a commit instead of a branch, and give new commits a \
+    fixed GIT_AUTHOR_DATE and GIT_COMMITTER_DATE. To start over, create a new task";
 
 pub struct Saved {
     store: Store,
@@ -74,13 +76,14 @@ impl Saved {
     /// Takes the directory as the baseline, and then applies the saved changes if there is a session.
     pub async fn restore(mut self, options: &Options) -> Result<Saver> {
         let mut tracker = block_in_place(|| self.baseline(options))?;
-        let checkout = block_in_place(|| tracker.work.checkout());
+        let checkout = block_in_place(|| tracker.work.checkout(&["inputs", DIFF_FILE]));
         if self.has_session {
             block_in_place(|| {
                 self.check(&tracker, &checkout).context(OTHER_SETUP)?;
                 restore(&self.archives, &tracker.work)?;
                 restore(&self.archives, &tracker.session)?;
-                tracker.scan()
+                tracker.scan()?;
+                self.check_heads(&tracker).context(OTHER_SETUP)
             })?;
             self.log("continuing the session of an earlier attempt, with its saved files")
                 .await;
@@ -121,6 +124,18 @@ impl Saved {
             checkout == self.notes.checkout,
             "the earlier attempt had another checkout"
         );
+        Ok(())
+    }
+
+    /// The command may have switched to a branch of the clone, which the saves do not have.
+    fn check_heads(&self, tracker: &Tracker) -> Result<()> {
+        let heads = tracker.work.heads();
+        for (repository, commit) in &self.notes.heads {
+            ensure!(
+                heads.get(repository) == Some(commit),
+                "the command's branch in ./{repository} is no longer at {commit}"
+            );
+        }
         Ok(())
     }
 

@@ -71,7 +71,7 @@ impl Saver {
             lease
                 .log(
                     api,
-                    &format!("untracked files in excluded folders were not saved: {folders}"),
+                    &format!("untracked files at excluded paths were not saved: {folders}"),
                 )
                 .await;
         }
@@ -118,6 +118,7 @@ impl Saver {
         folders.sort_by_key(|it| (it.ends_with("__pycache__"), it.iter().count()));
         let named = folders.iter().take(MAX_NAMED_FOLDERS);
         self.notes.left_out = named.map(|it| it.display().to_string()).collect();
+        self.notes.heads = self.tracker.work.heads();
         self.tracker.snapshot(&latest, &json!(self.notes)).map(Some)
     }
 
