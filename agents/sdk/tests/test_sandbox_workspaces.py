@@ -325,7 +325,7 @@ def test_without_a_later_tool_call_the_request_and_the_log_warn(
                 sdk.step("edit")(lambda: sh(box, ": > a"))
             else:
                 sdk.shell(box, ": > a")
-            sh(box, "true")
+                sh(box, "true")
             return sdk.request_approval("git push", summary="Push.").id
 
     attempts.run(handle)

@@ -17,7 +17,7 @@ from flaky_server import Answer
 from stand_in import StandIn
 
 from devart import DEFAULT_EXCLUDE, AsyncAgentSDK, Client, StepRefused, Task, TaskThreads
-from devart._workspaces import local, store, turns
+from devart._workspaces import local, turns
 from devart.testing import Recording, make_task, offline_environment
 
 
@@ -380,11 +380,8 @@ def test_a_setup_that_cannot_run_again_fails_before_a_once_call_begins(
 
 
 def test_a_step_from_before_the_workspace_is_not_replayed_in_it(
-    client: Client, attempts: Attempts, monkeypatch: pytest.MonkeyPatch
+    client: Client, attempts: Attempts
 ) -> None:
-    post, steps = store.Store._post, {"unrecorded_steps": ["plan", "edit"]}
-    monkeypatch.setattr(store.Store, "_post", lambda *request: steps | post(*request))
-
     def handle(task: Task) -> None:
         client.step("plan")(list)
         if task.attempt > 1:

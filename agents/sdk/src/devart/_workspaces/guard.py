@@ -97,7 +97,7 @@ class Guard:
         self._nested: dict[Work, _Changed] = {}
         self._created: set[str] = set()
         self._lacking: dict[str, str] = {}
-        # Changes that cannot be checked: those of steps, and the new files of replayed calls.
+        # The changes of replayed calls that cannot be checked.
         self._doubtful: set[str] = set()
 
     def open(self, run: Run, warn: Callable[[str], None], *, is_workspace: bool) -> None:
@@ -136,9 +136,7 @@ class Guard:
                 if found != self._lacking[path]:
                     raise self._attempt.interrupt(StepRefused(_lacks(path)))
                 del self._lacking[path]
-            if self._warn and self._doubtful:
-                self._warn(_warning([str(ROOT / it) for it in sorted(self._doubtful)]))
-                self._warn = None
+            self._warn_once(self._doubtful)
 
     def replay(self, work: Work, changed: _Changed) -> None:
         """Note what a replayed call had changed."""
@@ -162,8 +160,8 @@ class Guard:
             elif work in self._before:
                 changed |= self._changes(work, self._before.pop(work))
             self.unrecorded.update(changed)
-            if work.call_id is None:
-                self._doubtful.update(changed)
+            if work.call_id is None:  # A step has no record from which its replay could warn.
+                self._warn_once(set(changed))
             return changed
 
     def _changes(self, work: Work, before: dict[str, str] | None) -> _Changed:
@@ -175,6 +173,11 @@ class Guard:
         if self._others(work.enclosing) or work.call_id is None:
             edited = []
         return {**dict.fromkeys(paths[:_MAX_WARNED]), **checksums(self._run, edited[:_MAX_PATHS])}
+
+    def _warn_once(self, paths: set[str]) -> None:
+        if self._warn and paths:
+            self._warn(_warning([str(ROOT / it) for it in sorted(paths)]))
+            self._warn = None
 
     def _watches(self, work: Work) -> bool:
         return work.is_replayable and work not in self._creators
