@@ -66,6 +66,8 @@ suites! {
         "sdk" ["tests/test_approvals.py"]
     the_sdk_reads_and_reviews_pull_requests:
         "sdk" ["tests/test_reviews.py"]
+    the_files_of_a_workspace_equal_those_of_a_calm_run:
+        "sdk" ["tests/test_random_workspaces.py"]
     the_sdk_runs_commands_in_sandboxes:
         "sdk" ["tests/test_sandboxes.py"]
     the_sdk_records_and_replays_files:
