@@ -9,6 +9,9 @@ create table devart_private.workspaces (
     -- The saved state: the ids of its changes, in order.
     changes uuid[] not null default '{}',
     saved_at timestamptz,
+    -- The steps of attempts before this one have no stored changes.
+    first_attempt int not null default 0
+        constraint workspaces_first_attempt_check check (first_attempt between 0 and 1000000000),
     -- The attempt that opened it last, its agent, and the SHA-256 of its lease token.
     attempt int not null default 0
         constraint workspaces_attempt_check check (attempt between 0 and 1000000000),

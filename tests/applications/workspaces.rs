@@ -216,6 +216,15 @@ async fn a_result_is_replayed_only_for_the_files_that_it_describes() -> Result<(
         "Attempt 4: The files differ from those that an earlier call of push found (a.py).";
     assert_eq!(why["file_warnings"][0]["explanation"], expected);
 
+    // A deploy gives the code a workspace.
+    let task = world.running().await?;
+    let plain = format!(
+        "select devart.finish_tool_call({0}, (devart.begin_tool_call({0}, 'push')).call_id, '1')",
+        format_args!("'{}', '{}'", task.id, task.lease)
+    );
+    world.sql(&plain).await?;
+    assert_eq!(call(&task.again().await?, "1", json!({})).await?, "run");
+
     let once = json!({"effect": "once"});
     for (decision, verdict) in [("approve", "run"), ("reject", "replay")] {
         let task = world.running().await?;
@@ -268,6 +277,78 @@ async fn an_approval_covers_only_the_files_that_it_was_requested_with() -> Resul
         assert_eq!(
             world.app.get(&task.path("")).await?.expect(200)["status"],
             "DONE"
+        );
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_request_does_not_pass_to_an_attempt_that_lacks_the_runners_files() -> Result<()> {
+    let world = World::start().await?;
+    let open = "/workspaces/runner/open";
+    let task = world.running().await?;
+    task.ok(open, json!({})).await?;
+    assert_eq!(
+        call(&task, "1", json!({"approval": true, "wait": 600})).await?,
+        "pending"
+    );
+    let mut task = task.again().await?;
+    task.ok(open, json!({})).await?;
+    assert_eq!(
+        world.value("select status from devart.approvals").await?,
+        "EXPIRED"
+    );
+
+    // The next attempts are on a runner without a workspace.
+    for _ in 0..2 {
+        assert_eq!(
+            call(&task, "1", json!({"approval": true})).await?,
+            "waiting"
+        );
+        decide(&world, "approve").await?;
+        task = world.claim().await?;
+    }
+    assert_eq!(call(&task, "1", json!({"approval": true})).await?, "run");
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_attempt_that_continues_a_checkpoint_without_its_edits_fails() -> Result<()> {
+    let world = World::start().await?;
+    let edit = async |task: &Attempt, arguments: &str| {
+        let call = json!({"tool": "edit", "arguments": arguments, "occurrence": 1});
+        let id = task.ok("/tool-calls", call).await?["call_id"].take();
+        save(&world, task, "local", json!({"call_id": id})).await?;
+        task.post(
+            &format!("/tool-calls/{}/finish", text(&id)),
+            json!({"result": "1"}),
+        )
+        .await
+    };
+    for starts_over in [false, true] {
+        let task = world.running().await?;
+        task.ok("/workspaces/local/open", json!({})).await?;
+        edit(&task, "{}").await?;
+        call(&task, "1", json!({"approval": true})).await?;
+        decide(&world, "approve").await?;
+        let task = world.claim().await?;
+        task.ok("/workspaces/local/open", json!({})).await?;
+        if starts_over {
+            edit(&task, r#"{"at":2}"#).await?;
+        }
+        call(&task, "2", json!({"approval": true})).await?;
+        let task = world.app.get(&task.path("")).await?.expect(200);
+        assert_eq!(
+            task["status"],
+            if starts_over {
+                "AWAITING_APPROVAL"
+            } else {
+                "FAILED"
+            }
+        );
+        assert_eq!(
+            task["last_error"].to_string().contains("changes of edit"),
+            !starts_over
         );
     }
     Ok(())

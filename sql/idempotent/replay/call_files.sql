@@ -20,7 +20,8 @@ end
 $$;
 
 -- Whether a recorded call found other files. Its latest row counts, because files can change while
--- a call waits in place.
+-- a call waits in place. A call from before the code had a workspace has no stored changes, so it
+-- differs too.
 create or replace function devart_private.found_other_files(
     p_recorded devart.tool_calls, p_files jsonb
 )
@@ -35,7 +36,7 @@ begin
         from devart.tool_calls c join devart_private.call_files f on f.call_id = c.id
         where c.task_id = p_recorded.task_id and c.digest = p_recorded.digest
           and c.occurrence = p_recorded.occurrence and f.files ? 'digest'
-        order by c.created_at desc limit 1) is true;
+        order by c.created_at desc limit 1) is not false;
 end
 $$;
 
@@ -82,6 +83,69 @@ begin
         select o.id from devart_private.open_approvals(v_call.task_id) o
         join devart.tool_calls c on c.approval_id = o.id and c.task_id = v_call.task_id
         where c.digest = v_call.digest and c.occurrence = v_call.occurrence);
+end
+$$;
+
+-- Voids the approvals that were requested with the runner's workspace, if the call's attempt has
+-- not restored it.
+create or replace function devart_private.void_unrestored_approvals(p_call devart.tool_calls)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_attempt int;
+begin
+    select w.attempt into v_attempt from devart_private.workspaces w
+    where w.task_id = p_call.task_id and w.name = 'runner' and w.attempt < p_call.attempt;
+    if found then
+        update devart.approvals a
+        set voided_at = now(), detail = a.detail || '{"state_lost": true}'
+        where a.id in (
+            select o.id from devart_private.open_approvals(p_call.task_id) o
+            join devart.tool_calls c on c.approval_id = o.id and c.task_id = p_call.task_id
+            where c.attempt <= v_attempt);
+    end if;
+end
+$$;
+
+-- An error text if an attempt builds on a call that changed files, but has skipped it. p_call is
+-- its next call, if any.
+create or replace function devart_private.skipped_change(
+    p_task_id uuid, p_attempt int, p_call devart.tool_calls
+)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_unmade uuid[];
+begin
+    v_unmade := array(
+        select c.id from devart.tool_calls c
+        where c.task_id = p_task_id and c.attempt < p_attempt and c.nested_in is null
+          and c.outcome in ('succeeded', 'failed') and (c.asked_by = p_call.asked_by) is not true
+          and c.created_at < all (
+              select o.created_at from devart.tool_calls o
+              where o.task_id = p_task_id and o.digest = p_call.digest
+                and o.asked_by is not distinct from p_call.asked_by)
+          and not exists (
+              select from devart.tool_calls o
+              where o.task_id = p_task_id and o.attempt = p_attempt and o.digest = c.digest)
+          and exists (
+              select from devart_private.step_changes s
+              where s.task_id = p_task_id and s.key = devart_private.tool_step_key(c)));
+    if v_unmade = '{}' then
+        return null;
+    end if;
+    return (
+        select format('This attempt continues from a checkpoint, so its workspace lacks the '
+            'changes of %s. Run the agent without a checkpointer.', c.tool)
+        from devart_private.calls_of_attempt(p_task_id, p_attempt, 'infinity', null, p_call) r
+        join devart.tool_calls c on c.id = r.id and c.id = any (v_unmade)
+        where c.asked_by = any (
+                (select devart_private.resumed_responses(p_task_id, p_attempt))::uuid[])
+            -- Code that starts over may call the tool with other arguments.
+            or not exists (
+                select from devart.tool_calls o
+                where o.task_id = p_task_id and o.attempt = p_attempt and o.tool = c.tool)
+        limit 1);
 end
 $$;
 

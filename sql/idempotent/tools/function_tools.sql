@@ -69,6 +69,7 @@ declare
     v_options jsonb;
     v_decided record;
     v_decision jsonb;
+    v_skipped text;
     v_written jsonb;
     v_by_code boolean := false;
 begin
@@ -140,7 +141,11 @@ begin
        and (v_call.effect = 'once' or v_decided.is_under_policy) then
         perform devart_private.withdraw_tool_request(task_id, devart_private.tool_step_key(v_call));
     end if;
+    if files ? 'digest' and v_call.attempt > 1 and v_decision ->> 'verdict' in ('run', 'ask') then
+        v_skipped := devart_private.skipped_change(task_id, v_call.attempt, v_call);
+    end if;
     v_written := case
+        when v_skipped is not null then devart_private.fail_at_call(v_call, lease_token, v_skipped)
         when v_decision ->> 'verdict' = 'run'
             and devart_private.has_unused_waits(v_call, v_decided.instead_of is not null)
         then devart_private.fail_without_progress(v_call, lease_token, 'waits')

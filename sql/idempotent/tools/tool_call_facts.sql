@@ -215,6 +215,9 @@ begin
     if p_options ? 'replayed_steps' then
         v_steps := array(select jsonb_array_elements_text(p_options -> 'replayed_steps'));
     end if;
+    if tool_call.attempt > 1 then
+        perform devart_private.void_unrestored_approvals(tool_call);
+    end if;
     if tool_call.task_id is not null then
         v_identified := devart_private.identify_tool_call(tool_call, p_options, v_steps);
         tool_call := v_identified.tool_call;

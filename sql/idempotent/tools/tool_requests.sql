@@ -75,6 +75,21 @@ begin
 end
 $$;
 
+-- Refuses a call, and fails its task permanently.
+create or replace function devart_private.fail_at_call(
+    p_call devart.tool_calls, p_lease_token uuid, p_error text
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart.report_task_failure(p_call.task_id, p_lease_token, p_error, false);
+    -- Every SDK ends its attempt at the verdict waiting.
+    return devart_private.record_tool_call(
+        p_call, case when p_call.server is null then 'waiting' else 'refused' end, 'refused',
+        p_error);
+end
+$$;
+
 create or replace function devart_private.fail_without_progress(
     p_call devart.tool_calls, p_lease_token uuid, p_unused text
 )
@@ -95,11 +110,7 @@ declare
             'Generate values that vary inside the tool, and start every attempt with the same '
             'conversation.'));
 begin
-    perform devart.report_task_failure(p_call.task_id, p_lease_token, v_error, false);
-    -- Every SDK ends its attempt at the verdict waiting.
-    return devart_private.record_tool_call(
-        p_call, case when p_call.server is null then 'waiting' else 'refused' end, 'refused',
-        v_error);
+    return devart_private.fail_at_call(p_call, p_lease_token, v_error);
 end
 $$;
 

@@ -13,13 +13,16 @@ end
 $$;
 
 -- Voids the unused approvals that were requested after p_saved_at, or all if it is null. They were
--- given for files that this attempt lacks.
+-- given for files that this attempt lacks. Such requests that wait in place are withdrawn.
 create or replace function devart_private.void_unsaved_approvals(
     p_task_id uuid, p_saved_at timestamptz
 )
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
+    update devart.approvals a set status = 'EXPIRED', decided_at = now()
+    where a.subject_id = p_task_id and a.status = 'PENDING' and a.detail ? 'waits_until'
+      and a.created_at >= coalesce(p_saved_at, '-infinity');
     update devart.approvals a
     set voided_at = now(), detail = coalesce(a.detail, '{}') || '{"state_lost": true}'
     where a.id in (select o.id from devart_private.open_approvals(p_task_id) o)
@@ -93,7 +96,8 @@ begin
             'name', 'must have 1 to 64 lowercase letters, digits, hyphens or underscores');
     end if;
     perform devart_private.check_length('path', path, 4096);
-    insert into devart_private.workspaces as w (task_id, name, path) values (task_id, name, path)
+    insert into devart_private.workspaces as w (task_id, name, path, first_attempt)
+    values (task_id, name, path, v_attempt)
     on conflict on constraint workspaces_pkey do update set path = coalesce(w.path, excluded.path)
     returning w.* into v_workspace;
     perform devart_private.refuse_argument('name', 'A task can have at most 1000 workspaces.')
@@ -116,6 +120,10 @@ begin
     return jsonb_build_object(
         'path', v_workspace.path, 'changes', v_workspace.changes, 'pending', v_is_pending,
         'steps', devart_private.changes_of_steps(task_id, name), 'later_calls', v_later_calls,
+        'unrecorded_steps', array(
+            select s.key from devart_private.plain_steps(task_id) s
+            where s.status = 'DONE' and s.effect <> 'wait'
+              and s.attempt < v_workspace.first_attempt),
         'room_bytes', greatest(devart_private.room_for_archives(task_id), 0));
 end
 $$;

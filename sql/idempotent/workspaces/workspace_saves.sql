@@ -1,4 +1,4 @@
--- Stores the changes of a workspace: first the parts of an archive, and then the save that names it.
+-- Stores the changes of a workspace: the parts of an archive, and then the save that names it.
 
 -- Locks a workspace that this lease has opened. The runner learns of a wait only when its lease has
 -- ended, so it needs no current lease. Errors: those of lock_lease, 55000.
@@ -162,6 +162,11 @@ begin
     end if;
     if archive_id is not null then
         v_archive := devart_private.archive_of(v_workspace, archive_id, false);
+    elsif name <> 'runner' then
+        -- An SDK saves like this before it completes its task.
+        perform devart_private.refuse_argument('replayed', e)
+        from devart_private.skipped_change(task_id, v_workspace.attempt, null) e
+        where e is not null;
     end if;
     if name = 'runner' and coalesce(v_archive.is_complete, v_workspace.is_closed and is_last) then
         -- The client is retrying its request.

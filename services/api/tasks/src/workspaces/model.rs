@@ -26,6 +26,8 @@ pub struct OpenWorkspace {
     pub changes: Vec<Uuid>,
     /// The archives of each finished step.
     pub steps: BTreeMap<String, Vec<Uuid>>,
+    /// The steps that finished before the task had this workspace.
+    pub unrecorded_steps: Vec<String>,
     pub room_bytes: i64,
     /// Nothing was opened, because the previous runner may still save. Repeat the request soon.
     pub pending: bool,
