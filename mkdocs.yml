@@ -50,7 +50,6 @@ nav:
       - guides/logs.md
       - guides/search.md
       - guides/replay.md
-      - guides/workspaces.md
       - guides/recorded-tests.md
       - guides/traces.md
   - Manage devart:

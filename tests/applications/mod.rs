@@ -8,5 +8,4 @@ mod questions;
 mod reader;
 mod restarts;
 mod tokens;
-mod workspaces;
 mod world;

@@ -12,4 +12,3 @@ mod nextjs;
 mod phoenix;
 mod rabbitmq;
 mod reviews;
-mod sandboxed_agents;

@@ -8,7 +8,6 @@ mod resume;
 mod reviews;
 mod tasks;
 mod tools;
-mod workspace;
 
 use std::fs::File;
 

@@ -1,11 +1,10 @@
 //! Sandboxes as the database keeps them: who may have one, what ends it, what it costs. What makes
 //! them here is made up (`support/sandboxes.rs`).
 
-mod agent_run;
 mod door;
 mod egress;
 mod fencing;
-pub mod local;
+mod local;
 mod money;
 mod races;
 mod requests;

@@ -4,11 +4,11 @@
 //! Where nobody may make namespaces (most containers), these tests say so and pass.
 
 mod contract;
-pub mod egress;
+mod egress;
 mod files;
 mod life;
 mod limits;
-pub mod processes;
+mod processes;
 mod unable;
 mod uses;
 mod walls;

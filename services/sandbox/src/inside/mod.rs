@@ -5,9 +5,8 @@
 
 mod command;
 mod descendants;
-pub(crate) mod etc;
 mod limits;
-pub(crate) mod seccomp;
+mod seccomp;
 
 use std::fs;
 use std::io;
@@ -43,7 +42,6 @@ pub fn main(limits: &str) -> anyhow::Result<()> {
     limits.hold().context("setting limits")?;
     seccomp::install().context("filtering system calls")?;
     fs::create_dir(TEMPORARY).context("making a folder for temporary files")?;
-    etc::write(&[etc::HOSTS]).context("writing /etc/hosts")?;
     // Prevent other processes in the sandbox from accessing this one's descriptors.
     set_dumpable_behavior(DumpableBehavior::NotDumpable)?;
     let runner = io::stdin();

@@ -37,12 +37,8 @@ class Contexts:
             for name, root in roots.items()
             if not is_scalar(root)
         }
-        self.note_undecided()
-
-    def note_undecided(self) -> None:
-        """Make parallel calls wait, since this one may have changes to replay."""
         for journal in self._journals.values():
-            journal.undecided.add(self._work)
+            journal.undecided.add(work)
 
     def note_decided(self) -> None:
         """Let parallel calls start, since this one has no changes to replay, or no more."""

@@ -43,7 +43,6 @@ class Tools:
         untrusted: bool = ...,
         no_effect_errors: Iterable[type[Exception]] = ...,
         question: Callable[..., str] | None = ...,
-        workspace: bool = ...,
     ) -> _F: ...
 
     @overload
@@ -61,7 +60,6 @@ class Tools:
         untrusted: bool = ...,
         no_effect_errors: Iterable[type[Exception]] = ...,
         question: Callable[..., str] | None = ...,
-        workspace: bool = ...,
     ) -> Callable[[_F], _F]: ...
 
     def tool(  # noqa: PLR0913 - keyword options
@@ -79,7 +77,6 @@ class Tools:
         untrusted: bool = False,
         no_effect_errors: Iterable[type[Exception]] = (),
         question: Callable[..., str] | None = None,
-        workspace: bool = True,
     ) -> Any:
         """Wrap a tool so that its calls are recorded, and replayed in later attempts.
 
@@ -113,8 +110,6 @@ class Tools:
                 count, and so does the client's list.
             question: with `approver`, a plain function that takes some of the tool's arguments by
                 name and returns the text that the customer confirms. It is cut at 300 characters.
-            workspace: False for a tool that does not depend on a workspace's files. Its calls and
-                approvals then stay valid if the files differ. Its changes are still recorded.
 
         Raises:
             TypeError, ValueError: an argument is invalid.
@@ -136,7 +131,6 @@ class Tools:
         if (question is not None and not (approver and callable(question))) or _is_async(question):
             raise TypeError("question must be a plain function, and needs approver")
         arguments.flag("untrusted", untrusted)
-        arguments.flag("workspace", workspace)
         no_effect_errors = arguments.error_classes("no_effect_errors", no_effect_errors)
         if function is None:
             return functools.partial(
@@ -152,7 +146,6 @@ class Tools:
                 untrusted=untrusted,
                 no_effect_errors=no_effect_errors,
                 question=question,
-                workspace=workspace,
             )
         effect = "once" if approval else effect
         return _Tool(
@@ -169,7 +162,6 @@ class Tools:
             untrusted=untrusted,
             no_effect_errors=no_effect_errors,
             question=question,
-            workspace=workspace,
         ).wrapper()
 
 
@@ -190,7 +182,6 @@ class _Tool:
         untrusted: bool,
         no_effect_errors: tuple[type[Exception], ...],
         question: Callable[..., str] | None,
-        workspace: bool,
     ) -> None:
         if not callable(function):
             raise TypeError(
@@ -214,9 +205,7 @@ class _Tool:
         self._task = task
         self._on_reject = on_reject
         self._no_effect_errors = no_effect_errors
-        self._permit = functools.partial(
-            Permit, client, wait=wait, replay=replay, workspace=workspace
-        )
+        self._permit = functools.partial(Permit, client, wait=wait, replay=replay)
         self._values = Values(client, function)
 
     def wrapper(self) -> Callable[..., Any]:

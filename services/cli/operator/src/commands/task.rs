@@ -4,7 +4,6 @@ mod files;
 mod logs;
 mod question;
 mod record;
-mod workspace;
 
 use std::path::PathBuf;
 
@@ -89,7 +88,7 @@ pub enum Task {
     Logs(logs::Logs),
     /// List a task's input and output files
     Files(files::Files),
-    /// Save one file of a task, or the changed files of its workspace
+    /// Save one file of a task
     Download(files::Download),
     /// Show a task's open question, or answer it
     Answer(question::Answer),

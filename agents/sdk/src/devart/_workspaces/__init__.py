@@ -1,1 +1,0 @@
-"""Workspaces: folders whose changes are recorded with a task."""
