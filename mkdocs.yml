@@ -50,6 +50,7 @@ nav:
       - guides/logs.md
       - guides/search.md
       - guides/replay.md
+      - guides/workspaces.md
       - guides/recorded-tests.md
       - guides/traces.md
   - Manage devart:

@@ -8,4 +8,5 @@ mod questions;
 mod reader;
 mod restarts;
 mod tokens;
+mod workspaces;
 mod world;

@@ -97,7 +97,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
     (
         DEFINER,
         "devart.answer_question devart.create_access_token devart.equip_new_task
-         devart.check_content_access
+         devart.check_content_access devart.read_workspace_archive devart.task_workspaces
          devart.read_task_file devart.task_files devart.task_output devart.upload_file
          devart.conversation_transcripts",
         "checks the caller's access to the task; files and the tokens' key are in private tables",

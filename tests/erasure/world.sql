@@ -112,6 +112,14 @@ begin
     where c.task_id = task and c.amount_usd = 0.01;
     perform devart.emit_event('paid', j, m), devart.await_event(task, lease, 'paid', key => m);
 
+    perform devart.open_workspace(task, lease, 'local', m);
+    select call_id into other from devart.begin_tool_call(task, lease, 'edit', effect => 'once',
+        files => jsonb_build_object('digest', m, 'changed', jsonb_build_object(m, m)));
+    perform devart.save_workspace(task, lease, 'local',
+        devart.upload_workspace_archive(task, lease, 'local', convert_to(m, 'UTF8')),
+        jsonb_build_array(jsonb_build_object('path', m, 'status', 'added')), other);
+    perform devart.finish_tool_call(task, lease, other, '1');
+
     select id into other from devart.create_task(m, parent_task_id => task);
     perform devart.complete_task(other, probe.claim(other), j);
     select id into other from devart.fork_task(task, 2);
@@ -203,6 +211,8 @@ begin
     paid := (devart.create_task('old payment', customer => 'Xanadu')).id;
     lease := probe.claim(paid);
     perform probe.pay(paid, lease, 'Plugh');
+    perform devart.open_workspace(paid, lease, 'local', 'Plugh'), devart.save_workspace(
+        paid, lease, 'local', devart.upload_workspace_archive(paid, lease, 'local', 'Plugh'));
     perform devart.complete_task(paid, lease);
     set constraints all immediate;
     perform devart_private.end_runs(10);

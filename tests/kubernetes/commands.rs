@@ -89,6 +89,21 @@ async fn a_command_ends_though_it_left_something_behind_which_goes_on() -> Resul
 
 #[tokio::test]
 #[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
+async fn a_background_server_can_log_its_requests() -> Result<()> {
+    let world = World::create().await?;
+    let bridge = world.bridge().await?;
+    let id = world.running(json!({})).await?;
+    let serve = "echo served >page; python3 -m http.server 8000 &";
+    bridge.sh(id, serve).await?;
+    for host in ["127.0.0.1", "localhost"] {
+        let get = format!("until curl -fs {host}:8000/page; do sleep 0.2; done");
+        assert_eq!(bridge.sh(id, &get).await?, "served");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+#[cfg_attr(no_kubernetes, ignore = "needs kube-apiserver")]
 async fn files_go_in_and_come_out() -> Result<()> {
     let world = World::create().await?;
     let bridge = world.bridge().await?;

@@ -1,4 +1,4 @@
-//! Agents with tools in eight frameworks, and the examples of the frameworks guide.
+//! Agents with tools in nine frameworks, and the examples of the frameworks guide.
 
 use anyhow::Result;
 
@@ -42,4 +42,9 @@ async fn the_claude_agent_sdk_pays_once_and_acts_once() -> Result<()> {
 #[tokio::test]
 async fn googles_adk_pays_once_and_acts_once() -> Result<()> {
     passes("google_adk").await
+}
+
+#[tokio::test]
+async fn mini_swe_agent_continues_with_its_files() -> Result<()> {
+    passes("mini_swe_agent").await
 }

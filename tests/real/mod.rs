@@ -12,3 +12,4 @@ mod nextjs;
 mod phoenix;
 mod rabbitmq;
 mod reviews;
+mod sandboxed_agents;

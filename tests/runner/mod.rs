@@ -8,6 +8,7 @@ mod resume;
 mod reviews;
 mod tasks;
 mod tools;
+mod workspace;
 
 use std::fs::File;
 

@@ -63,6 +63,30 @@ def timeouts(box: Sandbox) -> None:
     assert sleepers(box, 900) == 1
 
 
+def background_output(box: Sandbox) -> None:
+    """Check that a background process can write more than a pipe holds after its command."""
+    write = "seq 30000 && seq 30000 >&2; echo $? >status"
+    assert sh(box, f"(until [ -e go ]; do sleep 0.1; done; {write}) &").ok
+    assert sh(box, "touch go; until [ -s status ]; do sleep 0.1; done; cat status").stdout == "0\n"
+
+
+def own_server(box: Sandbox) -> None:
+    """Check that a server which logs its requests is reachable by name and by address."""
+    assert box.run(["grep", "-w", "localhost", "/etc/hosts"]).ok
+    if sh(box, "command -v python3").ok:
+        serve = "python3 -m http.server 8000"
+        script = "import sys, urllib.request as r; print(r.urlopen(sys.argv[1]).read().decode())"
+        get = f"python3 -c '{script}'"
+    elif sh(box, "command -v httpd").ok:
+        serve, get = "httpd -f -v -p 8000", "wget -qO-"
+    else:
+        return
+    assert sh(box, f"echo served >page; {serve} &").ok
+    for host in ("127.0.0.1", "localhost"):
+        result = sh(box, f"until {get} http://{host}:8000/page; do sleep 0.2; done")
+        assert result.stdout.strip() == "served", result.stderr[-1000:]
+
+
 def files(box: Sandbox) -> None:
     """Files and folders arrive whole, also in place of /work."""
     data = bytes(range(256)) * 8192
@@ -103,8 +127,9 @@ def main(image: str | None = None) -> None:
         AgentSDK(api, key) as sdk,
         sdk.sandbox(image, cpu=0.3, memory_mib=128, disk_mib=DISK_MIB) as box,
     ):
-        for case in (commands, standard_input, timeouts, files, refused_files):
+        for case in (commands, standard_input, timeouts, background_output, files, refused_files):
             case(box)
+        own_server(box)
         url, headers = f"{api}/api/sandboxes/{box.id}", {"x-agent-key": key}
         disk(box, httpx.get(url, headers=headers, trust_env=False, timeout=60).json()["enforced"])
 

@@ -1,10 +1,11 @@
 //! Sandboxes as the database keeps them: who may have one, what ends it, what it costs. What makes
 //! them here is made up (`support/sandboxes.rs`).
 
+mod agent_run;
 mod door;
 mod egress;
 mod fencing;
-mod local;
+pub mod local;
 mod money;
 mod races;
 mod requests;

@@ -66,8 +66,12 @@ suites! {
         "sdk" ["tests/test_approvals.py"]
     the_sdk_reads_and_reviews_pull_requests:
         "sdk" ["tests/test_reviews.py"]
+    the_files_of_a_workspace_equal_those_of_a_calm_run:
+        "sdk" ["tests/test_random_workspaces.py"]
     the_sdk_runs_commands_in_sandboxes:
         "sdk" ["tests/test_sandboxes.py"]
+    the_sdk_records_and_replays_files:
+        "sdk" ["tests/test_workspace_files.py", "tests/test_workspaces.py", "tests/test_sandbox_workspaces.py"]
     the_sdk_sets_money_aside_and_settles_it:
         "sdk" ["tests/test_charge.py", "tests/test_spend.py", "tests/test_spend_in_coroutines.py"]
     the_sdk_spends_the_money_of_a_task:

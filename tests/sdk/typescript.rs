@@ -91,3 +91,8 @@ async fn passes(names: &str, settings: &[(&str, &str)]) -> Result<()> {
     audit(&db.owner).await;
     Ok(())
 }
+
+#[tokio::test]
+async fn a_workspace_of_the_typescript_sdk_keeps_its_files() -> Result<()> {
+    passes("workspace-files workspace", &[]).await
+}

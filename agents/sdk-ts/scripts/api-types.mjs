@@ -12,8 +12,9 @@ if (!file) fail("usage: npm run api-types -- [--check] openapi.json");
 const document = JSON.parse(await readFile(file, "utf8"));
 
 const schemas = {};
-for (const name of await readdir(source)) {
-  if (name !== "schema.ts") include(await readFile(new URL(name, source), "utf8"), /\bApi\["(\w+)"\]/g);
+for (const name of await readdir(source, { recursive: true })) {
+  if (!name.endsWith(".ts") || name === "schema.ts") continue;
+  include(await readFile(new URL(name, source), "utf8"), /\bApi\["(\w+)"\]/g);
 }
 const tree = await openapiTS(
   { openapi: document.openapi, info: document.info, components: { schemas } },

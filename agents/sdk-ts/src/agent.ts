@@ -10,6 +10,7 @@ import { ToolCall, type ToolOptions, toolSettings } from "./tools.js";
 import { Transport } from "./transport.js";
 import type { Class } from "./values.js";
 import { type Handler, type RunOptions, Worker } from "./worker.js";
+import type { WorkspaceOptions } from "./workspace/options.js";
 
 export interface AgentOptions {
   /** The API's address. The default is the variable `DEVART_API_URL`. */
@@ -113,6 +114,13 @@ export class Agent {
       if (call.approval) throw new Error(`tool ${name} needs approval, so it runs only in a task`);
       return await work(...args);
     };
+  }
+
+  /** Returns the current task's workspace, as `task.workspace` does. Tools find their folder with it. */
+  async workspace(options: WorkspaceOptions = {}): Promise<string> {
+    const lease = currentContext()?.lease;
+    if (!lease) throw new Error("there is no current task: call task.workspace() in a handler");
+    return lease.workspace.open(options);
   }
 
   /**

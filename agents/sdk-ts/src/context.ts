@@ -7,6 +7,8 @@ interface Context {
   lease: Lease;
   /** The steps and tool calls that the running code is part of. */
   enclosing: readonly Work[];
+  /** Whether the running code is a workspace's `setup`. */
+  isSetup?: true;
 }
 
 let storage: AsyncLocalStorage<Context> | undefined;

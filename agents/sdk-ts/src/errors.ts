@@ -71,6 +71,9 @@ export class TaskStopped extends Error {
   override name = "TaskStopped";
 }
 
+/** This agent cannot continue the task at the moment. It is requeued without using a retry. */
+export class TaskDeferred extends TaskStopped {}
+
 /** The task now waits, and its handler will run again later. Let this propagate. */
 export class TaskWaits extends Error {
   override name = "TaskWaits";

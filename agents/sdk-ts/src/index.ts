@@ -38,3 +38,4 @@ export type { TaskLog } from "./task-log.js";
 export type { ToolOptions } from "./tools.js";
 export type { Transcript } from "./transcripts.js";
 export type { Handler, RunOptions } from "./worker.js";
+export { DEFAULT_EXCLUDE, type WorkspaceOptions } from "./workspace/options.js";

@@ -7,6 +7,7 @@ import { LogBuffer } from "./task-log.js";
 import { TaskStream } from "./task-stream.js";
 import { ToolContexts } from "./tool-contexts.js";
 import type { RequestOptions, Transport } from "./transport.js";
+import { WorkspaceSlot } from "./workspace/slot.js";
 
 /** One attempt at a task: the state that the worker, the heartbeat and the handler share. */
 export class Lease {
@@ -16,6 +17,7 @@ export class Lease {
   /** The reason of a stop or pause that applies to the task. */
   stopReason: string | undefined;
   readonly parallel = new Parallel(this);
+  readonly workspace = new WorkspaceSlot(this);
   /** How often each identical tool call or child has occurred. */
   readonly #occurrences = new Map<string, number>();
   /** The names of the steps, waits and approvals so far. */
@@ -86,10 +88,15 @@ export class Lease {
   }
 
   /** Like `send`, but outlasts an outage of the API for as long as the lease does. */
-  async persist<T>(action: string, body: object): Promise<T> {
+  persist<T>(action: string, body: object): Promise<T> {
+    return this.outlast(() => this.send<T>(action, body));
+  }
+
+  /** Repeats a request during an outage of the API. It must throw once the lease has ended. */
+  async outlast<T>(request: () => Promise<T>): Promise<T> {
     for (;;) {
       try {
-        return await this.send<T>(action, body);
+        return await request();
       } catch (error) {
         if (!(error instanceof ApiError && error.transient) || error.status === 500) throw error;
         await sleep(backoff(4), this.signal);

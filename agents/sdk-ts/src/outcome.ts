@@ -7,6 +7,7 @@ import {
   isLeaseGone,
   isSuspension,
   TaskDeclined,
+  TaskDeferred,
   TaskFailed,
   TaskStopped,
 } from "./errors.js";
@@ -29,14 +30,14 @@ export function outcomeOfError(error: unknown, missedHeartbeat = false): Outcome
   const refusal = gatewayRefusal(error);
   if (refusal?.endedLease) return undefined;
   const code = error instanceof ApiError ? error.code : refusal?.code;
+  if (error instanceof TaskDeferred || (error instanceof ApiError && error.code === "too_many")) {
+    return { action: "decline", body: { error: describe(error.message), for_now: true } };
+  }
   if (error instanceof TaskStopped || code === "stopped" || code === "paused") {
     return { action: "release", body: {} };
   }
   if (error instanceof TaskDeclined) {
     return { action: "decline", body: { error: describe(error.message) } };
-  }
-  if (error instanceof ApiError && error.code === "too_many") {
-    return { action: "decline", body: { error: describe(error.message), for_now: true } };
   }
   if (error instanceof TaskFailed) {
     return failure(error.message, error.retryable, error.retryAfterSeconds);

@@ -4,6 +4,7 @@ import { currentContext, withContext } from "./context.js";
 import { StepRefused } from "./errors.js";
 import type { Lease } from "./lease.js";
 import { sleep } from "./runtime.js";
+import type { Turn } from "./workspace/turn.js";
 
 // Ends a deadlock that cannot be detected, such as a step that awaits a wait started outside it.
 const TIMEOUT_SECONDS = 900;
@@ -26,6 +27,8 @@ export interface Work {
   waitsInPlace?: boolean;
   /** An error inside it that ended the attempt. Its result must then not be saved. */
   interruption?: Error;
+  /** Set if the attempt has a workspace. */
+  turn?: Turn;
 }
 
 /** The steps and tool calls of one attempt that are starting or running. */
@@ -34,6 +37,7 @@ export class Parallel {
   /** The enclosing work of each request that waits for the other work to finish. */
   readonly #blocked = new Set<Work[]>();
   readonly #yielded = new WeakSet<Work>();
+  readonly #unfinished = new Set<Promise<unknown>>();
   #changes = 0;
 
   constructor(private readonly lease: Lease) {}
@@ -47,17 +51,39 @@ export class Parallel {
     return this.#inTheWay().some((it) => it.isOnce);
   }
 
+  isIdle(): boolean {
+    return this.#unfinished.size === 0;
+  }
+
+  /** Resolves when no step or tool call is starting or running. */
+  async idle(): Promise<void> {
+    while (!this.isIdle()) await Promise.allSettled(this.#unfinished);
+  }
+
   /** Begins a step or tool call, which may suspend the task, and then runs it. */
   async run<Permit, T>(
     entry: Work,
     begin: () => Promise<Permit>,
     work: (permit: Permit) => T | Promise<T>,
   ): Promise<T> {
+    const turn = this.lease.workspace.newTurn(entry);
+    if (turn) entry.turn = await turn;
+    const result = this.#run(entry, begin, work).finally(() => entry.turn?.end());
+    this.#unfinished.add(result);
+    return result.finally(() => this.#unfinished.delete(result));
+  }
+
+  async #run<Permit, T>(
+    entry: Work,
+    begin: () => Promise<Permit>,
+    work: (permit: Permit) => T | Promise<T>,
+  ): Promise<T> {
     const permit = await this.whenIdle(() => {
       this.#running.add(entry);
-      return begin().catch((error: unknown) => {
+      return (entry.turn?.take().then(begin) ?? begin()).catch((error: unknown) => {
         this.#running.delete(entry);
-        if (!(error instanceof StepRefused)) this.#changes++;
+        if (error instanceof StepRefused) entry.turn?.giveUp();
+        else this.#changes++;
         throw error;
       });
     });

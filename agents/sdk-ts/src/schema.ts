@@ -113,6 +113,22 @@ export interface components {
             /** Format: uuid */
             user_id?: string | null;
         };
+        /** @description The files that a call finds. */
+        CallFiles: {
+            /** @description A hash of each path that changed since the previous call, or `""` if it was deleted. */
+            changed?: {
+                [key: string]: string;
+            } | null;
+            /** @description Of all open workspaces. A result or an approval counts only for the digest that it had. */
+            digest?: string | null;
+            /**
+             * @description Allows the verdict `other_files`: the call was recorded with another digest, so let parallel
+             *     calls go first.
+             */
+            patient?: boolean | null;
+            /** @description Paths that earlier calls changed in a sandbox that is not a workspace. */
+            unrecorded?: string[] | null;
+        };
         /** @description A claimed task. */
         ClaimedTask: {
             /** Format: int32 */
@@ -475,6 +491,7 @@ export interface components {
                 [key: string]: string;
             } | null;
             effect?: components["schemas"]["StepEffect"];
+            files?: components["schemas"]["CallFiles"] | null;
             /** @description `arguments` with the defaults that it omits, for policies and approvers. */
             full_arguments?: string | null;
             /** Format: uuid */
@@ -532,6 +549,21 @@ export interface components {
          * @enum {string}
          */
         OnExpiry: "reject" | "cancel";
+        /** @description What an attempt needs to restore a workspace. */
+        OpenWorkspace: {
+            /** @description The archives of the saved state, in order. */
+            changes: string[];
+            later_calls: components["schemas"]["UnsavedCall"][];
+            path?: string | null;
+            /** @description Nothing was opened, because the previous runner may still save. Repeat the request soon. */
+            pending: boolean;
+            /** Format: int64 */
+            room_bytes: number;
+            /** @description The archives of each finished step. */
+            steps: {
+                [key: string]: string[];
+            };
+        };
         /**
          * @description How a task ended.
          * @enum {string}
@@ -1031,6 +1063,13 @@ export interface components {
             items: components["schemas"]["Turn"][];
             next_cursor?: string | null;
         };
+        /** @description A `once` call that the runner's last save may lack. */
+        UnsavedCall: {
+            /** @description JSON text, cut at 2,000 characters. */
+            arguments: string;
+            outcome: string;
+            tool: string;
+        };
         /**
          * Format: double
          * @description US dollars, exact: a JSON number with as many digits as the database holds, never a float.
@@ -1053,6 +1092,54 @@ export interface components {
              *     over and the agent continues.
              */
             waiting: boolean;
+        };
+        /** @description An uploaded archive. */
+        WorkspaceArchive: {
+            /** Format: uuid */
+            id: string;
+        };
+        /** @description A changed file. */
+        WorkspaceFile: {
+            path: string;
+            /** Format: int64 */
+            size?: number | null;
+            /** @description `added`, `modified` or `deleted`. */
+            status: string;
+        };
+        /** @description What is left of the task's 1 GiB of archives. */
+        WorkspaceRoom: {
+            /** Format: int64 */
+            room_bytes: number;
+        };
+        /** @description A save of a workspace. */
+        WorkspaceSave: {
+            /**
+             * Format: int32
+             * @description How long ago the files were read.
+             */
+            age_ms?: number | null;
+            /**
+             * Format: uuid
+             * @description The tool call that made the change.
+             */
+            call_id?: string | null;
+            /** @description At most 1000 of the archive's files. */
+            files?: components["schemas"]["WorkspaceFile"][] | null;
+            /** @description For `runner`: the archive replaces all earlier ones. */
+            full?: boolean | null;
+            /**
+             * Format: uuid
+             * @description The archive with the change. A saved one can be named again for an enclosing call or step.
+             */
+            id?: string | null;
+            /** @description For `runner`: the attempt makes no further save. */
+            last?: boolean | null;
+            /** Format: uuid */
+            lease_token: string;
+            /** @description The archives that this attempt has applied since its previous save. */
+            replayed?: string[] | null;
+            /** @description The key of the step that made the change. */
+            step?: string | null;
         };
         /** @description The JSON representation. */
         Written: string | components["schemas"]["InBase64"];

@@ -63,7 +63,7 @@ export class Steps {
       const result = await this.lease.parallel.run(
         entry,
         () => this.#begin(step.name, effect),
-        (permit) => (permit.status === "DONE" ? permit.result : this.#execute(step, entry, work)),
+        (permit) => (permit.status === "DONE" ? replay(entry, permit) : this.#execute(step, entry, work)),
       );
       this.#unfinished.delete(key);
       return result ?? null;
@@ -91,7 +91,7 @@ export class Steps {
     work: () => unknown,
   ): Promise<unknown> {
     try {
-      const value = await work();
+      const value = await (entry.turn ? entry.turn.record(work) : work());
       await this.lease.stream.flush();
       if (entry.interruption) throw entry.interruption;
       return await this.#save(step.name, value);
@@ -120,6 +120,11 @@ export class Steps {
   async #fail(name: string, error: string): Promise<void> {
     await this.lease.send(route(name, "fail"), { error });
   }
+}
+
+async function replay({ key, turn }: Work, permit: Api["StepPermit"]): Promise<unknown> {
+  await turn?.replay(`step "${key}"`);
+  return permit.result;
 }
 
 function route(name: string, action: string): string {

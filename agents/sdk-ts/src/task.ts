@@ -10,6 +10,7 @@ import { type StepOptions, Steps } from "./steps.js";
 import type { TaskLog } from "./task-log.js";
 import { readTranscripts, type Transcript } from "./transcripts.js";
 import { withoutDefaultTrust } from "./trust.js";
+import type { WorkspaceOptions } from "./workspace/options.js";
 
 /** A task as the API returns it. */
 export type TaskRecord = Api["Task"];
@@ -125,6 +126,15 @@ export class Task<Payload = unknown> {
    */
   step<T>(name: string, work: () => T | PromiseLike<T>, options: StepOptions = {}): Promise<T> {
     return this.#steps.run(name, work, options.effect ?? "idempotent") as Promise<T>;
+  }
+
+  /**
+   * Returns the path of the task's workspace: a folder that is empty at the start of each attempt.
+   * Steps and tool calls record how they change it, and a replay repeats their changes. The first
+   * call takes the options, and must be outside of steps and tools.
+   */
+  workspace(options: WorkspaceOptions = {}): Promise<string> {
+    return this.#lease.workspace.open(options);
   }
 
   /**
@@ -268,11 +278,11 @@ export class Task<Payload = unknown> {
       task_id: task.task_id,
       lease_token: task.lease_token,
     };
-    const approval = await this.#mayWait(() =>
-      api.request<Approval>("POST", "/api/approvals", body, withNewKey()),
-    );
-    if (approval.status === "PENDING") this.#lease.leave(`approval of ${options.summary ?? key}`);
-    return approval;
+    return this.#mayWait(async () => {
+      const approval = await api.request<Approval>("POST", "/api/approvals", body, withNewKey());
+      if (approval.status === "PENDING") this.#lease.leave(`approval of ${options.summary ?? key}`);
+      return approval;
+    });
   }
 
   /**
@@ -285,8 +295,12 @@ export class Task<Payload = unknown> {
   }
 
   async #mayWait<T>(request: () => Promise<T>): Promise<T> {
-    await this.#lease.parallel.decisions();
-    return this.#lease.parallel.whenIdle(() => this.#lease.mayWait(request));
+    const wait = async () => {
+      await this.#lease.parallel.decisions();
+      return this.#lease.parallel.whenIdle(() => this.#lease.mayWait(request));
+    };
+    const turn = this.#lease.workspace.newTurn();
+    return turn ? (await turn).wait(wait) : wait();
   }
 
   async #wait<Outcome>(
@@ -295,11 +309,11 @@ export class Task<Payload = unknown> {
     route = "wait",
   ): Promise<Outcome> {
     const step = await this.#steps.waitName(key);
-    const response = await this.#mayWait(() =>
-      this.#lease.send<Api["Wait"]>(route, { ...wait, step }, withNewKey()),
-    );
-    if (response.waiting) this.#lease.leave(step);
-    return response.outcome as Outcome;
+    return this.#mayWait(async () => {
+      const response = await this.#lease.send<Api["Wait"]>(route, { ...wait, step }, withNewKey());
+      if (response.waiting) this.#lease.leave(step);
+      return response.outcome as Outcome;
+    });
   }
 }
 

@@ -3,6 +3,7 @@ import { NoEffect, ToolRejected } from "./errors.js";
 import { encode, storable } from "./json.js";
 import type { Patch } from "./tool-contexts.js";
 import { type Class, pack, type Packed, unpack } from "./values.js";
+import type { FileEvent } from "./workspace/workspace.js";
 
 export interface ToolRecord {
   result?: string | null;
@@ -12,6 +13,7 @@ export interface ToolRecord {
     types?: Packed["types"];
     steps?: string[];
     patches?: Patch[];
+    files?: FileEvent[];
     /** Why the call cannot be replayed. */
     problem?: string;
   };

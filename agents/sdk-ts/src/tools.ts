@@ -30,6 +30,8 @@ import {
 } from "./tool-record.js";
 import { withoutDefaultTrust } from "./trust.js";
 import type { Class } from "./values.js";
+import { OPEN_FIRST } from "./workspace/slot.js";
+import type { FileEvent } from "./workspace/workspace.js";
 
 export interface ToolOptions<Input = unknown> extends StepOptions {
   /** Whether a call needs approval, or a function that decides. Either implies `once`. */
@@ -44,6 +46,8 @@ export interface ToolOptions<Input = unknown> extends StepOptions {
   replay?: boolean;
   /** Its results are untrusted input, such as web pages. After one, `once` calls need approval. */
   untrusted?: boolean;
+  /** False replays its calls, and keeps their approvals, even if the workspace has other files. */
+  workspace?: boolean;
   /** The classes whose instances are restored in the result and in changes to the context. */
   classes?: readonly Class[];
   /** Errors of these classes mean that the tool did nothing, as `NoEffect` does. Adds to the agent's. */
@@ -60,7 +64,7 @@ const MAX_REPLAYED_STEPS = 1000;
 
 /** Validates a tool's options and fills in the defaults. `shared` is the agent's `noEffectErrors`. */
 export function toolSettings(options: ToolOptions<never>, shared: readonly Class[]): Settings {
-  const { wait = 0, replay = true, untrusted = false, classes = [] } = options;
+  const { wait = 0, replay = true, untrusted = false, workspace = true, classes = [] } = options;
   const effect = options.approval ? "once" : (options.effect ?? "idempotent");
   if (!["pure", "idempotent", "once"].includes(effect)) {
     throw new TypeError("effect must be pure, idempotent or once");
@@ -70,6 +74,7 @@ export function toolSettings(options: ToolOptions<never>, shared: readonly Class
   }
   if (typeof replay !== "boolean") throw new TypeError("replay must be true or false");
   if (typeof untrusted !== "boolean") throw new TypeError("untrusted must be true or false");
+  if (typeof workspace !== "boolean") throw new TypeError("workspace must be true or false");
   if (!replay && effect === "once") {
     throw new TypeError("replay: false cannot be combined with approval or the effect once");
   }
@@ -85,13 +90,14 @@ export function toolSettings(options: ToolOptions<never>, shared: readonly Class
     throw new TypeError("question must be a function, together with the option approver");
   }
   const noEffectErrors = [...errorClasses(options.noEffectErrors), ...shared];
-  return { effect, wait: Math.ceil(wait), replay, untrusted, classes, noEffectErrors, approver };
+  return { effect, wait: Math.ceil(wait), replay, untrusted, workspace, classes, noEffectErrors, approver };
 }
 
 export class ToolCall {
   readonly #request: ToolRequest;
   readonly #classes: readonly Class[];
   readonly #noEffectErrors: readonly Class[];
+  readonly #comparesFiles: boolean;
   readonly #context: object | undefined;
   readonly #readFields: () => Fields;
   /** The fields of the context when the call was made. */
@@ -108,6 +114,7 @@ export class ToolCall {
     {
       classes,
       noEffectErrors,
+      workspace,
       ...call
     }: Settings & { tool: string; approval: boolean; question?: string },
     [input, context]: unknown[],
@@ -119,6 +126,7 @@ export class ToolCall {
     this.#work.isOnce = call.effect === "once";
     this.#classes = classes;
     this.#noEffectErrors = noEffectErrors;
+    this.#comparesFiles = workspace;
     this.#context = call.replay ? contextIn(context) : undefined;
     this.#readFields = () =>
       fieldsIn(call.replay ? context : undefined, volatile, classes, new Present(lease.started));
@@ -147,7 +155,9 @@ export class ToolCall {
     let permit = await this.#ask();
     for (let poll = 0; permit.verdict === "pending"; poll++) {
       this.#work.waitsInPlace = true;
+      this.#work.turn?.giveUp();
       await sleep(Math.min(backoff(poll), 2), lease.signal);
+      await this.#work.turn?.take();
       const isQuestion = !permit.call_id;
       if (lease.stopping.aborted || lease.stopReason !== undefined) {
         // Inside a step the task cannot be suspended. The next attempt finds the same question.
@@ -181,7 +191,19 @@ export class ToolCall {
     return permit;
   }
 
+  /** A call that was recorded with other files may have run after a parallel one, which then goes first. */
   async #ask(): Promise<Permit> {
+    const { turn } = this.#work;
+    if (!turn || !this.#comparesFiles) return this.#send();
+    for (let patient = true; ; patient = await turn.standAside()) {
+      this.#request.files = { ...turn.files(), patient };
+      const permit = await this.#send();
+      if (["run", "replay"].includes(permit.verdict)) turn.noteFilesRecorded();
+      if (permit.verdict !== "other_files") return permit;
+    }
+  }
+
+  async #send(): Promise<Permit> {
     const lease = this.#lease;
     const request = async (): Promise<Permit> => {
       const [digests] = await Promise.all([digestsOf([...this.#fields]), lease.flush()]);
@@ -215,7 +237,7 @@ export class ToolCall {
     });
   }
 
-  #replay(record: ToolRecord): unknown {
+  async #replay(record: ToolRecord): Promise<unknown> {
     this.#lease.throwIfEnded();
     // A later step with the same key must not get the result of one inside this call.
     for (const name of record.extra.steps ?? []) {
@@ -228,8 +250,19 @@ export class ToolCall {
     } catch (error) {
       throw this.#lease.interrupt(this.#cannotReplay(error));
     }
+    if (record.extra.files) await this.#replayFiles(record.extra.files);
     if (typeof record.error === "string") throw restoreError(record);
     return value;
+  }
+
+  async #replayFiles(events: FileEvent[]): Promise<void> {
+    const [{ turn }, subject] = [this.#work, `tool ${this.#request.tool}`];
+    const changes = events.filter((it) => typeof it === "string");
+    if (!turn && changes.length > 0) {
+      const message = `${subject} changed the workspace, which is not open: ${OPEN_FIRST}`;
+      throw this.#lease.interrupt(new StepRefused(message));
+    }
+    await turn?.replay(subject, this.#comparesFiles ? events : changes);
   }
 
   #cannotReplay(cause: unknown): Error {
@@ -246,8 +279,9 @@ export class ToolCall {
       this.#context && this.#lease.contexts.of(this.#context).watch(this.#work.key, this.#classes);
     let value: unknown;
     let error: Error | undefined;
+    const files: FileEvent[] = [];
     try {
-      value = await work();
+      value = await (this.#work.turn ? this.#work.turn.record(work, files) : work());
     } catch (thrown) {
       this.#interrupts(thrown);
       error = asError(thrown);
@@ -256,6 +290,7 @@ export class ToolCall {
     if (this.#work.interruption) throw this.#work.interruption;
     const record = error ? recordError(error) : recordResult(value, this.#classes);
     record.extra.patches = patches;
+    record.extra.files = unlessEmpty(files);
     record.extra.steps = unlessEmpty(this.#work.steps ?? []);
     const changed = [...(patches ? this.#readFields() : [])].filter(
       ([name, [exact]]) => exact !== this.#fields.get(name)?.[0],

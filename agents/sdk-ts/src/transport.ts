@@ -18,6 +18,8 @@ interface Exchange<T> {
   method: string;
   path: string;
   body?: object;
+  /** Starts a streamed body, for each attempt. */
+  content?: () => AsyncIterable<Uint8Array>;
   /** The content type of a successful response. */
   type: string;
   read: (response: Response) => T | Promise<T>;
@@ -62,6 +64,22 @@ export class Transport {
     return this.#send({ method: "GET", path, type: "application/octet-stream", read }, options);
   }
 
+  /** Posts bytes without keeping them in memory. */
+  upload<T>(path: string, content: () => AsyncIterable<Uint8Array>, options: RequestOptions): Promise<T> {
+    const read = (it: Response) => it.json() as Promise<T>;
+    return this.#send({ method: "POST", path, content, type: "application/json", read }, options);
+  }
+
+  /** Streams a download to `write`, which is called again if the download breaks off. */
+  downloadTo(
+    path: string,
+    write: (body: AsyncIterable<Uint8Array>) => Promise<void>,
+    options: RequestOptions,
+  ): Promise<void> {
+    const read = (it: Response) => write(it.body as AsyncIterable<Uint8Array>);
+    return this.#send({ method: "GET", path, type: "application/octet-stream", read }, options);
+  }
+
   /** Opens an event stream. The time limit and the signal apply until the headers arrive. */
   open(path: string, options: RequestOptions): Promise<ReadableStream<Uint8Array>> {
     const read = (it: Response) => it.body as ReadableStream<Uint8Array>;
@@ -71,7 +89,8 @@ export class Transport {
   async #send<T>(exchange: Exchange<T>, options: RequestOptions): Promise<T> {
     const { method, body } = exchange;
     const headers = new Headers({ ...this.#credential, ...options.headers });
-    if (!(body instanceof Blob)) headers.set("Content-Type", "application/json");
+    if (exchange.content) headers.set("Content-Type", "application/octet-stream");
+    else if (!(body instanceof Blob)) headers.set("Content-Type", "application/json");
     if (options.idempotencyKey) headers.set("Idempotency-Key", options.idempotencyKey);
     const encoded = body instanceof Blob ? body : body && encode(body);
     // A redirect would carry the key to another server.
@@ -92,7 +111,7 @@ export class Transport {
   }
 
   async #attempt<T>(
-    { path, type, read }: Exchange<T>,
+    { path, content, type, read }: Exchange<T>,
     init: RequestInit,
     { timeoutSeconds = 15, signal }: RequestOptions,
   ): Promise<T> {
@@ -101,7 +120,9 @@ export class Transport {
     const timer = setTimeout(abort, timeoutSeconds * 1000);
     signal?.addEventListener("abort", abort);
     try {
-      const response = await this.#fetch(this.#url + path, { ...init, signal: request.signal });
+      // With other settings, `fetch` keeps a copy of the body.
+      const streamed = content && ({ body: content(), duplex: "half", redirect: "error", window: null } as const);
+      const response = await this.#fetch(this.#url + path, { ...init, ...streamed, signal: request.signal });
       const has = (it: string) => response.headers.get("Content-Type")?.startsWith(it);
       if (response.status === 204 || (response.ok && has(type))) return await read(response);
       const text = await response.text();

@@ -199,6 +199,7 @@ export class Worker<Payload> {
     try {
       const result = await withContext({ lease, enclosing: [] }, () => this.handler(new Task(lease)));
       await lease.stream.flush();
+      if (!lease.interruption) await lease.workspace.complete();
       if (lease.interruption) throw lease.interruption;
       return { action: "status", body: { status: "DONE", result } };
     } catch (error) {
@@ -206,6 +207,8 @@ export class Worker<Payload> {
       const isStale = !lease.gatewayKey && gatewayRefusal(error)?.code === "lease_ended";
       const cause = isStale ? new TaskFailed(STALE_KEY) : (lease.interruption ?? error);
       return outcomeOfError(cause, lease.missedHeartbeat);
+    } finally {
+      await lease.workspace.close();
     }
   }
 

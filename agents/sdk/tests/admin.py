@@ -126,6 +126,9 @@ class Admin:
         finally:
             self._send("DELETE", f"/api/policies/{tool}")
 
+    def fork(self, task_id: str, from_call: int) -> str:
+        return self._send("POST", f"/api/tasks/{task_id}/fork", {"from_call": from_call})["id"]
+
     def cancel(self, task_id: str) -> None:
         self._send("POST", f"/api/tasks/{task_id}/cancel", {})
 

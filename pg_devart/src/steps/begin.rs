@@ -34,6 +34,11 @@ statement!(
     [UUIDOID, TEXTOID]
 );
 statement!(
+    NOTE_REPLAY,
+    "select devart_private.note_replayed_step($1, $2, $3)",
+    [UUIDOID, TEXTOID, INT4OID]
+);
+statement!(
     NEEDS_PEOPLE,
     "select 'once' = any (devart.acts_to_approve($1))",
     [UUIDOID]
@@ -123,6 +128,7 @@ fn begin_step(
             }
             Verdict::Done => {
                 step.inherit_trust(attempt);
+                step.note_replay(attempt);
                 step.answer()
             }
             Verdict::Ask => step.ask(lease_token),
@@ -219,6 +225,15 @@ impl Step<'_> {
             let arguments = [self.task_id.into(), repository.into()];
             MARK_EXTERNAL.with(|statement| statement.rows(self.session, &arguments).len());
         }
+    }
+
+    fn note_replay(&self, attempt: i32) {
+        let arguments = [
+            self.task_id.into(),
+            self.key.as_str().into(),
+            attempt.into(),
+        ];
+        NOTE_REPLAY.with(|statement| statement.rows(self.session, &arguments).len());
     }
 
     fn answer(&self) -> Begun {

@@ -204,6 +204,8 @@ enum Agent {
 }
 
 fn main() -> ExitCode {
+    #[cfg(target_os = "linux")]
+    devart_runner::supervise_if_asked();
     let matches = help::grouped(Arguments::command()).get_matches();
     let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     devart_cli::main(|| {

@@ -11,17 +11,17 @@ use devart_kit::sandbox::inside::{IDENTITY, WORK};
 use nix::unistd::geteuid;
 
 use crate::image::Image;
-use crate::inside::{self, Limits};
+use crate::inside::{self, Limits, etc};
 use crate::own_program::OwnProgram;
 
 /// The ID of the user `nobody`.
-const NOBODY: u32 = 65534;
+pub const NOBODY: u32 = 65534;
 
 /// The size of `/dev/shm` in bytes, the same as in containers.
 pub const SHARED_MEMORY: u64 = 64 * 1024 * 1024;
 
 /// The arguments for every sandbox, whatever its image.
-const ALWAYS: &[&str] = &[
+pub const ALWAYS: &[&str] = &[
     "--unshare-all",
     "--unshare-user",
     "--disable-userns",
@@ -34,24 +34,10 @@ const ALWAYS: &[&str] = &[
     "--cap-drop",
     "ALL",
     "--new-session",
-    "--die-with-parent",
     "--proc",
     "/proc",
-    // Hide bubblewrap's own process, whose memory any process in the sandbox could write. It has no
-    // limits and no seccomp filter (`inside::seccomp`).
-    "--perms",
-    "0555",
-    "--size",
-    "4096",
-    "--tmpfs",
-    "/proc/1",
-    "--remount-ro",
-    "/proc/1",
     "--dev",
     "/dev",
-    "--symlink",
-    "work/.tmp",
-    "/tmp",
     "--perms",
     "0700",
     "--size",
@@ -75,14 +61,16 @@ impl Bubblewrap<'_> {
     /// # Errors
     /// When the image cannot be read.
     pub fn command(&self) -> std::io::Result<Command> {
-        let mut command = Command::new("bwrap");
+        let mut command = program();
         command
-            // Every process in the sandbox can read the environment of bubblewrap's process.
-            .env_clear()
-            .env("PATH", "/usr/bin:/bin")
-            .current_dir("/")
             .args(ALWAYS)
+            // Hide bubblewrap's own process, whose memory any process in the sandbox could write.
+            // It has no limits and no seccomp filter (`inside::seccomp`).
+            .args(["--perms", "0555", "--size", "4096", "--tmpfs", "/proc/1"])
+            .args(["--remount-ro", "/proc/1"])
+            .args(["--die-with-parent", "--symlink", "work/.tmp", "/tmp"])
             .args(self.image.arguments()?)
+            .args(etc::link(etc::HOSTS))
             .args(self.program.arguments())
             .args(own_memory("/dev/shm", SHARED_MEMORY))
             .args(own_memory(WORK, self.disk_bytes))
@@ -96,6 +84,15 @@ impl Bubblewrap<'_> {
     }
 }
 
+/// Bubblewrap, without arguments.
+pub fn program() -> Command {
+    let mut command = Command::new("bwrap");
+    // Every process in the sandbox can read the environment of bubblewrap's process.
+    command.env_clear().env("PATH", "/usr/bin:/bin");
+    command.current_dir("/");
+    command
+}
+
 /// Runs a command as `nobody` if this process is root. Otherwise it keeps the current user.
 pub fn as_nobody(command: &mut Command) {
     if geteuid().is_root() {
@@ -103,7 +100,8 @@ pub fn as_nobody(command: &mut Command) {
     }
 }
 
-fn own_memory(path: &str, bytes: u64) -> [OsString; 6] {
+/// The arguments that mount an empty folder in memory.
+pub fn own_memory(path: &str, bytes: u64) -> [OsString; 6] {
     let size = bytes.to_string();
     let arguments = ["--perms", "0700", "--size", &size, "--tmpfs", path];
     arguments.map(OsString::from)

@@ -29,8 +29,10 @@ const KNOWLEDGE: [&str; 11] = [
     "/etc/ssl/openssl.cnf",
 ];
 
-/// Directories that are never taken from the image.
-const OWN: [&str; 8] = ["boot", "dev", "devart", "proc", "run", "sys", "tmp", "work"];
+/// Directories that are not mounted from the image. `etc` gets the image's entries, except `hosts`.
+const OWN: [&str; 9] = [
+    "boot", "dev", "devart", "etc", "proc", "run", "sys", "tmp", "work",
+];
 
 /// An available image.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -84,10 +86,34 @@ impl Image {
                         show(&mut arguments, folder, name.as_ref())?;
                     }
                 }
+                show_etc(&mut arguments, folder)?;
             }
         }
         Ok(arguments)
     }
+}
+
+/// Whether a path is a part of the image `host`.
+pub fn host_has(path: &Path) -> bool {
+    let mut parts = PROGRAMS.iter().chain(&KNOWLEDGE);
+    parts.any(|it| path.starts_with(Path::new("/").join(it)))
+}
+
+/// An image's own `hosts` is usually empty, because container runtimes supply one.
+fn show_etc(arguments: &mut Vec<OsString>, folder: &Path) -> io::Result<()> {
+    let etc = folder.join("etc").canonicalize().ok();
+    let folder = folder.canonicalize()?;
+    // A link could lead to this machine's files.
+    let Some(etc) = etc.filter(|it| it.starts_with(&folder)) else {
+        return Ok(());
+    };
+    for entry in fs::read_dir(etc)? {
+        let name = entry?.file_name();
+        if name != "hosts" {
+            show(arguments, &folder, &Path::new("etc").join(name))?;
+        }
+    }
+    Ok(())
 }
 
 /// Mounts a directory entry at the sandbox's root, if it exists. A symlink stays a symlink.
@@ -107,6 +133,16 @@ fn show(arguments: &mut Vec<OsString>, folder: &Path, name: &Path) -> io::Result
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_image_keeps_its_etc_without_hosts() -> io::Result<()> {
+        let folder = std::env::temp_dir().join(format!("devart-image-{}", uuid::Uuid::new_v4()));
+        fs::create_dir_all(folder.join("etc/ssl"))?;
+        fs::write(folder.join("etc/hosts"), "")?;
+        let arguments = Image::Folder(folder.clone()).arguments()?;
+        assert_eq!(arguments[2..], ["/etc/ssl"]);
+        fs::remove_dir_all(folder)
+    }
 
     #[test]
     fn a_name_leads_to_no_other_folder() {

@@ -5,6 +5,7 @@
 //! - `bubblewrap` isolates a sandbox and starts `inside`, which applies limits and runs commands.
 //! - `wire` carries commands and exit codes between the runner and `inside`.
 //! - `processes` and `memory` enforce the limits that the kernel does not.
+//! - `supervised` and `confinement` run the commands of `devart agent run` with the same parts.
 //!
 //! No sandbox outlives this process: its first process exits when the runner disconnects, and the
 //! kernel kills it if the runner is killed.
@@ -12,6 +13,7 @@
 mod bubblewrap;
 mod cgroup;
 pub mod config;
+pub mod confinement;
 mod egress;
 mod image;
 pub mod inside;
@@ -22,6 +24,7 @@ mod own_program;
 mod processes;
 mod proxy;
 mod sandbox;
+pub mod supervised;
 mod suspension;
 mod wire;
 

@@ -5,21 +5,31 @@ use std::io;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, ready};
+use std::time::Duration;
 
 use axum::body::Bytes;
 use devart_kit::sandbox::{Logs, LogsWanted};
 use futures::{StreamExt, stream};
-use tokio::io::{AsyncRead, ReadBuf};
-use tokio::sync::watch;
+use tokio::io::{AsyncRead, AsyncReadExt, ReadBuf, empty};
+use tokio::sync::{Semaphore, watch};
+use tokio::time::sleep;
 
 /// The buffer size in bytes. Older output is dropped.
 const LARGEST: usize = 1024 * 1024;
+
+/// The maximum number of pipes that are kept open for a sandbox's background processes.
+const DRAINS: usize = 64;
+
+/// They are read at this pace, because reading uses CPU outside the sandbox's limits.
+const PIECE: usize = 64 * 1024;
+const HOLD_UP: Duration = Duration::from_millis(10);
 
 /// The log of one sandbox.
 #[derive(Debug)]
 pub struct Log {
     kept: Mutex<Kept>,
     progress: watch::Sender<Progress>,
+    drains: Semaphore,
 }
 
 /// The state that followers wait on.
@@ -44,6 +54,7 @@ impl Log {
         Self {
             kept: Mutex::default(),
             progress: watch::Sender::default(),
+            drains: Semaphore::new(DRAINS),
         }
     }
 
@@ -83,6 +94,17 @@ impl Log {
         first.chain(rest).boxed()
     }
 
+    async fn drain(self: Arc<Self>, mut source: impl AsyncRead + Unpin) {
+        let Ok(_place) = self.drains.try_acquire() else {
+            return;
+        };
+        let mut piece = vec![0; PIECE];
+        while let Ok(length @ 1..) = source.read(&mut piece).await {
+            self.write(&piece[..length]);
+            sleep(HOLD_UP).await;
+        }
+    }
+
     fn kept(&self) -> MutexGuard<'_, Kept> {
         self.kept.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -113,14 +135,31 @@ impl Kept {
     }
 }
 
-/// A command's output stream, which is also copied to the log.
-pub struct Logged<S> {
-    pub source: S,
+/// A command's output stream, which is also copied to the log. The copying continues after a drop,
+/// because a background process would fail when it writes to a closed pipe.
+pub struct Logged {
+    source: Box<dyn AsyncRead + Send + Unpin>,
     /// `None` for binary output, which is not logged.
-    pub log: Option<Arc<Log>>,
+    log: Option<Arc<Log>>,
 }
 
-impl<S: AsyncRead + Unpin> AsyncRead for Logged<S> {
+impl Logged {
+    pub fn new(source: impl AsyncRead + Send + Unpin + 'static, log: Option<Arc<Log>>) -> Self {
+        let source = Box::new(source);
+        Self { source, log }
+    }
+}
+
+impl Drop for Logged {
+    fn drop(&mut self) {
+        if let Some(log) = self.log.take() {
+            let source = std::mem::replace(&mut self.source, Box::new(empty()));
+            tokio::spawn(log.drain(source));
+        }
+    }
+}
+
+impl AsyncRead for Logged {
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,

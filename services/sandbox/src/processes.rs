@@ -2,18 +2,20 @@
 
 use std::collections::HashMap;
 use std::fs;
+use std::path::Path;
 
 use rustix::param::page_size;
-use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
+use rustix::process::{Pid, PidfdFlags, Signal, kill_process, pidfd_open, pidfd_send_signal};
 
 /// A snapshot of a process.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Process {
-    id: i32,
-    parent: i32,
+    pub id: i32,
+    pub parent: i32,
     /// The start time, which identifies the process together with its PID.
     began_at: u64,
     pub is_stopped: bool,
+    has_exited: bool,
     /// Whether it is running or in an interruptible sleep.
     pub is_awake: bool,
     /// The CPU time of the process and of its exited children, in clock ticks.
@@ -65,7 +67,21 @@ impl Processes {
 impl Process {
     /// Reads a process's current state. `None` if it does not exist.
     pub fn look(id: i32) -> Option<Self> {
-        Self::read(&fs::read_to_string(format!("/proc/{id}/stat")).ok()?)
+        Self::look_at(format!("/proc/{id}").as_ref())
+    }
+
+    fn look_at(folder: &Path) -> Option<Self> {
+        // The name need not be UTF-8.
+        let stat = fs::read(folder.join("stat")).ok()?;
+        Self::read(&String::from_utf8_lossy(&stat))
+    }
+
+    /// Whether each of its threads is stopped now, or has exited.
+    pub fn is_still(&self) -> bool {
+        let threads = fs::read_dir(format!("/proc/{}/task", self.id));
+        let threads = threads.into_iter().flatten().flatten();
+        let mut threads = threads.filter_map(|it| Self::look_at(&it.path()));
+        threads.all(|it| it.is_stopped || it.has_exited)
     }
 
     /// Parses `/proc/ID/stat`, in which the name may contain any character.
@@ -80,6 +96,7 @@ impl Process {
             parent: fields.get(1)?.parse().ok()?,
             began_at: number(19)?,
             is_stopped: matches!(state, "T" | "t"),
+            has_exited: matches!(state, "Z" | "X"),
             is_awake: matches!(state, "R" | "S"),
             ticks: (11..15).filter_map(number).sum(),
             resident_bytes: number(21)?.saturating_mul(page_size() as u64),
@@ -100,10 +117,13 @@ impl Process {
             return;
         };
         // Recheck the start time after opening the pidfd, to rule out a reused PID.
-        if let Ok(process) = pidfd_open(id, PidfdFlags::empty())
-            && Self::look(self.id).is_some_and(|it| it.began_at == self.began_at)
-        {
-            let _ = pidfd_send_signal(process, signal);
+        let process = pidfd_open(id, PidfdFlags::empty());
+        if Self::look(self.id).is_some_and(|it| it.began_at == self.began_at) {
+            let _ = match process {
+                Ok(process) => pidfd_send_signal(process, signal),
+                // Older kernels and some container runtimes have no pidfds.
+                Err(_) => kill_process(id, signal),
+            };
         }
     }
 }

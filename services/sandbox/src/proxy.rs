@@ -2,17 +2,20 @@
 //! protocols use CONNECT.
 
 use std::io;
+use std::net::SocketAddr;
+use std::os::fd::OwnedFd;
 use std::sync::Arc;
 use std::time::Duration;
 
 use devart_kit::sandbox::{Egress, RunnerError};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt, copy_bidirectional};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::{TcpListener, TcpStream, lookup_host};
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use crate::egress::addresses;
+use crate::wire::PROXY;
 
 /// The maximum number of connections per sandbox.
 const MOST: usize = 128;
@@ -34,9 +37,55 @@ const OWN_HEADERS: [&str; 4] = [
     "keep-alive",
 ];
 
-/// Proxies connections to the destinations that `egress` allows, until dropped.
-pub async fn serve(listener: TcpListener, egress: Egress) {
-    let (egress, places) = (Arc::new(egress), Arc::new(Semaphore::new(MOST)));
+/// The hosts that mean the sandbox itself, and bypass the proxy.
+pub const LOOPBACK: [&str; 4] = ["localhost", "127.0.0.1", "0.0.0.0", "::1"];
+
+/// The variables that point programs at the proxy. Libraries read different ones.
+pub fn environment() -> impl Iterator<Item = (&'static str, String)> {
+    let names = ["HTTP_PROXY", "HTTPS_PROXY", "http_proxy", "https_proxy"];
+    let proxies = names.map(|name| (name, format!("http://{PROXY}")));
+    let exceptions = ["NO_PROXY", "no_proxy"].map(|name| (name, LOOPBACK.join(",")));
+    proxies.into_iter().chain(exceptions)
+}
+
+/// Takes over a listening socket that a sandbox has sent.
+pub fn adopt(listener: OwnedFd) -> io::Result<TcpListener> {
+    let listener = std::net::TcpListener::from(listener);
+    listener.set_nonblocking(true)?;
+    TcpListener::from_std(listener)
+}
+
+/// Proxies connections to the destinations that `egress` allows, and to the hosts and ports in
+/// `services` whatever their addresses, until dropped.
+pub async fn serve(listener: TcpListener, egress: Egress, services: Vec<(String, u16)>) {
+    let allowed = Arc::new((egress, services));
+    let handle = move |client| {
+        let allowed = Arc::clone(&allowed);
+        async move { pass(client, &allowed.0, &allowed.1).await }
+    };
+    accept(listener, handle).await;
+}
+
+/// Connects every client to one host and port, until dropped.
+pub async fn forward(listener: TcpListener, service: (String, u16)) {
+    let handle = move |mut client: TcpStream| {
+        let connecting = TcpStream::connect(service.clone());
+        async move { relay(&mut client, &mut connecting.await?).await }
+    };
+    accept(listener, handle).await;
+}
+
+async fn relay(client: &mut TcpStream, server: &mut TcpStream) -> io::Result<()> {
+    client.set_nodelay(true)?;
+    server.set_nodelay(true)?;
+    copy_bidirectional(client, server).await.map(drop)
+}
+
+async fn accept<F>(listener: TcpListener, handle: impl Fn(TcpStream) -> F)
+where
+    F: Future<Output = io::Result<()>> + Send + 'static,
+{
+    let places = Arc::new(Semaphore::new(MOST));
     let mut connections = JoinSet::new();
     while let Ok(place) = Arc::clone(&places).acquire_owned().await {
         while connections.try_join_next().is_some() {}
@@ -45,16 +94,20 @@ pub async fn serve(listener: TcpListener, egress: Egress) {
             sleep(PAUSE).await;
             continue;
         };
-        let egress = Arc::clone(&egress);
+        let handling = handle(client);
         connections.spawn(async move {
             // A disconnect on either side needs no handling.
-            let _ = pass(client, &egress).await;
+            let _ = handling.await;
             drop(place);
         });
     }
 }
 
-async fn pass(mut client: TcpStream, egress: &Egress) -> io::Result<()> {
+async fn pass(
+    mut client: TcpStream,
+    egress: &Egress,
+    services: &[(String, u16)],
+) -> io::Result<()> {
     let asked = timeout(PATIENCE, read_head(&mut client)).await;
     let Some((head, rest)) = asked.unwrap_or(Ok(None))? else {
         return refuse(client, "400 Bad Request", "this proxy supports only HTTP").await;
@@ -63,7 +116,7 @@ async fn pass(mut client: TcpStream, egress: &Egress) -> io::Result<()> {
         let detail = "this proxy accepts only CONNECT host:port and http://host/ URLs";
         return refuse(client, "400 Bad Request", detail).await;
     };
-    let addresses = match addresses(egress, &wish.host, wish.port).await {
+    let addresses = match wish.addresses(egress, services).await {
         Ok(addresses) => addresses,
         Err(error) => {
             let status = match error {
@@ -86,7 +139,7 @@ async fn pass(mut client: TcpStream, egress: &Egress) -> io::Result<()> {
         None => client.write_all(b"HTTP/1.1 200 OK\r\n\r\n").await?,
     }
     server.write_all(&rest).await?;
-    copy_bidirectional(&mut client, &mut server).await.map(drop)
+    relay(&mut client, &mut server).await
 }
 
 /// Reads a request's headers. Also returns any bytes that followed them.
@@ -126,6 +179,18 @@ struct Wish {
 }
 
 impl Wish {
+    async fn addresses(
+        &self,
+        egress: &Egress,
+        services: &[(String, u16)],
+    ) -> Result<Vec<SocketAddr>, RunnerError> {
+        let destination = (self.host.to_lowercase(), self.port);
+        match services.contains(&destination) {
+            true => Ok(lookup_host(destination).await?.collect()),
+            false => addresses(egress, &self.host, self.port).await,
+        }
+    }
+
     fn read(head: &str) -> Option<Self> {
         let (first, headers) = head.split_once("\r\n")?;
         let [method, target, version] = first.split(' ').collect::<Vec<_>>().try_into().ok()?;

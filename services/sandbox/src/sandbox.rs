@@ -15,8 +15,8 @@ use rustix::process::Signal;
 use secrecy::{ExposeSecret, SecretString};
 use time::OffsetDateTime;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, Interest};
+use tokio::net::UnixStream;
 use tokio::net::unix::pipe;
-use tokio::net::{TcpListener, UnixStream};
 use tokio::process::Child;
 use tokio::sync::{Notify, watch};
 use tokio::time::{sleep, timeout};
@@ -27,7 +27,7 @@ use crate::cgroup::Group;
 use crate::log::{Log, Logged};
 use crate::processes::{Process, Processes};
 use crate::suspension::SuspensionMonitor;
-use crate::wire::{self, END, Order, PROXY, READY, RUN};
+use crate::wire::{self, END, Order, READY, RUN};
 use crate::{memory, proxy};
 
 /// The timeout for bubblewrap to start and for the first process to report readiness.
@@ -360,14 +360,8 @@ impl Sandbox {
         }
         Ok(Running {
             stdin: Box::new(stdin),
-            stdout: Box::new(Logged {
-                source: stdout,
-                log: log.clone(),
-            }),
-            stderr: Box::new(Logged {
-                source: stderr,
-                log,
-            }),
+            stdout: Box::new(Logged::new(stdout, log.clone())),
+            stderr: Box::new(Logged::new(stderr, log)),
             // Dropping this future closes the socket, which kills the command.
             exit: Box::pin(async move {
                 let exit_code = order.read_i32_le().await;
@@ -411,33 +405,29 @@ fn is_suspended(desired: &Desired) -> bool {
 }
 
 /// Creates a socket pair: the runner's end and the sandbox's end.
-fn control() -> io::Result<(UnixStream, OwnedFd)> {
+pub fn control() -> io::Result<(UnixStream, OwnedFd)> {
     let (ours, theirs) = BlockingStream::pair()?;
     ours.set_nonblocking(true)?;
     Ok((UnixStream::from_std(ours)?, theirs.into()))
 }
 
-async fn hear(control: &UnixStream) -> io::Result<Option<(u8, Vec<OwnedFd>)>> {
+pub async fn hear(control: &UnixStream) -> io::Result<Option<(u8, Vec<OwnedFd>)>> {
     let hear = || wire::hear(control);
     control.async_io(Interest::READABLE, hear).await
 }
 
 fn open_proxy(listener: OwnedFd, egress: Egress) -> io::Result<Proxy> {
-    let listener = std::net::TcpListener::from(listener);
-    listener.set_nonblocking(true)?;
-    let listener = TcpListener::from_std(listener)?;
-    let serving = tokio::spawn(proxy::serve(listener, egress));
+    let serving = tokio::spawn(proxy::serve(proxy::adopt(listener)?, egress, Vec::new()));
     Ok(AbortOnDropHandle::new(serving))
 }
 
-/// The environment of all programs in a sandbox. Libraries read different proxy variables.
+/// The environment of all programs in a sandbox.
 fn environment(desired: &Desired) -> Vec<(String, String)> {
     let mut environment = inside::environment(desired.id).to_vec();
     let path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
     environment.extend([("PATH", path.to_owned()), ("USER", "nobody".to_owned())]);
     if !desired.egress.is_empty() {
-        let names = ["HTTP_PROXY", "HTTPS_PROXY", "http_proxy", "https_proxy"];
-        environment.extend(names.map(|name| (name, format!("http://{PROXY}"))));
+        environment.extend(proxy::environment());
     }
     let entries = environment.into_iter();
     entries
@@ -445,7 +435,7 @@ fn environment(desired: &Desired) -> Vec<(String, String)> {
         .collect()
 }
 
-fn no_bubblewrap(error: io::Error) -> RunnerError {
+pub fn no_bubblewrap(error: io::Error) -> RunnerError {
     RunnerError::Refused(match error.kind() {
         io::ErrorKind::NotFound => {
             "bubblewrap is not installed on this machine (Debian's package bubblewrap)".to_owned()
@@ -455,7 +445,7 @@ fn no_bubblewrap(error: io::Error) -> RunnerError {
 }
 
 /// Reads why a sandbox failed to start from bubblewrap's error output.
-async fn last_words(mut child: Child) -> String {
+pub async fn last_words(mut child: Child) -> String {
     let _ = child.start_kill();
     let mut words = Vec::new();
     if let Some(stderr) = child.stderr.take() {

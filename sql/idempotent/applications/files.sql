@@ -4,7 +4,7 @@
 create or replace function devart_private.file_json(p_file devart_private.files)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select to_jsonb(p_file) - '{upload_id,project_id,uploaded_by,is_complete}'::text[]
+    select to_jsonb(p_file) - '{upload_id,project_id,uploaded_by,is_complete,changed_files}'::text[]
 $$;
 
 -- Returns a task's complete files as a JSON array. A null p_kind selects both inputs and outputs.
@@ -16,7 +16,8 @@ begin
     return (
         select coalesce(jsonb_agg(devart_private.file_json(f) order by f.kind, f.name), '[]')
         from devart_private.files f
-        where f.task_id = p_task_id and f.is_complete and f.kind = coalesce(p_kind, f.kind));
+        where f.task_id = p_task_id and f.is_complete
+          and f.kind = coalesce(p_kind, nullif(f.kind, 'workspace')));
 end
 $$;
 
@@ -29,7 +30,8 @@ begin
     perform devart_private.refuse_argument('files', case
         when count(*) > count(distinct (f.kind, f.name)) then 'must have different names'
         else 'A task can have at most 100 files, with 100 MiB in total.' end)
-    from devart_private.files f where f.task_id = p_task_id and f.is_complete
+    from devart_private.files f
+    where f.task_id = p_task_id and f.is_complete and f.kind <> 'workspace'
     having count(*) > least(100, count(distinct (f.kind, f.name))) or sum(f.size) > 100 << 20;
 end
 $$;
@@ -121,7 +123,7 @@ begin
     set size = f.size + octet_length(content), is_complete = more is not true,
         id = left(encode(sha256(uuid_send(f.id) || sha256(content)), 'hex'), 32)::uuid
     where f.upload_id = upload_id and not f.is_complete and f.uploaded_by = devart_private.actor()
-      and f.task_id is not distinct from task_id
+      and f.task_id is not distinct from task_id and f.kind <> 'workspace'
     returning f.* into v_file;
     if not found then
         perform devart_private.refuse_argument(
@@ -169,6 +171,24 @@ begin
 end
 $$;
 
+-- Returns the copy's upload_id. Its public id is the original's.
+create or replace function devart_private.copy_file(p_file devart_private.files, p_task_id uuid)
+returns uuid language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_original constant uuid := p_file.upload_id;
+begin
+    p_file.upload_id := devart.uuid_v7();
+    p_file.task_id := p_task_id;
+    insert into devart_private.files values (p_file.*);
+    insert into devart_private.file_parts (upload_id, start, content)
+    select p_file.upload_id, p.start, p.content from devart_private.file_parts p
+    where p.upload_id = v_original;
+    return p_file.upload_id;
+end
+$$;
+
 -- Errors: those of visible_task.
 create or replace function devart.task_files(task_id uuid)
 returns jsonb language plpgsql stable security definer
@@ -194,7 +214,7 @@ declare
 begin
     select f.* into v_file from devart_private.files f
     where f.task_id = p_task_id and f.id = p_id and f.is_complete
-      and f.kind = coalesce(p_kind, f.kind);
+      and f.kind = coalesce(p_kind, nullif(f.kind, 'workspace'));
     if not found then
         perform devart_private.refuse_argument(
             'file_id', format('The task has no file with the id %s.', p_id), 'P0002');

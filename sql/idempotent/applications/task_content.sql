@@ -43,7 +43,6 @@ set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
     v_file devart_private.files;
-    v_original uuid;
 begin
     insert into devart_private.conversation_turns (
         task_id, key_id, turn, is_copy, history_at, has_read_transcripts, history_windows)
@@ -57,13 +56,7 @@ begin
         select f.* from devart_private.files f
         where f.task_id = p_from and f.kind = 'input' for key share
     loop
-        v_original := v_file.upload_id;
-        v_file.upload_id := devart.uuid_v7();
-        v_file.task_id := p_to;
-        insert into devart_private.files values (v_file.*);
-        insert into devart_private.file_parts (upload_id, start, content)
-        select v_file.upload_id, p.start, p.content from devart_private.file_parts p
-        where p.upload_id = v_original;
+        perform devart_private.copy_file(v_file, p_to);
     end loop;
 end
 $$;
@@ -75,6 +68,7 @@ begin
     delete from devart_private.customer_tasks c where c.task_id = p_task_id;
     delete from devart_private.conversation_turns c where c.task_id = p_task_id;
     delete from devart_private.history_notes n where n.quoted_ids @> array[p_task_id];
+    delete from devart_private.workspaces w where w.task_id = p_task_id;
     delete from devart_private.files f where f.task_id = p_task_id;
     perform devart_private.delete_stream(p_task_id);
 end

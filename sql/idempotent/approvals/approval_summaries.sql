@@ -32,6 +32,8 @@ set search_path = pg_catalog, pg_temp as $$
     select nullif(left(concat_ws(e'\n', p_approval.summary,
         case when strpos(p_approval.summary, p_approval.detail ->> 'after_change') = 0
             then p_approval.detail ->> 'after_change' end,
+        case when strpos(p_approval.summary, p_approval.detail ->> 'files_warning') = 0
+            then p_approval.detail ->> 'files_warning' end,
         string_agg(format('Policy %s: %s', o ->> 'name', w.words), e'\n' order by o ->> 'name')
     ), 3000), '')
     from jsonb_path_query(p_approval.detail, '$.policies[*]') o,

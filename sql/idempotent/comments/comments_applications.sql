@@ -35,6 +35,19 @@ comment on function devart.check_content_access is
     'Raises an error unless the caller may read the files and the stream of a task.';
 comment on function devart.read_task_file is
     'Returns the next bytes of a file from the offset start, and none at its end.';
+comment on function devart.open_workspace is
+    'Opens a workspace for this attempt, and returns its path and saved changes. For the workspace '
+    'runner, it voids unused approvals that were requested after the last save.';
+comment on function devart.upload_workspace_archive is
+    'Stores a part of an archive, and returns the archive_id for its next part and its save.';
+comment on function devart.save_workspace is
+    'Adds replayed changes and an archive to the state of a workspace. Returns the bytes left.';
+comment on function devart.report_lost_state is
+    'Voids the unused approvals of a task whose attempt lacks the files of the previous one.';
+comment on function devart.task_workspaces is
+    'Lists the workspaces of a task, with their archives and changed files.';
+comment on function devart.read_workspace_archive is
+    'Returns the next bytes of an archive from the offset start, and none at its end.';
 comment on function devart.equip_new_task is
     'Used by create_task to apply a task''s budget, input files and options as a turn.';
 

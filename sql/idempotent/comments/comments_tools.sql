@@ -8,7 +8,8 @@ comment on function devart.begin_tool_call is
     'many seconds before the task is suspended. With the approver customer, the customer confirms '
     'the call instead of a user. context has a digest of each field of the tool''s context: if '
     'one differs from the recorded call''s, a user decides whether this is the same work. With '
-    'untrusted, the result is untrusted input. denied says that a policy has just denied the call.';
+    'untrusted, the result is untrusted input. denied says that a policy has just denied the call. '
+    'files describes the workspaces: a call is replayed only with the digest that it had.';
 comment on function devart.yield_tool_call is
     'Lets the task be suspended while this call of a function tool is running. The next attempt '
     'treats the call as interrupted.';

@@ -391,6 +391,13 @@ grant execute on function devart.append_task_logs to devart_agent;
 grant execute on function devart_private.issue_task_token, devart_private.authenticate_task_token
     to authenticator;
 
+-- Workspaces
+grant execute on function
+    devart.open_workspace, devart.upload_workspace_archive, devart.save_workspace,
+    devart.report_lost_state to devart_agent;
+grant execute on function devart.task_workspaces, devart.read_workspace_archive
+    to authenticated, devart_agent;
+
 -- Applications: streams, questions, conversations, files and access tokens
 grant execute on function
     devart.equip_new_task, devart.task_output, devart.upload_file, devart.task_files,

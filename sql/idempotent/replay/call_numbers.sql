@@ -1,7 +1,9 @@
 -- Matches a tool call to one of the identical recorded calls, which
 -- pg_devart/core/src/replay/calls.rs compares with it.
 
-drop function if exists devart_private.digests_fit, devart_private.unexplained_fields;
+drop function if exists devart_private.digests_fit, devart_private.unexplained_fields,
+    devart_private.differences_from(devart.tool_calls, devart.tool_calls, jsonb, timestamptz),
+    devart_private.place_tool_call(devart.tool_calls, jsonb, text[]);
 
 -- Errors: 22023.
 create or replace function devart_private.check_context(p_context jsonb)
@@ -97,7 +99,8 @@ $$;
 -- Returns null if the call matches the recorded one. Otherwise returns the differences to ask a
 -- user about, or an empty array if it is certainly another call.
 create or replace function devart_private.differences_from(
-    p_recorded devart.tool_calls, p_call devart.tool_calls, p_context jsonb, p_since timestamptz
+    p_recorded devart.tool_calls, p_call devart.tool_calls, p_context jsonb, p_files jsonb,
+    p_since timestamptz
 )
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -109,6 +112,7 @@ declare
         jsonb_build_object('tool', devart_private.tool_name(p_call), 'call_id', p_recorded.id);
     v_record jsonb := jsonb_build_object(
         'call', devart_private.call_facts(p_recorded, null),
+        'has_other_files', devart_private.found_other_files(p_recorded, p_files),
         'is_other_work', p_recorded.created_at < p_since);
     v_verdict jsonb;
 begin
@@ -144,7 +148,7 @@ $$;
 -- A call's number within its task, or else the differences to ask about. p_call.occurrence is the
 -- number that the order of calls suggests.
 create or replace function devart_private.place_tool_call(
-    p_call devart.tool_calls, p_context jsonb, p_replayed_steps text[],
+    p_call devart.tool_calls, p_context jsonb, p_files jsonb, p_replayed_steps text[],
     out occurrence int, out changed jsonb
 )
 language plpgsql
@@ -173,7 +177,8 @@ begin
     for v_recorded in
         select c.* from devart_private.unclaimed_calls(p_call, p_replayed_steps) c
     loop
-        v_differences := devart_private.differences_from(v_recorded, p_call, p_context, v_since);
+        v_differences :=
+            devart_private.differences_from(v_recorded, p_call, p_context, p_files, v_since);
         if v_differences is null then
             occurrence := v_recorded.occurrence;
             changed := null;
@@ -188,7 +193,7 @@ begin
         from devart.tool_calls c where c.task_id = p_call.task_id and c.digest = p_call.digest;
     elsif devart_private.answer_by_field_grants(p_call.task_id, changed) then
         select p.occurrence, p.changed into occurrence, changed
-        from devart_private.place_tool_call(p_call, p_context, p_replayed_steps) p;
+        from devart_private.place_tool_call(p_call, p_context, p_files, p_replayed_steps) p;
     end if;
 end
 $$;

@@ -2,8 +2,8 @@
 -- attempt made, or that this attempt has yet to repeat.
 
 -- The calls that an attempt has not made, but builds on: those inside a replayed step or tool, and
--- those in a session or checkpoint that it continues. p_steps: the replayed steps, or null if they
--- are unknown, in which case every finished step counts.
+-- those in a session or checkpoint that it continues. p_steps: steps that the client has replayed,
+-- perhaps without begin_step.
 create or replace function devart_private.skipped_calls(
     p_task_id uuid, p_attempt int, p_until timestamptz, p_steps text[]
 )
@@ -25,7 +25,10 @@ begin
         from devart.task_steps s
         where s.task_id = p_task_id and s.attempt < p_attempt and s.effect <> 'wait'
           and (s.key in (select o.replayed_key from own o)
-               or s.status = 'DONE' and not s.key ^@ 'tool:')
+               or s.status = 'DONE' and not s.key ^@ 'tool:' and (s.key = any (p_steps) or exists (
+                   select from devart_private.replayed_steps r
+                   where r.task_id = p_task_id and r.key = s.key and r.attempt = p_attempt
+                     and r.replayed_at <= p_until)))
     )
     select c.* from devart.tool_calls c
     where c.task_id = p_task_id and c.attempt < p_attempt and (
@@ -36,21 +39,47 @@ begin
         or exists (select from own o where o.server is not null and o.attempt_occurrence is null)
         or exists (
             select from steps s
-            where case when c.nested_in is not null
-                then s.key = any (c.nested_in)
-                    and (s.is_tool or p_steps is null or s.key = any (p_steps))
+            where case when c.nested_in is not null then s.key = any (c.nested_in)
                 -- A server's call, or a client without an SDK, does not name its steps.
-                else c.created_at between s.started_at and s.finished_at and case
-                    when s.is_tool then c.server is not null
-                    else p_steps is null or s.key = any (p_steps)
-                        or p_steps = '{}' and c.server is null end end));
+                else c.created_at between s.started_at and s.finished_at
+                    and (c.server is not null or not s.is_tool) end));
 end
+$$;
+
+-- Whether an attempt has come back to the wait, tool call, approval or model request at which the
+-- one before it was suspended. Until then, it may have started over.
+create or replace function devart_private.has_reached_wait(
+    p_task_id uuid, p_attempt int, p_until timestamptz, p_call devart.tool_calls
+)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart_private.replayed_steps r join devart.task_steps s using (task_id, key)
+        where r.task_id = p_task_id and r.attempt = p_attempt and r.replayed_at <= p_until
+          and s.effect = 'wait' and s.finished_at = (
+              select max(l.finished_at) from devart.task_steps l
+              where l.task_id = p_task_id and l.attempt = s.attempt and l.effect = 'wait')
+    ) or exists (
+        select from devart.tool_calls w
+        where w.task_id = p_task_id and w.attempt = p_attempt - 1
+          and w.outcome in ('waiting', 'refused') and (w.digest = p_call.digest or exists (
+              select from devart.tool_calls c
+              where c.task_id = p_task_id and c.attempt = p_attempt and c.digest = w.digest
+                and c.created_at <= p_until))
+    ) or exists (
+        select from devart.approvals a join devart.task_events e on e.task_id = a.subject_id
+        where a.subject_id = p_task_id and a.action is not null and e.attempt = p_attempt - 1
+          and e.to_status = 'AWAITING_APPROVAL' and a.consumed_at between e.at and p_until
+    ) or exists (
+        select from devart.model_calls r join devart.model_calls m using (task_id, request_digest)
+        where r.task_id = p_task_id and r.attempt = p_attempt - 1 and r.outcome = 'refused'
+          and m.attempt = p_attempt and m.created_at <= p_until)
 $$;
 
 -- Whether an attempt goes on where the one before it ended, from a session or checkpoint that no
 -- model request shows. p_call is its next call, if any.
 create or replace function devart_private.continues_attempt(
-    p_task_id uuid, p_attempt int, p_call devart.tool_calls
+    p_task_id uuid, p_attempt int, p_until timestamptz, p_call devart.tool_calls
 )
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -71,12 +100,13 @@ set search_path = pg_catalog, pg_temp as $$
                 and w.digest = f.digest and w.outcome = 'waiting'
             where f.replay_of is null
               and not exists (select from requests r where r.created_at < f.created_at))
-        -- It follows a wait, and has repeated nothing.
+        -- It has come back to a wait without repeating anything.
         or exists (
             select from devart.task_events e
             where e.task_id = p_task_id and e.attempt = p_attempt - 1 and (e.to_status = 'WAITING'
                 or e.to_status = 'AWAITING_APPROVAL' and p_call.asked_by is null)
-        ) and not exists (select from requests r where r.replayed) and not exists (
+        ) and devart_private.has_reached_wait(p_task_id, p_attempt, p_until, p_call)
+        and not exists (select from requests r where r.replayed) and not exists (
             select from devart.tool_calls c
             where c.task_id = p_task_id and c.attempt < p_attempt
               and c.outcome in ('succeeded', 'failed', 'rejected')
@@ -102,7 +132,7 @@ begin
             select s.* from devart_private.skipped_calls(
                 p_task_id, v_attempt, p_until, case when v_attempt = p_attempt then p_steps end) s
         ) c;
-        exit when not devart_private.continues_attempt(p_task_id, v_attempt, p_call);
+        exit when not devart_private.continues_attempt(p_task_id, v_attempt, p_until, p_call);
     end loop;
 end
 $$;
@@ -123,9 +153,8 @@ declare
 begin
     if p_task_id = p_call.task_id then
         return query
-        -- The SDKs send only their last 1,000 steps.
-        select r.* from devart_private.calls_of_attempt(p_task_id, p_call.attempt, p_at,
-            case when cardinality(p_steps) < 1000 then p_steps end, p_call) r
+        select r.*
+        from devart_private.calls_of_attempt(p_task_id, p_call.attempt, p_at, p_steps, p_call) r
         union all
         select r.id, null
         from devart.tool_calls w join devart.approvals a on a.id = w.approval_id,

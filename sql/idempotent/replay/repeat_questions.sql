@@ -18,6 +18,7 @@ set search_path = pg_catalog, pg_temp as $$
     select format(case p_detail ->> 'reason'
         when 'failed' then 'An earlier call of %s failed, but may have taken effect.'
         when 'restarted' then 'The conversation started over after a call of %s.'
+        when 'unsaved' then 'The agent continues from files saved before a call of %s.'
         when 'renamed' then 'This may repeat a call of %s under a new name.'
         when 'earlier_turn' then 'Another turn of the conversation called %s.'
         else 'This may repeat an earlier call of %s.' end,
@@ -105,6 +106,7 @@ begin
                 from jsonb_array_elements_text(v_detail -> 'fields') f
             ), case when v_detail ? 'has_other_message' and not v_detail ? 'message'
                 then 'The message that led to the call.' end))
+            || devart_private.evidence_line('Files', v_detail ->> 'files_warning')
             || devart_private.evidence_line('Restored from a backup', case
                 when devart_private.restored_at(p_approval.subject_id) is not null
                 then 'The new call may also have run after the backup was taken.' end)

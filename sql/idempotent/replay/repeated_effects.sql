@@ -82,7 +82,7 @@ $$;
 
 -- Returns the runs that this call may repeat, oldest first. A run qualifies if the model or the
 -- customer has been asked again since, if the response that requested it leads to other arguments
--- this time, or if a user has said that an identical call is other work.
+-- this time, or if an identical call has other files or is other work.
 create or replace function devart_private.repeated_runs(p_call devart.tool_calls, p_options jsonb)
 returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -99,7 +99,8 @@ begin
             select r.* from devart_private.responses_of(p_call, p_call.attempt) r
         ), runs as materialized (
             select c.id, c.attempt, c.created_at, c.digest = p_call.digest
-                    and c.created_at < (select devart_private.other_work_since(p_call.task_id))
+                    and (c.created_at < (select devart_private.other_work_since(p_call.task_id))
+                        or devart_private.found_other_files(c, p_options -> 'files'))
                     as is_replaced,
                 devart_private.may_repeat_for_customer(p_call, c) as is_for_customer,
                 c.asked_by in (select r.id from received r) as is_asked_again
@@ -121,12 +122,13 @@ end
 $$;
 
 drop function if exists devart_private.is_about_other_item,
+    devart_private.decisions_about_run(devart.tool_calls, jsonb, devart.tool_calls),
     devart_private.decision_about_run(uuid, uuid, int),
     devart_private.decision_about_run(devart.tool_calls, jsonb, devart.tool_calls, text, int);
 
 -- The decisions that users have made about a run, for suspects_of_call.
 create or replace function devart_private.decisions_about_run(
-    p_call devart.tool_calls, p_context jsonb, p_run devart.tool_calls
+    p_call devart.tool_calls, p_context jsonb, p_files jsonb, p_run devart.tool_calls
 )
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -139,7 +141,8 @@ set search_path = pg_catalog, pg_temp as $$
             'has_other_context', a.detail ? 'fields',
             'has_other_message', a.detail ? 'has_other_message'),
         'has_other_context',
-            devart_private.differing_fields(o.call, p_call.task_id, p_context) <> '{}',
+            devart_private.differing_fields(o.call, p_call.task_id, p_context) <> '{}'
+            or a.decision = 'reject' and devart_private.found_other_files(shown, p_files),
         'has_other_message',
             devart_private.follow_other_messages((o.call).asked_by, p_call.asked_by),
         'was_replayed', exists (
@@ -176,6 +179,8 @@ begin
             then '"A user confirmed that this call succeeded."'::jsonb end);
     end if;
     perform devart_private.write_tool_step(p_call, 'DONE');
+    perform devart_private.inherit_changes(p_run.task_id, devart_private.tool_step_key(p_run),
+        p_call.task_id, devart_private.tool_step_key(p_call));
     return devart_private.record_tool_call(p_call, 'replay', 'succeeded')
         || jsonb_build_object('result', p_call.result, 'extra', p_call.extra);
 end
@@ -193,7 +198,8 @@ begin
             'id', c.id, 'reason', u.reason,
             'is_in_flight', c.outcome = 'running' and c.server is not null,
             'similarity', devart_private.shared_arguments(c.arguments, p_call.arguments),
-            'decisions', devart_private.decisions_about_run(p_call, p_options -> 'context', c)
+            'decisions', devart_private.decisions_about_run(
+                p_call, p_options -> 'context', p_options -> 'files', c)
         ) order by c.created_at), '[]')
         from devart_private.suspect_runs(p_call, p_options) u
         join devart.tool_calls c on c.id = u.id);

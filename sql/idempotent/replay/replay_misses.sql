@@ -3,6 +3,17 @@
 
 drop function if exists devart_private.changed_tool;
 
+-- Whether a command with the task's token has worked on it, such as a coding agent, whose tools
+-- cannot be wrapped. Only that, or the answer "other work", makes an attempt exact.
+create or replace function devart_private.is_run_by_command(p_task_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart_private.replay_attempts a where a.task_id = p_task_id and a.is_exact
+    ) and not exists (
+        select from devart.approvals a where a.subject_id = p_task_id and a.detail ? 'changed')
+$$;
+
 -- Where the requests of two calls first differ. Null if the new one continues the conversation.
 create or replace function devart_private.first_difference(p_old_id uuid, p_new_id uuid)
 returns text language plpgsql stable
@@ -23,7 +34,10 @@ begin
         when 'result' then format('the result of %s changed.', left(v_name, 128)) || case
             when exists (
                 select from devart.tool_calls c where c.task_id = v_new.task_id and c.tool = v_name)
-            then '' else ' Wrap it with sdk.tool.' end
+            then ''
+            when devart_private.is_run_by_command(v_new.task_id)
+            then ' With --workspace, the runner continues the program''s session instead.'
+            else ' Wrap it with sdk.tool.' end
         else 'the request changed.' end;
 end
 $$;
@@ -118,7 +132,7 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
         'framework''s own tool, such as a handoff.', u.name)))
     from (
         select n.name from names n
-        where not exists (
+        where not (select devart_private.is_run_by_command(p_task_id)) and not exists (
             select from recorded r
             where 0 < devart_private.times_called(
                 jsonb_build_object('calls', array[n.name]), r.server, r.tool))

@@ -177,6 +177,12 @@ set search_path = pg_catalog, pg_temp as $$
         union all
         select r, 'earlier_turn', 5 from devart_private.runs_of_earlier_turns(p_call) r
         where not p_options ? 'approver' and not devart_private.is_settled(p_call, r)
+        union all
+        select c.id, 'unsaved', 6 from devart_private.workspaces w
+        join devart.tool_calls c on c.id = any (w.unsaved_calls) and c.tool = p_call.tool
+            and c.server is not distinct from p_call.server
+        where p_options @> '{"resumed": true}' and w.task_id = p_call.task_id
+          and not devart_private.is_settled(p_call, c.id)
     ) s (id, reason, rank)
     order by s.id, s.rank
 $$;

@@ -1,6 +1,35 @@
 -- Forks of tasks. A fork inherits a part of the original's record as its attempt 0, and replays it
 -- by the usual rules.
 
+-- Copies a step's changes to workspaces from one task to the step p_to_key of another.
+create or replace function devart_private.inherit_changes(
+    p_from uuid, p_key text, p_to uuid, p_to_key text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_row record;
+begin
+    for v_row in
+        select f as file, c.linked_at,
+            case when c.step_started_at = s.started_at then t.started_at end as step_started_at
+        from devart_private.step_changes c
+        join devart_private.files f on f.upload_id = c.upload_id
+        join devart.task_steps s on s.task_id = p_from and s.key = p_key
+        join devart.task_steps t on t.task_id = p_to and t.key = p_to_key
+        where c.task_id = p_from and c.key = p_key for key share of f
+    loop
+        insert into devart_private.step_changes
+        values (p_to, p_to_key, coalesce((
+            select f.upload_id from devart_private.files f
+            where f.task_id = p_to and f.id = (v_row.file).id
+        ), devart_private.copy_file(v_row.file, p_to)), v_row.step_started_at, v_row.linked_at)
+        on conflict (task_id, key, upload_id) do update
+            set step_started_at = excluded.step_started_at;
+    end loop;
+end
+$$;
+
 -- Copies a tool call into a fork, unless the fork has that call already.
 create or replace function devart_private.inherit_tool_call(
     p_fork_id uuid, p_call devart.tool_calls
@@ -25,6 +54,8 @@ begin
     from devart.task_steps s
     where s.task_id = p_call.task_id and s.key = devart_private.tool_step_key(p_call)
     on conflict do nothing;
+    perform devart_private.inherit_changes(p_call.task_id, k, p_fork_id, k)
+    from devart_private.tool_step_key(p_call) k;
     p_call.id := devart.uuid_v7();
     p_call.task_id := p_fork_id;
     p_call.attempt := 0;
@@ -36,6 +67,8 @@ begin
     insert into devart_private.tool_contexts
     select p_call.id, x.fields, x.changed_fields from devart_private.tool_contexts x
     where x.call_id = v_original_id;
+    insert into devart_private.call_files (call_id, files)
+    select p_call.id, f.files from devart_private.call_files f where f.call_id = v_original_id;
 end
 $$;
 
@@ -98,12 +131,19 @@ begin
         0, s.result, s.result_json, s.error, s.trust, s.repository, now(), now()
     from devart.task_steps s
     where s.task_id = any (v_related) and s.key = p_key and s.effect = 'once' and s.tries > 0
-    order by s.status = 'DONE' desc limit 1
+    order by s.status = 'DONE' desc, s.task_id limit 1
     on conflict (task_id, key) do update
-        set (status, attempt, tries, result, result_json, error, trust, repository, finished_at) = (
+        set started_at = excluded.started_at,
+            (status, attempt, tries, result, result_json, error, trust, repository, finished_at) = (
             excluded.status, 0, 1, excluded.result, excluded.result_json, excluded.error,
             excluded.trust, excluded.repository, excluded.finished_at)
         where own.status not in ('DONE', 'RUNNING') and (own.tries = 0 or excluded.status = 'DONE');
+    if found then
+        perform devart_private.inherit_changes(o.task_id, p_key, p_task_id, p_key) from (
+            select s.task_id from devart.task_steps s
+            where s.task_id = any (v_related) and s.key = p_key and s.status = 'DONE'
+            order by s.task_id limit 1) o;
+    end if;
     perform devart_private.doubt_restored_step(p_task_id, p_key);
 end
 $$;
@@ -207,6 +247,10 @@ begin
        or s.status = 'DONE' and s.finished_at < v_from.created_at
           -- A fork has children of its own.
           and not devart_private.is_children_wait(s);
+    perform devart_private.inherit_changes(v_id, s.key, v_fork.id, s.key)
+    from devart_private.plain_steps(v_fork.id) s;
+    insert into devart_private.workspaces (task_id, name, path)
+    select v_fork.id, w.name, w.path from devart_private.workspaces w where w.task_id = v_id;
     return v_fork;
 end
 $$;

@@ -94,3 +94,23 @@ create or replace trigger tasks_after_edit_steps
         is distinct from (old.title::text, old.description::text, old.payload)
     )
     execute function devart_private.tasks_after_edit_steps();
+
+-- Records a replay that policies need to know of (replay/reached_calls.sql): of a step with tool
+-- calls, or of the wait that ended the previous attempt.
+create or replace function devart_private.note_replayed_step(
+    p_task_id uuid, p_key text, p_attempt int
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+begin
+    insert into devart_private.replayed_steps (task_id, key, attempt)
+    select s.task_id, s.key, p_attempt from devart.task_steps s
+    where s.task_id = p_task_id and s.key = p_key and s.attempt < p_attempt and exists (
+        select from devart.tool_calls c
+        where c.task_id = p_task_id and case s.effect when 'wait' then s.attempt = p_attempt - 1
+            else p_key = any (c.nested_in) or c.created_at between s.started_at and s.finished_at
+        end)
+    on conflict do nothing;
+end
+$$;

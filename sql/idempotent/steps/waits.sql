@@ -7,10 +7,19 @@
 
 -- Returns the stored outcome of the task's wait with this key, or null if there is none yet.
 create or replace function devart_private.outcome_of_wait(p_task_id uuid, p_step_key text)
-returns jsonb language sql stable
+returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
-    select s.result from devart.task_steps s
-    where s.task_id = p_task_id and s.key = p_step_key and s.effect = 'wait'
+declare
+    v_outcome jsonb;
+begin
+    select s.result into v_outcome from devart.task_steps s
+    where s.task_id = p_task_id and s.key = p_step_key and s.effect = 'wait';
+    if found then
+        perform devart_private.note_replayed_step(t.id, p_step_key, t.attempt)
+        from devart.tasks t where t.id = p_task_id;
+    end if;
+    return v_outcome;
+end
 $$;
 
 -- Returns the first running step of the current attempt whose result would be lost without the

@@ -416,6 +416,7 @@ begin
     end if;
     v_why := v_why || jsonb_build_object(
         'denials', devart_private.denials_of_task(v_task),
+        'file_warnings', devart_private.file_warnings(v_task.id),
         'unrecorded_tools', devart_private.unrecorded_tools(v_task.id));
     return jsonb_build_object(
             'task_id', v_task.id, 'status', v_task.status, 'trust', v_task.trust, 'stops', v_stops)

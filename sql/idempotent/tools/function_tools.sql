@@ -24,6 +24,8 @@ $$;
 -- untrusted: the tool's result is untrusted input.
 -- question: the text of the customer's confirmation.
 -- full_arguments: the arguments with their defaults, which policies and approvers see.
+-- files: the digest of the workspaces' files; a hash of each that has changed since the previous
+--   call; the unrecorded changes to a plain sandbox; and whether the call is patient.
 -- denied says that a policy has just denied the call, and by_code that no model will read a new or
 -- replayed denial. The verdict is one of:
 --   run       run it, then call finish_tool_call
@@ -32,6 +34,7 @@ $$;
 --   busy      it needs a user, but other steps are running: call again when they have finished
 --   pending   only with wait: approval_id is not decided yet, so call again soon
 --   waiting   the lease has ended: the task awaits approval_id, or has failed with error
+--   other_files  only if patient: it was recorded with other files, so let parallel calls go first
 -- JIT is off because the guard's query has a high estimate, and compiling it takes 40 ms.
 -- Errors: those of begin_step.
 drop function if exists devart.begin_tool_call(uuid, uuid, text, text, int, text, boolean);
@@ -51,7 +54,8 @@ create or replace function devart.begin_tool_call(
     occurrence int default 1, effect text default 'idempotent', approval boolean default false,
     wait int default null, replay boolean default true, nested_in text[] default null,
     replayed_steps text[] default null, approver text default null, context jsonb default null,
-    untrusted boolean default false, question text default null, full_arguments text default null
+    untrusted boolean default false, question text default null, full_arguments text default null,
+    files jsonb default null
 )
 returns table (
     verdict text, call_id uuid, result text, error text, approval_id uuid, extra text,
@@ -65,6 +69,7 @@ declare
     v_options jsonb;
     v_decided record;
     v_decision jsonb;
+    v_skipped text;
     v_written jsonb;
     v_by_code boolean := false;
 begin
@@ -100,6 +105,8 @@ begin
         perform devart_private.refuse_argument('nested_in', 'must have at most 100 elements');
     end if;
     perform devart_private.check_context(context);
+    files := jsonb_strip_nulls(files);
+    perform devart_private.check_call_files(files);
     select t.id, t.agent_id, t.retry_count, t.project_id
     into v_call.task_id, v_call.agent_id, v_call.retry_count, v_call.project_id
     from devart.tasks t where t.id = task_id;
@@ -119,17 +126,28 @@ begin
     v_options := jsonb_strip_nulls(jsonb_build_object(
         'needs_approval', approval and approver is null, 'approver', approver, 'replay', replay,
         'replayed_steps', coalesce(replayed_steps, '{}'), 'context', context, 'wait', wait,
-        'question', question));
+        'question', question, 'files', files));
     v_decided := devart_private.decide_tool_call(v_call, v_options);
     v_call := v_decided.tool_call;
     v_decision := v_decided.decision;
+    if v_decision is null then
+        return query select 'other_files', null::uuid, null, null, null::uuid, null, occurrence,
+            false, false, false;
+        return;
+    end if;
+    v_options['instead_of'] := to_jsonb(v_decided.instead_of);
 
     if (v_decision ->> 'verdict' <> 'ask' or v_decision ->> 'kind' = 'second_run')
        and (v_call.effect = 'once' or v_decided.is_under_policy) then
         perform devart_private.withdraw_tool_request(task_id, devart_private.tool_step_key(v_call));
     end if;
+    if files ? 'digest' and v_call.attempt > 1 and v_decision ->> 'verdict' in ('run', 'ask') then
+        v_skipped := devart_private.skipped_change(task_id, v_call.attempt, v_call);
+    end if;
     v_written := case
-        when v_decision ->> 'verdict' = 'run' and devart_private.has_unused_waits(v_call)
+        when v_skipped is not null then devart_private.fail_at_call(v_call, lease_token, v_skipped)
+        when v_decision ->> 'verdict' = 'run'
+            and devart_private.has_unused_waits(v_call, v_decided.instead_of is not null)
         then devart_private.fail_without_progress(v_call, lease_token, 'waits')
         else devart_private.write_tool_decision(v_call, v_decision, v_decided.verdicts, v_options)
     end;
@@ -155,6 +173,11 @@ begin
     if context <> '{}' and v_written ->> 'call_id' is not null then
         insert into devart_private.tool_contexts (call_id, fields)
         values ((v_written ->> 'call_id')::uuid, context) on conflict do nothing;
+    end if;
+    if files <> '{}' and v_written ->> 'call_id' is not null then
+        insert into devart_private.call_files (call_id, files, instead_of)
+        values ((v_written ->> 'call_id')::uuid, files - 'patient', v_decided.instead_of)
+        on conflict do nothing;
     end if;
     return query select d.*, coalesce(v_call.occurrence, occurrence),
         d.verdict = 'replay' and devart_private.has_streamed(task_id, d.call_id::text),

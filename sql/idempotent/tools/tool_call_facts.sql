@@ -177,7 +177,8 @@ begin
                 tool_call, tool_call.attempt_occurrence, p_steps);
         end if;
         select p.occurrence, p.changed into tool_call.occurrence, v_changes
-        from devart_private.place_tool_call(tool_call, p_options -> 'context', p_steps) p;
+        from devart_private.place_tool_call(
+            tool_call, p_options -> 'context', p_options -> 'files', p_steps) p;
     end if;
     record := case
         when v_changes is not null then jsonb_build_object('changes', v_changes)
@@ -191,12 +192,13 @@ $$;
 
 -- Decides about a call, for write_tool_decision. verdicts are those of its policies, whose counts
 -- stay locked only if the call is to run: one that waits or is denied may lock other tasks.
+-- instead_of is a recorded call with other files. A patient call then gets no decision.
 -- p_options has needs_approval, replay, and:
---   for a function tool  replayed_steps, context and approver, as for begin_tool_call
+--   for a function tool  replayed_steps, context, files and approver, as for begin_tool_call
 --   for a server's tool  resumed and awaited_id, as for begin_server_call
 create or replace function devart_private.decide_tool_call(
     inout tool_call devart.tool_calls, p_options jsonb,
-    out decision jsonb, out verdicts jsonb, out is_under_policy boolean
+    out decision jsonb, out verdicts jsonb, out is_under_policy boolean, out instead_of uuid
 )
 language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -213,9 +215,20 @@ begin
     if p_options ? 'replayed_steps' then
         v_steps := array(select jsonb_array_elements_text(p_options -> 'replayed_steps'));
     end if;
+    if tool_call.attempt > 1 then
+        perform devart_private.void_unrestored_approvals(tool_call);
+    end if;
     if tool_call.task_id is not null then
         v_identified := devart_private.identify_tool_call(tool_call, p_options, v_steps);
         tool_call := v_identified.tool_call;
+        if p_options -> 'files' ? 'digest' and tool_call.occurrence is not null then
+            instead_of :=
+                devart_private.call_with_other_files(tool_call, p_options -> 'files', v_steps);
+            if instead_of is not null and p_options @> '{"files": {"patient": true}}' then
+                return;
+            end if;
+            perform devart_private.void_approvals_of_call(instead_of);
+        end if;
         v_facts['record'] := v_identified.record;
         v_had_objections := exists (
             select from devart.tool_calls c

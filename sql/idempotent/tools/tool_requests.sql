@@ -51,15 +51,18 @@ begin
 end
 $$;
 
--- Whether this call has new arguments, and at least two earlier attempts were suspended inside
--- calls of the same tool that were never resumed.
-create or replace function devart_private.has_unused_waits(p_call devart.tool_calls)
+-- Whether this call has new arguments or files, and at least two earlier attempts were suspended
+-- inside calls of the same tool that were never resumed.
+drop function if exists devart_private.has_unused_waits(devart.tool_calls);
+create or replace function devart_private.has_unused_waits(
+    p_call devart.tool_calls, p_has_other_files boolean
+)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     return p_call.attempt > 2 and not exists (
         select from devart.tool_calls c
-        where c.task_id = p_call.task_id and c.digest = p_call.digest
+        where c.task_id = p_call.task_id and c.digest = p_call.digest and not p_has_other_files
     ) and 1 < (
         select count(distinct w.attempt) from devart.tool_calls w
         where w.task_id = p_call.task_id and w.tool = p_call.tool and w.yielded
@@ -67,7 +70,23 @@ begin
           and devart_private.has_not_finished_since(w.task_id, w.created_at)
           and not exists (
               select from devart.tool_calls c
-              where c.task_id = w.task_id and c.digest = w.digest and c.attempt > w.attempt));
+              where c.task_id = w.task_id and c.digest = w.digest and c.attempt > w.attempt
+                and (c.occurrence = w.occurrence or not p_has_other_files)));
+end
+$$;
+
+-- Refuses a call, and fails its task permanently.
+create or replace function devart_private.fail_at_call(
+    p_call devart.tool_calls, p_lease_token uuid, p_error text
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart.report_task_failure(p_call.task_id, p_lease_token, p_error, false);
+    -- Every SDK ends its attempt at the verdict waiting.
+    return devart_private.record_tool_call(
+        p_call, case when p_call.server is null then 'waiting' else 'refused' end, 'refused',
+        p_error);
 end
 $$;
 
@@ -77,18 +96,21 @@ create or replace function devart_private.fail_without_progress(
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_files constant text := (
+        select 'Write files that vary inside a tool or a step, or exclude them. '
+            '`devart why` names them.'
+        from devart.tool_calls c join devart_private.call_files f on f.call_id = c.id
+        where c.task_id = p_call.task_id and c.digest = p_call.digest and f.instead_of is not null
+        limit 1);
     v_error text := format(
-        'Two %s went unused, because each attempt calls %s with other arguments. %s', p_unused,
+        'Two %s went unused, because each attempt calls %s with other %s. %s', p_unused,
         devart_private.tool_name(p_call),
-        coalesce(devart_private.replay_misses(p_call.task_id) #>> '{-1,explanation}',
+        case when v_files is null then 'arguments' else 'files' end,
+        coalesce(v_files, devart_private.replay_misses(p_call.task_id) #>> '{-1,explanation}',
             'Generate values that vary inside the tool, and start every attempt with the same '
             'conversation.'));
 begin
-    perform devart.report_task_failure(p_call.task_id, p_lease_token, v_error, false);
-    -- Every SDK ends its attempt at the verdict waiting.
-    return devart_private.record_tool_call(
-        p_call, case when p_call.server is null then 'waiting' else 'refused' end, 'refused',
-        v_error);
+    return devart_private.fail_at_call(p_call, p_lease_token, v_error);
 end
 $$;
 
@@ -214,6 +236,7 @@ begin
     v_request := devart_private.word_confirmation(devart_private.described_tool_request(
         p_call, p_decision, p_options -> 'context'), p_options ->> 'question');
     v_request := devart_private.after_change(v_request);
+    v_request := devart_private.warn_of_files(v_request, p_call, p_options);
     if p_call.policies is not null and v_is_inside_step then
         v_expires_in := least(v_expires_in, v_until - now());
     end if;

@@ -399,6 +399,9 @@ pub const CALLS: &[(&str, &str)] = &[
     ("devart_owner", "select devart.read_task_file(f.task_id, f.id), devart_private.read_file_by_token(f.task_id, f.id, 0, a.token),
         devart_private.check_access_token(f.task_id, a.token), devart_private.output_by_token(f.task_id, a.token)
         from devart.create_access_token('{message}') a, devart_private.files f"),
+    ("devart_agent", "select devart.open_workspace('{message}', '{token}', 'runner'), devart.report_lost_state('{message}', '{token}')"),
+    ("devart_agent", "select devart.save_workspace('{message}', '{token}', 'runner', a) from devart.upload_workspace_archive('{message}', '{token}', 'runner', 'x') a"),
+    ("authenticated", "select devart.read_workspace_archive('{message}', (w #>> '{0,changes,0}')::uuid) from devart.task_workspaces('{message}') w"),
     ("devart_agent", "select devart.ask_question('{message}', '{token}', 'One?', '{}')"),
     ("authenticated", "select devart.answer_question(w.task_id, w.question_id, '1') from devart.task_waits w where w.question_id is not null"),
     ("devart_agent", "select devart.start_task('{message}')"),

@@ -110,6 +110,11 @@ impl World {
              insert into devart_private.files
              select id, id, id, project_id, '', 'input', 'a', 't', 0, true
              from devart.tasks where title = 'own';
+             insert into devart_private.files
+             select gen_random_uuid(), id, id, project_id, '', 'workspace', 'w', 't', 0, true
+             from devart.tasks where title = 'own';
+             select devart.open_workspace(id, devart_private.unseal_lease_token(lease_token), 'w')
+             from devart.tasks where title = 'own';
              insert into devart.stops (scope, scope_id, stopped_by)
              values ('agent', gen_random_uuid(), 'somebody');
              insert into devart_private.pull_requests (

@@ -78,6 +78,27 @@ pub const MAY: &[(&str, &str)] = &[
     ),
     ("select devart.conversation_transcripts('c')", "-+++----++-"),
     ("select devart.task_output('{own}')", "-++++--+++-"),
+    (
+        "select devart.open_workspace('{own}', '{token}', 'w')",
+        "----+--+---",
+    ),
+    (
+        "select devart.report_lost_state('{own}', '{token}')",
+        "----+--+---",
+    ),
+    (
+        "select devart.save_workspace('{own}', '{token}', 'w')",
+        "----+--+---",
+    ),
+    (
+        "select devart.upload_workspace_archive('{own}', '{token}', 'w', 'x')",
+        "----+--+---",
+    ),
+    ("select devart.task_workspaces('{own}')", "-++++--+++-"),
+    (
+        "select devart.read_workspace_archive('{own}', '{own}')",
+        "-++++--+++-",
+    ),
     ("select devart.task_files('{own}')", "-++++--+++-"),
     ("select devart.check_content_access('{own}')", "-++++--+++-"),
     (

@@ -170,8 +170,11 @@ async fn every_documented_endpoint_has_its_line_in_the_table_or_a_test_of_its_ow
         "get /api/tool-callbacks/{name}",
         "post /api/tool-connections/confirm",
     ];
-    // Its lease is in a header: tests/applications/files.rs.
-    const UPLOAD: [&str; 1] = ["post /api/tasks/{id}/files"];
+    // Their lease is in a header: files.rs and workspaces.rs in tests/applications.
+    const UPLOAD: [&str; 2] = [
+        "post /api/tasks/{id}/files",
+        "post /api/tasks/{id}/workspaces/{name}/archives",
+    ];
     let db = Database::create().await?;
     let api = Api::start(&db).await?;
     let document = api.anonymous.get("/api/openapi.json").await?.expect(200);

@@ -205,6 +205,18 @@ const SINGLE: &[(&str, &str)] = &[
              'a', 'x', null, id, devart_private.unseal_lease_token(lease_token)) ->> 'id'
          from devart.tasks where id = $1",
     ),
+    (
+        "{workspace}",
+        "select devart.open_workspace(
+             id, devart_private.unseal_lease_token(lease_token), 'w', 'w') ->> 'path'
+         from devart.tasks where id = $1",
+    ),
+    (
+        "{archive}",
+        "insert into devart_private.files
+         select id, id, id, project_id, '', 'workspace', 'w', 't', 0, true
+         from devart.tasks where id = $1 returning id::text",
+    ),
     // The id of both a question and its task.
     (
         "{question}",

@@ -48,6 +48,17 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("create_webhook_endpoint.format", "'json'"),
     ("update_webhook_endpoint.url", "'http://hook.invalid'"),
     ("update_webhook_endpoint.events", "'{task.done}'"),
+    // workspaces
+    ("open_workspace.name", "'w'"),
+    ("upload_workspace_archive.name", "'w'"),
+    ("save_workspace.name", "'w'"),
+    ("save_workspace.call_id", "null"),
+    ("save_workspace.replayed", "null"),
+    ("save_workspace.is_full", "false"),
+    ("save_workspace.is_last", "false"),
+    ("archive_id", "null"),
+    ("read_workspace_archive.task_id", "<workspace.id>"),
+    ("read_workspace_archive.file_id", "<workspace.file_id>"),
     // applications
     ("create_task.conversation", "null"),
     ("files", "null"),

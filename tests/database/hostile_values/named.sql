@@ -36,6 +36,14 @@ with named (kind, thing) as (
     from devart_private.rate_limits l
     union all
     select 'file', jsonb_build_object('id', f.task_id, 'file_id', f.id) from devart_private.files f
+    where f.kind <> 'workspace'
+    union all
+    select 'workspace', jsonb_build_object(
+        'id', t.id, 'name', f.name, 'file_id', f.id, 'step', 'saved',
+        'call_id', (select c.id from devart.tool_calls c where c.task_id = t.id limit 1),
+        'replayed', array[f.id], 'full', false, 'last', false,
+        'lease_token', devart_private.unseal_lease_token(t.lease_token))
+    from devart_private.files f join devart.tasks t on t.id = f.task_id where f.kind = 'workspace'
     union all
     select 'question', jsonb_build_object('id', w.task_id, 'question_id', w.question_id)
     from devart.task_waits w where w.question_id is not null

@@ -57,6 +57,7 @@ const ABOUT: &[(&str, &str, &str)] = &[
     ("/api/tasks/{id}/tool-calls", "", "task with a tool call"),
     ("/api/tasks/{id}/steps", "/confirm", "asked step"),
     ("/api/tasks/{id}/steps", "", "step"),
+    ("/api/tasks/{id}/workspace", "", "workspace"),
     ("/api/tasks/{id}/files/", "", "file"),
     ("/api/tasks/", "/answer", "question"),
     ("/api/tasks/", "/stream", "failed task"),
@@ -134,6 +135,7 @@ pub fn value(things: &Things, path: &str, name: &str, number: usize) -> Value {
                 "items": [{"chunk": "a"}],
             }])
         }
+        "files" if path.contains("/tool-calls") => json!({"digest": "d"}),
         "files" => json!([]),
         "eligible_people" => json!([id_of("person", number)]),
         // Another one than that of the path.

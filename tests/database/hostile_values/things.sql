@@ -26,6 +26,11 @@ from devart.tasks t where t.status = 'IN_PROGRESS';
 select devart.upload_file('a', 'xyz', null, t.id, devart_private.unseal_lease_token(t.lease_token)),
     devart_private.keep_outcome(t.id, 'answered', '{"reason": "answer"}')
 from devart.tasks t where t.status = 'IN_PROGRESS';
+select devart.open_workspace(t.id, l, 'w'), devart.save_workspace(
+    t.id, l, 'w', devart.upload_workspace_archive(t.id, l, 'w', 'xyz'),
+    '[{"path": "a", "status": "added"}]', step => 'saved')
+from devart.tasks t, devart_private.unseal_lease_token(t.lease_token) l
+where t.status = 'IN_PROGRESS';
 select devart.ask_question(s.task_id, s.lease_token, 'Which?', '{}')
 from devart.agents a, devart.create_task('turn', customer => 'text', conversation => a.name) t,
     devart.start_task(t.id, a.id) s

@@ -11,7 +11,7 @@ use super::World;
 use crate::support::hosts::Hosts;
 
 /// An address of this machine that others reach; none where there is no network.
-fn address() -> Option<String> {
+pub fn address() -> Option<String> {
     let socket = UdpSocket::bind("0.0.0.0:0").ok()?;
     // Nothing is sent.
     socket.connect("192.0.2.1:9").ok()?;
@@ -19,7 +19,7 @@ fn address() -> Option<String> {
 }
 
 /// Answers each request with "reached".
-async fn serve(listener: TcpListener) {
+pub async fn serve(listener: TcpListener) {
     while let Ok((mut client, _)) = listener.accept().await {
         let mut head = [0; 4096];
         let _ = client.read(&mut head).await;
@@ -86,5 +86,19 @@ async fn a_name_leads_to_no_private_address_whoever_owns_it() -> Result<()> {
     let meant = json!({"egress": [&target, format!("{address}:{port}")]});
     let id = world.sandbox(meant).await?;
     assert_eq!(world.machine.sh(id, &reach).await?, "reached");
+    Ok(())
+}
+
+#[tokio::test]
+#[cfg_attr(no_namespaces, ignore = "needs user namespaces")]
+async fn its_own_server_is_reached_without_the_proxy() -> Result<()> {
+    let world = World::create().await?;
+    let id = world.sandbox(json!({"egress": ["192.0.2.1:443"]})).await?;
+    let serve = "echo served >page; python3 -m http.server 8000 &";
+    world.machine.sh(id, serve).await?;
+    for host in ["127.0.0.1", "localhost"] {
+        let get = format!("until curl -s {host}:8000/page; do sleep 0.2; done");
+        assert_eq!(world.machine.sh(id, &get).await?, "served");
+    }
     Ok(())
 }

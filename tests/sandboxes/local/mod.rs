@@ -4,11 +4,11 @@
 //! Where nobody may make namespaces (most containers), these tests say so and pass.
 
 mod contract;
-mod egress;
+pub mod egress;
 mod files;
 mod life;
 mod limits;
-mod processes;
+pub mod processes;
 mod unable;
 mod uses;
 mod walls;

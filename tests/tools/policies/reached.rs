@@ -70,13 +70,6 @@ async fn a_lookup_counts_inside_a_replayed_step_and_for_an_approved_call() -> Re
         work.call("refund", &json!({}), "approval => true").await?,
         "run"
     );
-
-    // Code that resumes from its own checkpoint after a wait.
-    let mut work = shop.task("customer => 'grace'").await?;
-    work.verify("Bo", "'pure'").await?;
-    work.call("ask", &json!({}), "approval => true").await?;
-    work.decide("approve").await?;
-    assert_eq!(work.refund("Bo", 1).await?, "run");
     Ok(())
 }
 
@@ -119,6 +112,65 @@ async fn a_restart_after_a_wait_is_no_checkpoint_although_its_first_call_varies(
             work.look_up("first", 1).await?;
         }
         assert_eq!(work.refund("A", 1).await?, expected);
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_attempt_continues_a_checkpoint_only_once_it_is_back_at_its_wait() -> Result<()> {
+    let shop = shop().await?;
+    let mut work = shop.task("customer => 'grace'").await?;
+    work.verify("Bo", "'pure'").await?;
+    work.call("ask", &json!({}), "approval => true").await?;
+    work.decide("approve").await?;
+    assert_eq!(work.refund("Ada", 1).await?, "raises");
+    work.call("ask", &json!({}), "approval => true").await?;
+    assert_eq!(work.refund("Bo", 1).await?, "run");
+
+    let mut work = shop.task("customer => 'grace'").await?;
+    work.verify("Bo", "'pure'").await?;
+    let wait = "select devart.await_event(TASK, LEASE, 'e')";
+    work.value(wait).await?;
+    work.value("select devart.emit_event('e')").await?;
+    work.next().await?;
+    assert_eq!(work.refund("Ada", 1).await?, "raises");
+    work.value(wait).await?;
+    assert_eq!(work.refund("Bo", 1).await?, "run");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_servers_call_counts_only_the_steps_that_its_attempt_has_replayed() -> Result<()> {
+    let world = World::start().await?;
+    world.sql(ALLOW_ALL).await?;
+    let require = "results['mail/look_up'] | last is endingwith('Bo')";
+    let policy = json!({"tools": ["mail/send_email"], "require": require, "else": "deny"});
+    set_policies(&world.db, json!({"verified": policy})).await?;
+    let (mut claim, mut client) = world.task().await?;
+    for attempt in 1..=2 {
+        for name in ["Ada", "Bo"] {
+            let step = format!("'{}', '{}', '{name}'", claim.task_id, claim.lease_token);
+            world
+                .sql(&format!("select devart.begin_step({step})"))
+                .await?;
+            if attempt == 1 {
+                ran(call(&client, "mail/look_up", json!({"echo": name})).await?);
+                world
+                    .sql(&format!("select devart.complete_step({step})"))
+                    .await?;
+            }
+            let sent = call(
+                &client,
+                "mail/send_email",
+                json!({"to": format!("{name} {attempt}")}),
+            )
+            .await?;
+            match name {
+                "Bo" => drop(ran(sent)),
+                _ => fails(sent, "a policy denies this call"),
+            }
+        }
+        (claim, client) = world.after_crash(&claim).await?;
     }
     Ok(())
 }

@@ -20,6 +20,7 @@ from devart._application.workflows import WorkflowRun, Workflows
 from devart._money.gateway import GatewayOptions
 from devart._turns.files import TaskFile
 from devart._turns.turns import Turn
+from devart._workspaces.disk.scanner import DEFAULT_EXCLUDE
 from devart.agent import AgentSDK
 from devart.approvals import Approval
 from devart.async_agent import AsyncAgentSDK
@@ -80,6 +81,7 @@ from devart.version import VERSION as __version__
 from devart.worker import Worker
 
 __all__ = [
+    "DEFAULT_EXCLUDE",
     "NO_TASK",
     "AgentSDK",
     "Approval",

@@ -23,6 +23,7 @@ from devart._money.spend import Spend
 from devart._sandbox.sandbox import Sandbox
 from devart._steps.steps import Step
 from devart._tools.tools import Tools
+from devart._workspaces.disk.scanner import DEFAULT_EXCLUDE
 from devart.agent import AgentSDK, environment
 
 _log = get_logger("devart.async_agent")
@@ -263,6 +264,7 @@ class AsyncAgentSDK(Tools):
     files = _in_thread(AgentSDK.files)
     read_file = _in_thread(AgentSDK.read_file)
     write_file = _in_thread(AgentSDK.write_file)
+    workspace = _in_thread(AgentSDK.workspace)
 
     async def stream(self, chunk: object, *, task: Task | None = None) -> None:
         """Send text or JSON to the task's readers; see `AgentSDK.stream`."""
@@ -342,6 +344,9 @@ class AsyncAgentSDK(Tools):
         runtime_class: str | None = None,
         task: Task | NoTask | None = None,
         start_timeout: float = 300.0,
+        workspace: bool | None = None,
+        setup: Callable[[Sandbox], object] | None = None,
+        exclude: Iterable[str] = DEFAULT_EXCLUDE,
     ) -> Sandbox:
         """Create a sandbox for an `async with` block; see `AgentSDK.sandbox`."""
         sandbox = self.sdk.sandbox(
@@ -354,6 +359,9 @@ class AsyncAgentSDK(Tools):
             runtime_class=runtime_class,
             task=task,
             start_timeout=start_timeout,
+            workspace=workspace,
+            setup=setup,
+            exclude=exclude,
         )
         sandbox._in_thread = self.in_thread
         return sandbox

@@ -23,6 +23,7 @@ from devart._core.events import refuse_in_event_loop
 from devart._core.json_form import Hook, json_form, marked
 from devart._core.logs import get_logger
 from devart._core.models import HeartbeatAnswer, PayloadT, Task, TaskRecord, TaskState
+from devart._core.task_in_hand import task_in_hand
 from devart._core.text import storable
 from devart._core.threads import in_thread
 from devart._core.usd import estimated_usd, exact_usd
@@ -48,6 +49,8 @@ from devart._worker.handler import Handler
 from devart._worker.source import Pull, TaskSource
 from devart._worker.tracing import traceparent_for_child
 from devart._worker.worker import Worker
+from devart._workspaces.recorder import recorder_of
+from devart._workspaces.workspaces import Workspaces
 from devart.knowledge import Knowledge
 
 _log = get_logger("devart.client")
@@ -69,7 +72,18 @@ _OUTSIDE_ACTS = frozenset({"once", "publish", "egress"})
 
 
 class Client(
-    Money, Gateway, Turns, Streams, Tools, Sandboxes, Knowledge, Reviews, Approvals, Brake, TaskLogs
+    Money,
+    Gateway,
+    Turns,
+    Streams,
+    Tools,
+    Sandboxes,
+    Knowledge,
+    Reviews,
+    Approvals,
+    Brake,
+    Workspaces,
+    TaskLogs,
 ):
     """An agent's HTTP connection to devart. Thread-safe.
 
@@ -264,6 +278,7 @@ class Client(
         lease_token = _token(task)
         self._give_back(task.id, lease_token)
         task.reported = True
+        task.attempt_state.note_reported()
 
     def _give_back(self, task_id: str, lease_token: str) -> None:
         # Given back it is nobody's, so a repetition would be refused; the key makes it find the
@@ -354,10 +369,13 @@ class Client(
         item = {"task_id": task.id, "lease_token": task.lease_token, "result": body.get("result")}
         alone = functools.partial(self._report, task.id, "PUT", "status", body)
         with self._in_use():
+            if recorder := recorder_of(task):
+                recorder.complete(self)
             buffers.flush_before("/status", body)
             flush_stream_before("/status", body, self._patience)
             state = self._own_completions().complete(item, self._call, alone)
         task.reported = True
+        task.attempt_state.note_reported()
         return state
 
     def report_failure(
@@ -695,7 +713,9 @@ class Client(
     async def _in_thread(
         self, call: Callable[[], _T], if_cancelled: Callable[[_T], object] | None = None
     ) -> _T:
-        return await in_thread(call, if_cancelled, meanwhile=self._in_use)
+        recorder = recorder_of(task) if (task := task_in_hand()) else None
+        threads = recorder.threads if recorder else None
+        return await in_thread(call, if_cancelled, threads=lambda: threads, meanwhile=self._in_use)
 
     def _report_end(
         self,
@@ -707,6 +727,7 @@ class Client(
     ) -> TaskState:
         state = self._report(task.id, method, action, body, headers)
         task.reported = True
+        task.attempt_state.note_reported()
         return state
 
     def _report(

@@ -7430,6 +7430,45 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/tasks/{id}/lost-state": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Report lost files */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["LostState"];
+                };
+            };
+            responses: {
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/tasks/{id}/messages": {
         parameters: {
             query?: never;
@@ -8697,6 +8736,209 @@ export interface paths {
         };
         put?: never;
         post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tasks/{id}/workspace-archives/{file_id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Download a workspace's archive */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    file_id: string;
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/octet-stream": string;
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tasks/{id}/workspaces": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List a task's workspaces */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Workspaces"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tasks/{id}/workspaces/{name}/archives": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Upload a workspace's archive */
+        post: {
+            parameters: {
+                query?: never;
+                header: {
+                    "X-Lease-Token": string;
+                };
+                path: {
+                    id: string;
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/octet-stream": string;
+                };
+            };
+            responses: {
+                201: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["WorkspaceArchive"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tasks/{id}/workspaces/{name}/changes": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Save a workspace */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["WorkspaceSave"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["WorkspaceRoom"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/tasks/{id}/workspaces/{name}/open": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Open a workspace */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["WorkspaceOpening"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["OpenWorkspace"];
+                    };
+                };
+            };
+        };
         delete?: never;
         options?: never;
         head?: never;
@@ -12172,6 +12414,22 @@ export interface components {
             /** @description The oldest 1,000 of this topic. */
             topic?: string | null;
         };
+        /** @description The files that a call finds. */
+        CallFiles: {
+            /** @description A hash of each path that changed since the previous call, or `""` if it was deleted. */
+            changed?: {
+                [key: string]: string;
+            } | null;
+            /** @description Of all open workspaces. A result or an approval counts only for the digest that it had. */
+            digest?: string | null;
+            /**
+             * @description Allows the verdict `other_files`: the call was recorded with another digest, so let parallel
+             *     calls go first.
+             */
+            patient?: boolean | null;
+            /** @description Paths that earlier calls changed in a sandbox that is not a workspace. */
+            unrecorded?: string[] | null;
+        };
         /** @description Why a task is cancelled. */
         Cancellation: {
             reason?: string | null;
@@ -12804,6 +13062,14 @@ export interface components {
              */
             uses: number;
         };
+        /** @description A tool call whose files differed from the record, or may lack a sandbox's changes. */
+        FileWarning: {
+            /** Format: int32 */
+            attempt: number;
+            /** Format: uuid */
+            call_id: string;
+            explanation: string;
+        };
         /**
          * @description A service's projected spend at the end of its current window, based on the same hours of the
          *     last seven days.
@@ -13392,6 +13658,11 @@ export interface components {
              * @description Its position in the log, from 1.
              */
             seq: number;
+        };
+        /** @description The attempt that lacks the files of the previous one. */
+        LostState: {
+            /** Format: uuid */
+            lease_token: string;
         };
         /** @description The caller. */
         Me: {
@@ -14261,6 +14532,7 @@ export interface components {
                 [key: string]: string;
             } | null;
             effect?: components["schemas"]["StepEffect"];
+            files?: components["schemas"]["CallFiles"] | null;
             /** @description `arguments` with the defaults that it omits, for policies and approvers. */
             full_arguments?: string | null;
             /** Format: uuid */
@@ -14423,6 +14695,21 @@ export interface components {
          * @enum {string}
          */
         OnExpiry: "reject" | "cancel";
+        /** @description What an attempt needs to restore a workspace. */
+        OpenWorkspace: {
+            /** @description The archives of the saved state, in order. */
+            changes: string[];
+            later_calls: components["schemas"]["UnsavedCall"][];
+            path: string | null;
+            /** @description Nothing was opened, because the previous runner may still save. Repeat the request soon. */
+            pending: boolean;
+            /** Format: int64 */
+            room_bytes: number;
+            /** @description The archives of each finished step. */
+            steps: {
+                [key: string]: string[];
+            };
+        };
         /** @description A message for a bridge. */
         OutboxRow: {
             /**
@@ -18386,6 +18673,13 @@ export interface components {
             explanation: string;
             tool: string;
         };
+        /** @description A `once` call that the runner's last save may lack. */
+        UnsavedCall: {
+            /** @description JSON text, cut at 2,000 characters. */
+            arguments: string;
+            outcome: string;
+            tool: string;
+        };
         /**
          * @description Spend and usage. A field is null if the results are not grouped by it, or if the spend had no
          *     agent, workflow or task.
@@ -18640,6 +18934,8 @@ export interface components {
             concurrency: components["schemas"]["Concurrency"] | null;
             /** @description The last ten tool calls that policies denied, oldest first. */
             denials: components["schemas"]["Denial"][];
+            /** @description The last five warnings about the files that tool calls found. */
+            file_warnings: components["schemas"]["FileWarning"][];
             /** @description The things that the task is waiting on; at most ten of each kind. */
             movers: components["schemas"]["Mover"][];
             /** @description The differences between attempts, oldest first. */
@@ -18706,6 +19002,78 @@ export interface components {
             /** @description The start of the hour. */
             hour: components["schemas"]["Timestamp"];
             spent_usd: components["schemas"]["Usd"];
+        };
+        /** @description The saved state of a workspace. */
+        Workspace: {
+            /** @description Its archives, in order. */
+            changes: string[];
+            files: components["schemas"]["WorkspaceFile"][];
+            /** @description The archives may have changes that `files` does not show. */
+            is_truncated: boolean;
+            name: string;
+            /** @description RFC 3339. */
+            saved_at: string | null;
+        };
+        /** @description An uploaded archive. */
+        WorkspaceArchive: {
+            /** Format: uuid */
+            id: string;
+        };
+        /** @description A changed file. */
+        WorkspaceFile: {
+            path: string;
+            /** Format: int64 */
+            size?: number | null;
+            /** @description `added`, `modified` or `deleted`. */
+            status: string;
+        };
+        /** @description A request to open a workspace. */
+        WorkspaceOpening: {
+            /** Format: uuid */
+            lease_token: string;
+            /** @description The folder to record, if the workspace has none yet. */
+            path?: string | null;
+            /** @description Allows the response `pending`. */
+            wait?: boolean | null;
+        };
+        /** @description What is left of the task's 1 GiB of archives. */
+        WorkspaceRoom: {
+            /** Format: int64 */
+            room_bytes: number;
+        };
+        /** @description The workspaces of a task. */
+        Workspaces: {
+            items: components["schemas"]["Workspace"][];
+        };
+        /** @description A save of a workspace. */
+        WorkspaceSave: {
+            /**
+             * Format: int32
+             * @description How long ago the files were read.
+             */
+            age_ms?: number | null;
+            /**
+             * Format: uuid
+             * @description The tool call that made the change.
+             */
+            call_id?: string | null;
+            /** @description At most 1000 of the archive's files. */
+            files?: components["schemas"]["WorkspaceFile"][] | null;
+            /** @description For `runner`: the archive replaces all earlier ones. */
+            full?: boolean | null;
+            /**
+             * Format: uuid
+             * @description The archive with the change. A saved one can be named again for an enclosing call or step.
+             */
+            id?: string | null;
+            /** @description For `runner`: the attempt makes no further save. */
+            last?: boolean | null;
+            /** Format: uuid */
+            lease_token: string;
+            /** @description The archives that this attempt has applied since its previous save. */
+            replayed?: string[] | null;
+            /** @description The key of the step that made the change. */
+            step?: string | null;
         };
         /** @description The JSON representation. */
         Written: string | components["schemas"]["InBase64"];

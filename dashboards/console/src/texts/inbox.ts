@@ -181,6 +181,7 @@ export const texts = {
   toolAgain: "Call that may have run",
   withDefaults: "These arguments include defaults. A generated one, such as an id, can differ when the call runs.",
   afterRestore: "This call may have run",
+  otherFiles: "Check the files of this call",
   afterChange: "This is not a duplicate request",
   toolAgainHint:
     "Check whether the call took effect. “Request changes” skips it and gives your comment to the model. Rejecting cancels the task.",

@@ -235,6 +235,13 @@ export const texts = {
     others: "JSON chunks",
   },
   files: { title: "Files", input: "Input", output: "Output", download: (name: string) => `Download ${name}` },
+  workspaces: {
+    title: "Changed files",
+    titleOf: (name: string) => `Changed files in ${name}`,
+    statuses: { added: "Added", modified: "Modified", deleted: "Deleted" } as Record<string, string>,
+    truncated: "The list is incomplete. The download has all files.",
+    warning: "Files differ between attempts",
+  },
   question: { title: "Question", asked: "Asked", answer: "Answer", by: "Answered by", expired: "None, the question expired" },
   turns: {
     earlier: "Show earlier turns",

@@ -50,6 +50,8 @@ pub struct Record {
     pub is_same_work: bool,
     /// Whether a user has said since that the task does other work.
     pub is_other_work: bool,
+    /// Whether the two calls found different files in their workspaces.
+    pub has_other_files: bool,
 }
 
 /// What a new call is to a recorded one.
@@ -70,7 +72,10 @@ pub fn compare(record: &Record, call: &Call) -> Verdict {
     let unexplained = differing.filter(|it| !is_explained(record, call, it));
     let fields: Vec<_> = unexplained.take(MOST_FIELDS).cloned().collect();
     let is_once = record.call.effect == "once" || call.effect == "once";
-    if record.is_other_work {
+    if record.has_other_files {
+        // Its result describes other files. The guard asks before a `once` call is repeated.
+        Verdict::Other
+    } else if record.is_other_work {
         let has_other_response = is_once && record.call.asked_by != call.asked_by;
         match !fields.is_empty() || has_other_response || record.has_other_message {
             true => Verdict::Other,

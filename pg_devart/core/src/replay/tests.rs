@@ -197,6 +197,8 @@ fn a_call_is_the_recorded_one_another_one_or_in_doubt() {
             json!({"has_other_message": true, "is_other_work": true}),
             Other,
         ),
+        ("once", json!({"has_other_files": true}), Other),
+        ("pure", json!({"has_other_files": true}), Other),
         ("once", written("new", false, 0), Same),
         ("once", written("old", false, 0), Same),
         ("once", written("new", true, 0), ask()),

@@ -25,6 +25,7 @@ mod files {
     mod data;
     mod model;
     pub mod routes;
+    pub mod upload;
 }
 mod outputs {
     pub mod data;
@@ -69,6 +70,11 @@ pub mod tasks {
     pub mod routes;
     mod trace_context;
 }
+mod workspaces {
+    mod data;
+    mod model;
+    pub mod routes;
+}
 
 use devart_api_base::routing;
 use devart_api_base::state::AppState;
@@ -89,5 +95,6 @@ pub fn router() -> OpenApiRouter<AppState> {
         streams::routes::router,
         task_logs::routes::router,
         task_tokens::routes::router,
+        workspaces::routes::router,
     ])
 }

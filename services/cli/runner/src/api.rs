@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use devart_kit::http_client;
-use reqwest::{Client, Method, RequestBuilder, StatusCode};
+use reqwest::{Client, Method, RequestBuilder, Response, StatusCode};
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
 use uuid::Uuid;
@@ -29,7 +29,8 @@ pub struct Failure {
 impl Failure {
     /// Whether the same request may succeed later.
     pub fn is_temporary(&self) -> bool {
-        self.code != "no_gateway" && matches!(self.status, None | Some(408 | 429 | 500..))
+        !matches!(self.code.as_str(), "no_gateway" | "local_file")
+            && matches!(self.status, None | Some(408 | 429 | 500..))
     }
 
     /// Whether the API or its database is unavailable.
@@ -50,6 +51,17 @@ impl fmt::Display for Failure {
 }
 
 impl std::error::Error for Failure {}
+
+/// The file that a request reads or writes has failed.
+impl From<std::io::Error> for Failure {
+    fn from(error: std::io::Error) -> Self {
+        Self {
+            status: None,
+            code: "local_file".to_owned(),
+            detail: format!("cannot use a temporary file: {error}"),
+        }
+    }
+}
 
 /// The API and an agent's key.
 #[derive(Clone)]
@@ -163,18 +175,27 @@ impl Api {
 
     /// The body of a successful response.
     pub async fn bytes(&self, request: RequestBuilder) -> Result<Vec<u8>, Failure> {
-        let url = &self.url;
-        let unreachable = |error: reqwest::Error| Failure {
+        let body = self.response(request).await?.bytes().await;
+        Ok(body.map_err(|it| self.unreachable(it))?.into())
+    }
+
+    /// A successful response, whose body has not been read.
+    pub async fn response(&self, request: RequestBuilder) -> Result<Response, Failure> {
+        let response = request.send().await.map_err(|it| self.unreachable(it))?;
+        let status = response.status();
+        if status.is_success() {
+            return Ok(response);
+        }
+        let body = response.bytes().await.map_err(|it| self.unreachable(it))?;
+        Err(self.refusal(status, &body))
+    }
+
+    pub fn unreachable(&self, error: reqwest::Error) -> Failure {
+        let cause = http_client::root_cause(&error);
+        Failure {
             status: None,
             code: String::new(),
-            detail: format!("cannot reach {url}: {}", http_client::root_cause(&error)),
-        };
-        let response = request.send().await.map_err(unreachable)?;
-        let status = response.status();
-        let bytes = response.bytes().await.map_err(unreachable)?;
-        match status.is_success() {
-            true => Ok(bytes.into()),
-            false => Err(self.refusal(status, &bytes)),
+            detail: format!("cannot reach {}: {cause}", self.url),
         }
     }
 

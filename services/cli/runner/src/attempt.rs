@@ -1,35 +1,31 @@
 //! One attempt of a task: starts the command, waits for it, and reports how it ended.
 
+mod execution;
+
 use std::process::ExitStatus;
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use devart_common::{output::one_line, say, warn};
+use devart_snapshot::TooLarge;
 use reqwest::Method;
 use serde_json::{Value, json};
-use tokio::sync::{mpsc, oneshot};
-use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::sync::oneshot;
+use tokio::time::{Instant, sleep};
 
 use crate::api::{Api, Failure};
 use crate::cleanup;
 use crate::crashes::{self, Crashes};
-use crate::directory::{self, Directory};
+use crate::directory::{self, Directory, InUse};
 use crate::files;
-use crate::launch::{self, Launch};
 use crate::leases::{Interruption, Lease, Leases};
 use crate::options::Options;
-use crate::output::{self, Tail};
-use crate::process::Process;
+use crate::output::{self, ERROR_BYTES, Printed};
 use crate::program::Program;
 use crate::pull_request::DiffPending;
 
-const RESULT_BYTES: usize = 128 * 1024;
 /// The API takes 256 KiB, and JSON needs six bytes for each escape character of colored output.
 const RESULT_JSON_BYTES: usize = 255 * 1024;
-const ERROR_BYTES: usize = 2000;
-/// How long to wait for remaining output. A process that left the group can keep the pipes open.
-const DRAIN_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long to wait for the gateway to record the end of a stream.
 const RECORD_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -41,9 +37,23 @@ enum Outcome {
     Crashed(String),
     /// The command failed, and devart was unavailable while it ran.
     MetOutage(String),
-    DiffPending,
+    /// The attempt cannot start yet.
+    Deferred(String),
     Untrusted,
     Interrupted(Interruption),
+}
+
+impl From<anyhow::Error> for Outcome {
+    fn from(error: anyhow::Error) -> Self {
+        let text = format!("{error:#}");
+        if error.is::<DiffPending>() || error.is::<InUse>() {
+            Self::Deferred(text)
+        } else if error.is::<TooLarge>() {
+            Self::FailedPermanently(text)
+        } else {
+            Self::Failed(text)
+        }
+    }
 }
 
 /// A claimed task, and what is needed to run it.
@@ -58,19 +68,16 @@ pub struct Attempt<'a> {
 }
 
 impl Attempt<'_> {
-    pub async fn run(self, interrupted: oneshot::Receiver<Interruption>) {
+    pub async fn run(self, mut interrupted: oneshot::Receiver<Interruption>) {
         let id = self.lease.task_id;
-        let outcome = if self.task["trust"] == "external" && !self.options.allow_untrusted {
+        let takes_untrusted = self.options.allow_untrusted || self.options.sandbox.is_enabled;
+        let outcome = if self.task["trust"] == "external" && !takes_untrusted {
             Outcome::Untrusted
         } else {
             say!("task {id}: started: {}", one_line(self.text_of("title")));
             let missed_beats = self.api.missed_beats();
-            let executed = self.execute(interrupted).await;
-            let outcome = executed.unwrap_or_else(|error| match error.is::<DiffPending>() {
-                true => Outcome::DiffPending,
-                false => Outcome::Failed(format!("{error:#}")),
-            });
-            match outcome {
+            let executed = self.execute(&mut interrupted).await;
+            match executed.unwrap_or_else(Outcome::from) {
                 Outcome::Failed(error) if self.api.missed_beats() > missed_beats => {
                     Outcome::MetOutage(error)
                 }
@@ -99,75 +106,19 @@ impl Attempt<'_> {
         }
     }
 
-    async fn execute(&self, mut interrupted: oneshot::Receiver<Interruption>) -> Result<Outcome> {
-        let owner = self.options.resume.then(|| self.program.owner(self.api));
-        let directory =
-            Directory::create(self.lease.task_id, self.options.keep, owner.as_deref()).await?;
-        if self.options.keep {
-            say!(
-                "task {}: its files are in {}",
-                self.lease.task_id,
-                directory.path.display()
-            );
-        }
-        let Launch {
-            mut command,
-            secrets,
-            continues_session,
-            needs_reply,
-        } = launch::prepare(
-            self.api,
-            self.program,
-            self.lease,
-            &self.task,
-            &directory.path,
-        )
-        .await?;
-        if self.options.resume && self.task["attempt"] != 1 {
-            let note = match (continues_session, directory.is_resumed) {
-                (true, _) => "continuing the session of an earlier attempt",
-                (false, true) => "starting again with the files of an earlier attempt",
-                (false, false) => {
-                    "starting afresh: this machine has no files of an earlier attempt"
-                }
-            };
-            self.log(note).await;
-        }
-        let starting = || format!("starting {}", self.program.executable.display());
-        let mut process = Process::start(&mut command).with_context(starting)?;
-
-        let (result, errors) = (Tail::new(RESULT_BYTES), Tail::new(ERROR_BYTES));
-        let (log, lines) = mpsc::unbounded_channel();
-        let stdout = process.child.stdout.take().context("no standard output")?;
-        let stderr = process.child.stderr.take().context("no standard error")?;
-        let mut copying = JoinSet::new();
-        copying.spawn(output::read(
-            stdout,
-            result.clone(),
-            log.clone(),
-            secrets.clone(),
-        ));
-        copying.spawn(output::read(stderr, errors.clone(), log, secrets.clone()));
-        copying.spawn(output::send(self.api.clone(), self.lease, lines));
-
-        let limit = self.options.timeout.unwrap_or(u32::MAX);
-        let ended = tokio::select! {
-            status = process.wait() => Ok(status?),
-            Ok(interruption) = &mut interrupted => Err(Outcome::Interrupted(interruption)),
-            () = sleep(Duration::from_secs(limit.into())) => {
-                Err(Outcome::Failed(format!("the command did not finish within {limit} seconds")))
-            }
-        };
-        process.end().await;
-        let _drained = timeout(DRAIN_TIMEOUT, copying.join_all()).await;
-        let status = match ended {
-            Ok(status) => status,
-            Err(outcome) => return Ok(outcome),
-        };
-        let (result, errors) = (result.text(&secrets), errors.text(&secrets));
+    /// The outcome of a command that has exited.
+    async fn conclude(
+        &self,
+        status: ExitStatus,
+        printed: Printed,
+        directory: &Directory,
+        needs_reply: bool,
+        interrupted: &mut oneshot::Receiver<Interruption>,
+    ) -> Result<Outcome> {
+        let Printed { result, errors } = &printed;
         let cause = match status.success() {
             true => self
-                .why_unfinished(&result, &errors)
+                .why_unfinished(result, errors)
                 .await?
                 .map(str::to_owned),
             false => Some(format!("the command failed ({status})")),
@@ -182,7 +133,7 @@ impl Attempt<'_> {
                 return Ok(Outcome::Completed("(No reply.)".to_owned()));
             }
             return Ok(Outcome::Completed(output::end_of(
-                &result,
+                result,
                 RESULT_JSON_BYTES,
             )));
         };
@@ -192,8 +143,7 @@ impl Attempt<'_> {
         if let Ok(interruption) = interrupted.try_recv() {
             return Ok(Outcome::Interrupted(interruption));
         }
-        let printed = format!("{}\n{errors}", output::end_of(&result, ERROR_BYTES));
-        Ok(self.diagnose(status, cause, printed.trim()).await)
+        Ok(self.diagnose(status, cause, &printed.ends()).await)
     }
 
     /// Why the work is not done despite an exit status of 0.
@@ -253,11 +203,8 @@ impl Attempt<'_> {
         Ok(calls.cloned().collect())
     }
 
-    /// Adds a line of the runner's own to the task's log.
     async fn log(&self, note: &str) {
-        let body = json!({"lines": [{"message": format!("devart: {note}")}]});
-        // The attempt does not depend on its log.
-        let _logged = self.change(Method::POST, "logs", body).await;
+        self.lease.log(self.api, note).await;
     }
 
     /// Returns a line for the runner's own output.
@@ -287,10 +234,10 @@ impl Attempt<'_> {
                 self.change(Method::POST, "decline", body).await?;
                 return Ok(format!("requeued: {reason}"));
             }
-            Outcome::DiffPending => {
-                let body = json!({"error": DiffPending.to_string(), "for_now": true});
+            Outcome::Deferred(reason) => {
+                let body = json!({"error": reason, "for_now": true});
                 self.change(Method::POST, "decline", body).await?;
-                return Ok(format!("requeued: {DiffPending}"));
+                return Ok(format!("requeued: {reason}"));
             }
             Outcome::Untrusted => {
                 let reason = "it has untrusted input, and --allow-untrusted is not set";

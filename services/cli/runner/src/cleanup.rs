@@ -1,4 +1,4 @@
-//! Removes the directories that `--resume` has kept, once their tasks have ended.
+//! Removes the directories that no attempt will use again.
 
 use std::time::Duration;
 
@@ -19,6 +19,16 @@ pub async fn run(api: Api, owner: String) {
         for task_id in directory::tasks_of(&owner) {
             remove_if_ended(&api, task_id).await;
         }
+        tokio::time::sleep(INTERVAL).await;
+    }
+}
+
+/// Periodically removes the workspaces that killed runners have left. Never returns.
+pub async fn remove_workspaces() {
+    loop {
+        directory::tasks_of(directory::WORKSPACE_OWNER)
+            .into_iter()
+            .for_each(directory::remove);
         tokio::time::sleep(INTERVAL).await;
     }
 }

@@ -1,5 +1,6 @@
 //! The directory of a task.
 
+use std::fmt;
 use std::fs::{self, DirBuilder, File};
 use std::io::ErrorKind;
 use std::os::unix::fs::{DirBuilderExt, MetadataExt};
@@ -8,6 +9,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use devart_common::{random, warn};
+use devart_snapshot::Folder;
 use uuid::Uuid;
 
 /// How many times to check, every 100 ms, whether an earlier attempt has released the directory.
@@ -15,6 +17,26 @@ const TRIES: u32 = 100;
 const PREFIX: &str = "devart-task-";
 /// Marks a directory that `--resume` has kept, and names the runners that may continue in it.
 const OWNER_FILE: &str = "owner";
+/// The owner of a workspace's directory, which is left only if its runner is killed.
+pub const WORKSPACE_OWNER: &str = "--workspace";
+/// Has the number of the last attempt that ran in a kept directory.
+const ATTEMPT_FILE: &str = "attempt";
+
+/// A workspace's directory cannot be locked.
+#[derive(Debug)]
+pub struct InUse(PathBuf);
+
+impl fmt::Display for InUse {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let path = self.0.display();
+        write!(
+            formatter,
+            "{path} is in use by another attempt, a fork or another user"
+        )
+    }
+}
+
+impl std::error::Error for InUse {}
 
 /// A private directory that is removed when dropped, unless it is kept.
 pub struct Directory {
@@ -41,6 +63,44 @@ impl Directory {
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
         anyhow::bail!("the directory {} is in use", usual.display())
+    }
+
+    /// An empty directory at the path of the task's first attempt, because sessions contain it.
+    pub async fn for_workspace(path: &Path, is_kept: bool) -> Result<Self> {
+        // Another agent may have recorded the path, and the directory is about to be emptied.
+        let name = path.file_name().and_then(|it| it.to_str());
+        let is_plain = path.is_absolute() && path.iter().all(|it| it != "..");
+        let shown = path.display();
+        ensure!(
+            is_plain && name.and_then(task_of).is_some(),
+            "the workspace's path {shown} is not a task's directory"
+        );
+        let context = || format!("preparing {shown}; give all runners the same TMPDIR");
+        fs::create_dir_all(path.parent().unwrap_or(path)).with_context(context)?;
+        for _ in 0..TRIES {
+            if let Some(directory) = Self::take(path, is_kept, None).with_context(context)? {
+                if !is_kept {
+                    fs::write(path.join(OWNER_FILE), WORKSPACE_OWNER)?;
+                }
+                return Ok(directory);
+            }
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+        Err(InUse(path.to_owned()).into())
+    }
+
+    pub fn last_attempt(&self) -> Option<u64> {
+        fs::read_to_string(self.path.join(ATTEMPT_FILE))
+            .ok()?
+            .parse()
+            .ok()
+    }
+
+    pub fn set_last_attempt(&self, attempt: u64) -> Result<()> {
+        Ok(fs::write(
+            self.path.join(ATTEMPT_FILE),
+            attempt.to_string(),
+        )?)
     }
 
     fn take(path: &Path, is_kept: bool, owner: Option<&str>) -> Result<Option<Self>> {
@@ -74,7 +134,7 @@ pub fn tasks_of(owner: &str) -> Vec<Uuid> {
     };
     entries
         .filter_map(|entry| entry.ok()?.file_name().into_string().ok())
-        .filter_map(|name| name.strip_prefix(PREFIX)?.parse::<Uuid>().ok())
+        .filter_map(|name| task_of(&name))
         .filter(|task_id| belongs_to(&path_of(*task_id), owner))
         .collect()
 }
@@ -88,13 +148,17 @@ pub fn remove(task_id: Uuid) {
 }
 
 fn remove_locked(path: &Path) {
-    if let Err(error) = fs::remove_dir_all(path) {
+    if let Err(error) = empty(path).and_then(|()| fs::remove_dir(path)) {
         warn!("could not remove {}: {error}", path.display());
     }
 }
 
-fn path_of(task_id: Uuid) -> PathBuf {
+pub fn path_of(task_id: Uuid) -> PathBuf {
     std::env::temp_dir().join(format!("{PREFIX}{task_id}"))
+}
+
+fn task_of(name: &str) -> Option<Uuid> {
+    name.strip_prefix(PREFIX)?.parse().ok()
 }
 
 fn belongs_to(path: &Path, owner: &str) -> bool {
@@ -117,15 +181,8 @@ fn lock(path: &Path) -> Result<Option<File>> {
     Ok(Some(lock))
 }
 
-fn empty(path: &Path) -> Result<()> {
-    for entry in fs::read_dir(path)? {
-        let entry = entry?;
-        match entry.file_type()?.is_dir() {
-            true => fs::remove_dir_all(entry.path())?,
-            false => fs::remove_file(entry.path())?,
-        }
-    }
-    Ok(())
+fn empty(path: &Path) -> std::io::Result<()> {
+    Folder::open(path)?.empty()
 }
 
 impl Drop for Directory {

@@ -1,11 +1,12 @@
 //! A task's files: `inputs/` and `outputs/` in the command's working directory.
 
 use std::fs::{self, File};
-use std::io::{self, Read};
+use std::io::Read;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
+use devart_snapshot::Folder;
 use nix::fcntl::OFlag;
 use reqwest::{Method, Url};
 
@@ -38,19 +39,13 @@ pub async fn download_inputs(api: &Api, lease: Lease, work: &Path) -> Result<Vec
             let content = api
                 .retrying(|| api.bytes(api.request(Method::GET, &url)))
                 .await?;
-            save(work, &path, &content).with_context(|| format!("writing {path}"))?;
+            Folder::open(work)?
+                .write(&path, content)
+                .with_context(|| format!("writing {path}"))?;
         }
         paths.push(path);
     }
     Ok(paths)
-}
-
-/// Writes atomically, so that a killed runner leaves no partial file for `--resume`.
-fn save(work: &Path, path: &str, content: &[u8]) -> io::Result<()> {
-    let partial = work.with_file_name("download");
-    fs::create_dir_all(work.join("inputs"))?;
-    fs::write(&partial, content)?;
-    fs::rename(partial, work.join(path))
 }
 
 /// Returns a message for each file that was not saved. Those do not fail the task, since a command

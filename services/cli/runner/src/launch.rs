@@ -2,9 +2,9 @@
 
 use std::fs::{self, File};
 use std::path::Path;
-use std::process::Stdio;
 
 use anyhow::Result;
+use devart_snapshot::Folder;
 use reqwest::Method;
 use serde_json::{Value, json};
 use tokio::process::Command;
@@ -16,9 +16,18 @@ use crate::leases::Lease;
 use crate::preset::Servers;
 use crate::program::Program;
 use crate::pull_request;
+use crate::workspace::Notes;
 
 /// The variables whose values must not reach the log or the result.
 const TOKENS: [&str; 2] = ["DEVART_TASK_TOKEN", "DEVART_GATEWAY_KEY"];
+/// The variables with paths in the task's directory.
+const PATHS: [(&str, &str); 5] = [
+    ("PWD", "work"),
+    ("TMPDIR", "tmp"),
+    ("DEVART_STATE_DIR", "state"),
+    ("DEVART_TASK_FILE", "task.json"),
+    ("DEVART_PROMPT_FILE", "task.txt"),
+];
 /// The prompt for a resumed session. The task is appended to it, because the program may have been
 /// stopped before it saved the first prompt.
 const CONTINUE: &str = "You were interrupted. Continue the task below, and do not repeat finished \
@@ -27,95 +36,132 @@ const CONTINUE: &str = "You were interrupted. Continue the task below, and do no
 /// A command that is ready to start.
 pub struct Launch {
     pub command: Command,
-    pub secrets: Vec<String>,
-    pub continues_session: bool,
+    pub input: Option<File>,
     pub needs_reply: bool,
 }
 
-pub async fn prepare(
-    api: &Api,
-    program: &Program,
-    lease: Lease,
-    task: &Value,
-    directory: &Path,
-) -> Result<Launch> {
-    let preset = &program.preset;
-    let [work, state, temporary, task_file, prompt_file] =
-        ["work", "state", "tmp", "task.json", "task.txt"].map(|it| directory.join(it));
-    let continues_session = preset.has_session(&state);
-    for path in [&work, &state, &temporary] {
-        fs::create_dir_all(path)?;
-    }
-    let prefix = match continues_session {
-        true => CONTINUE,
-        false => preset.prompt_prefix.as_str(),
-    };
-    let inputs = files::download_inputs(api, lease, &work).await?;
-    let review = pull_request::prompt(api, lease.task_id, task, &work, program.has_preset).await?;
-    write_task(
-        task,
-        prefix,
-        &inputs,
-        review.as_ref().map(|it| it.text.as_str()),
-        &task_file,
-        &prompt_file,
-    )?;
-
-    let mut variables = credentials(api, program, lease).await?;
-    let secrets = TOKENS
-        .iter()
-        .filter_map(|it| variables.get(*it).cloned())
-        .collect();
-    for (name, path) in [
-        ("PWD", &work),
-        ("TMPDIR", &temporary),
-        ("DEVART_STATE_DIR", &state),
-        ("DEVART_TASK_FILE", &task_file),
-        ("DEVART_PROMPT_FILE", &prompt_file),
-    ] {
-        variables.insert(name.to_owned(), path.display().to_string());
-    }
-    if let Some(model) = &program.model {
-        variables.insert("DEVART_MODEL".to_owned(), model.clone());
-    }
-    let servers = servers(program, &variables, continues_session);
-    variables.insert("DEVART_TOOLS".to_owned(), json!(servers).to_string());
-    for (name, text) in &preset.files {
-        fs::write(state.join(name), preset.expand(text, &variables, &servers))?;
-    }
-
-    // A program that has its prompt from the file would take standard input for a user's replies.
-    let input = match preset.uses("DEVART_PROMPT_FILE") {
-        true => Stdio::null(),
-        false => Stdio::from(File::open(prompt_file)?),
-    };
-    let mut command = command(program, &variables, &servers, continues_session);
-    command.current_dir(work).stdin(input);
-    Ok(Launch {
-        command,
-        secrets,
-        continues_session,
-        needs_reply: review.is_some_and(|it| it.needs_reply),
-    })
+/// What `--setup` and the command have in common.
+pub struct Launcher<'a> {
+    pub directory: &'a Path,
+    pub continues_session: bool,
+    program: &'a Program,
+    variables: Variables,
+    servers: Servers,
+    prompt_prefix: String,
 }
 
-fn write_task(
-    task: &Value,
-    prefix: &str,
-    inputs: &[String],
-    review: Option<&str>,
-    task_file: &Path,
-    prompt_file: &Path,
-) -> Result<()> {
-    let parts = ["title", "description"].map(|it| task[it].as_str().unwrap_or_default());
-    let mut prompt = format!("{prefix}{}\n", parts.join("\n\n").trim_end());
-    if !inputs.is_empty() {
-        prompt += &format!("\nAttached files:\n{}\n", inputs.join("\n"));
+impl<'a> Launcher<'a> {
+    /// `notes` are those of a saved session that will be restored.
+    pub async fn new(
+        api: &Api,
+        program: &'a Program,
+        lease: Lease,
+        task: &Value,
+        directory: &'a Path,
+        notes: Option<&Notes>,
+    ) -> Result<Self> {
+        for name in ["work", "state", "tmp"] {
+            fs::create_dir_all(directory.join(name))?;
+        }
+        fs::write(directory.join("task.json"), task_json(task, notes))?;
+        fs::write(directory.join("task.txt"), task_text("", task))?;
+        let continues_session =
+            notes.is_some() || program.preset.has_session(&directory.join("state"));
+        let prompt_prefix = match continues_session {
+            true => CONTINUE.to_owned() + &notes.map(Notes::prompt).unwrap_or_default(),
+            false => program.preset.prompt_prefix.clone(),
+        };
+        let mut variables = credentials(api, program, lease).await?;
+        for (name, path) in PATHS {
+            variables.insert(name.to_owned(), directory.join(path).display().to_string());
+        }
+        if let Some(model) = &program.model {
+            variables.insert("DEVART_MODEL".to_owned(), model.clone());
+        }
+        let servers = servers(program, &variables, continues_session);
+        variables.insert("DEVART_TOOLS".to_owned(), json!(servers).to_string());
+        Ok(Self {
+            directory,
+            continues_session,
+            program,
+            variables,
+            servers,
+            prompt_prefix,
+        })
     }
-    fs::write(prompt_file, prompt + review.unwrap_or_default())?;
+
+    pub fn secrets(&self) -> Vec<String> {
+        let values = TOKENS.iter().filter_map(|it| self.variables.get(*it));
+        values.cloned().collect()
+    }
+
+    pub fn setup(&self, script: &str) -> Launch {
+        let mut command = Command::new("/bin/sh");
+        command
+            .args(["-ec", script])
+            .current_dir(self.directory.join("work"))
+            .env_clear()
+            .envs(environment::inherited())
+            .envs(&self.program.passed)
+            .envs(&self.variables);
+        Launch {
+            command,
+            input: None,
+            needs_reply: false,
+        }
+    }
+
+    /// Writes the command's files. This follows `--setup`, since git clones only into an empty
+    /// directory.
+    pub async fn prepare(&self, api: &Api, lease: Lease, task: &Value) -> Result<Launch> {
+        let (program, preset) = (self.program, &self.program.preset);
+        let [work, state, prompt_file] =
+            ["work", "state", "task.txt"].map(|it| self.directory.join(it));
+        let mut prompt = task_text(&self.prompt_prefix, task);
+        let inputs = files::download_inputs(api, lease, &work).await?;
+        if !inputs.is_empty() {
+            prompt += &format!("\nAttached files:\n{}\n", inputs.join("\n"));
+        }
+        let review =
+            pull_request::prompt(api, lease.task_id, task, &work, program.has_preset).await?;
+        prompt.extend(review.as_ref().map(|it| it.text.as_str()));
+        fs::write(&prompt_file, prompt)?;
+        for (name, text) in &preset.files {
+            Folder::open(&state)?
+                .write(name, preset.expand(text, &self.variables, &self.servers))?;
+        }
+        // A program that has its prompt from the file would take standard input for replies.
+        let input = match preset.uses("DEVART_PROMPT_FILE") {
+            true => None,
+            false => Some(File::open(prompt_file)?),
+        };
+        let mut command = command(
+            program,
+            &self.variables,
+            &self.servers,
+            self.continues_session,
+        );
+        command.current_dir(work);
+        Ok(Launch {
+            command,
+            input,
+            needs_reply: review.is_some_and(|it| it.needs_reply),
+        })
+    }
+}
+
+fn task_text(prefix: &str, task: &Value) -> String {
+    let parts = ["title", "description"].map(|it| task[it].as_str().unwrap_or_default());
+    format!("{prefix}{}\n", parts.join("\n\n").trim_end())
+}
+
+fn task_json(task: &Value, notes: Option<&Notes>) -> String {
     let mut task = task.clone();
     task.as_object_mut().and_then(|it| it.remove("lease_token"));
-    Ok(fs::write(task_file, task.to_string())?)
+    if let Some(notes) = notes {
+        task["later_calls"] = json!(notes.later_calls);
+    }
+    task.to_string()
 }
 
 fn servers(program: &Program, variables: &Variables, continues_session: bool) -> Servers {
@@ -148,9 +194,7 @@ fn command(
         .envs(environment::inherited())
         .envs(preset.env.iter().map(|(name, it)| (name, expand(it))))
         .envs(&program.passed)
-        .envs(variables)
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped());
+        .envs(variables);
     if continues_session && let Some(resume) = &preset.resume {
         command.args(resume.arguments.iter().map(expand));
     }

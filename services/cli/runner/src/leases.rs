@@ -39,6 +39,30 @@ impl Lease {
         let path = format!("/api/tasks/{}/{action}", self.task_id);
         api.change(method, &path, &body).await
     }
+
+    /// Adds a line of the runner's own to the task's log.
+    pub async fn log(self, api: &Api, note: &str) {
+        let body = json!({"lines": [{"message": format!("devart: {note}")}]});
+        // The attempt does not depend on its log.
+        let _logged = self.change(api, Method::POST, "logs", body).await;
+    }
+
+    /// Reports that this attempt lacks the files for which the task's approvals were given.
+    pub async fn void_approvals(self, api: &Api) -> Result<(), Failure> {
+        match self
+            .change(api, Method::POST, "lost-state", json!({}))
+            .await
+        {
+            Err(failure) if failure.status == Some(404) => {
+                warn!(
+                    "task {}: the API cannot void its approvals; upgrade it",
+                    self.task_id
+                );
+                Ok(())
+            }
+            reported => reported.map(drop),
+        }
+    }
 }
 
 /// Why a command must end early.

@@ -1,5 +1,7 @@
 //! The command line of `devart agent run`.
 
+use std::path::PathBuf;
+
 use clap::Args;
 
 /// The arguments of `devart agent run`.
@@ -29,13 +31,34 @@ pub struct Options {
     /// Keep a task's directories until it ends, and continue a preset's session in the next attempt
     #[arg(long)]
     pub resume: bool,
+    /// A shell command that prepares the directory in each attempt, such as a checkout
+    #[arg(long, value_name = "COMMAND", conflicts_with = "resume")]
+    pub setup: Option<String>,
+    #[command(flatten)]
+    pub workspace: crate::workspace::Options,
     /// Tool servers of the gateway to give the command, separated by commas
     #[arg(long, value_name = "SERVERS", value_delimiter = ',')]
     pub tools: Vec<String>,
-    /// Also run tasks with untrusted input. The command is not sandboxed
+    #[command(flatten)]
+    pub sandbox: SandboxOptions,
+    /// Also run tasks with untrusted input, even without --sandbox
     #[arg(long)]
     pub allow_untrusted: bool,
     /// The command to run, or more arguments for the preset
     #[arg(last = true, required_unless_present = "preset")]
     pub command: Vec<String>,
+}
+
+/// The arguments for the command's sandbox.
+#[derive(Args)]
+pub struct SandboxOptions {
+    /// Run the command in a sandbox, and also take tasks with untrusted input
+    #[arg(id = "sandbox", long = "sandbox")]
+    pub is_enabled: bool,
+    /// A host and port, or a network, that the sandbox can reach; may be repeated
+    #[arg(long, value_name = "HOST:PORT", requires = "sandbox")]
+    pub egress: Vec<String>,
+    /// A file or folder that the sandbox can read; may be repeated
+    #[arg(long = "mount", value_name = "PATH", requires = "sandbox")]
+    pub mounts: Vec<PathBuf>,
 }

@@ -3,11 +3,14 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use anyhow::{Context, Result};
 use devart_common::warn;
 use reqwest::Method;
 use serde_json::json;
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, BufReader};
+use tokio::process::Child;
 use tokio::sync::mpsc;
+use tokio::task::JoinSet;
 
 use crate::api::Api;
 use crate::leases::Lease;
@@ -21,16 +24,65 @@ const BYTES_PER_REQUEST: usize = 150 * 1024;
 const QUEUED_BYTES: usize = 16 * 1024 * 1024;
 const BYTES_PER_QUEUED_LINE: usize = 64;
 const CUT_MARK: &str = "[earlier output was cut]\n";
+const RESULT_BYTES: usize = 128 * 1024;
+pub const ERROR_BYTES: usize = 2000;
+/// How long to wait for the remaining output to be read and logged.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// The ends of standard output and standard error.
+pub struct Printed {
+    pub result: String,
+    pub errors: String,
+}
+
+impl Printed {
+    /// Both, for an error message.
+    pub fn ends(&self) -> String {
+        let both = format!("{}\n{}", end_of(&self.result, ERROR_BYTES), self.errors);
+        both.trim().to_owned()
+    }
+}
+
+/// Reads a running command's output.
+pub struct Capture {
+    tails: [Tail; 2],
+    secrets: Vec<String>,
+    copying: JoinSet<()>,
+}
+
+impl Capture {
+    pub fn start(child: &mut Child, api: &Api, lease: Lease, secrets: Vec<String>) -> Result<Self> {
+        let tails = [RESULT_BYTES, ERROR_BYTES].map(Tail::new);
+        let (log, lines) = mpsc::unbounded_channel();
+        let stdout = child.stdout.take().context("no standard output")?;
+        let stderr = child.stderr.take().context("no standard error")?;
+        let mut copying = JoinSet::new();
+        copying.spawn(read(stdout, tails[0].clone(), log.clone(), secrets.clone()));
+        copying.spawn(read(stderr, tails[1].clone(), log, secrets.clone()));
+        copying.spawn(send(api.clone(), lease, lines));
+        Ok(Self {
+            tails,
+            secrets,
+            copying,
+        })
+    }
+
+    pub async fn finish(self) -> Printed {
+        let _drained = tokio::time::timeout(DRAIN_TIMEOUT, self.copying.join_all()).await;
+        let [result, errors] = self.tails.map(|it| it.text(&self.secrets));
+        Printed { result, errors }
+    }
+}
 
 /// The last bytes of a stream.
 #[derive(Clone)]
-pub struct Tail {
+struct Tail {
     bytes: Arc<Mutex<Vec<u8>>>,
     limit: usize,
 }
 
 impl Tail {
-    pub fn new(limit: usize) -> Self {
+    fn new(limit: usize) -> Self {
         let bytes = Arc::default();
         Self { bytes, limit }
     }
@@ -46,7 +98,7 @@ impl Tail {
     }
 
     /// The text without its final line break, marked if its beginning is missing.
-    pub fn text(&self, secrets: &[String]) -> String {
+    fn text(&self, secrets: &[String]) -> String {
         let bytes = self.bytes.lock().unwrap_or_else(PoisonError::into_inner);
         let start = bytes.len().saturating_sub(self.limit);
         let mark = if start > 0 { CUT_MARK } else { "" };
@@ -82,7 +134,7 @@ fn readable(bytes: &[u8], secrets: &[String]) -> String {
 }
 
 /// Reads a stream to its end. It never waits for the log, so a slow API cannot cut a result.
-pub async fn read(
+async fn read(
     stream: impl AsyncRead + Unpin,
     tail: Tail,
     log: mpsc::UnboundedSender<String>,
@@ -113,7 +165,7 @@ pub async fn read(
 }
 
 /// Appends lines to the task's log until all senders are gone or the log takes no more.
-pub async fn send(api: Api, lease: Lease, mut log: mpsc::UnboundedReceiver<String>) {
+async fn send(api: Api, lease: Lease, mut log: mpsc::UnboundedReceiver<String>) {
     let path = format!("/api/tasks/{}/logs", lease.task_id);
     while let Some(first) = log.recv().await {
         let mut bytes = first.len();

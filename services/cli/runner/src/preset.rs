@@ -3,7 +3,7 @@
 mod unfinished;
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use serde::Deserialize;
@@ -49,6 +49,17 @@ pub struct Preset {
     pub unfinished: Option<Unfinished>,
     pub tools: Option<Tools>,
     pub resume: Option<Resume>,
+    pub sandbox: InSandbox,
+}
+
+/// What changes with `--sandbox`.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct InSandbox {
+    /// Appended to the command.
+    pub arguments: Vec<String>,
+    /// Programs that must be on `PATH`.
+    pub needs: Vec<String>,
 }
 
 /// Repeated for each server of `--tools`, with `${TOOL_SERVER}` and `${TOOL_URL}`.
@@ -67,6 +78,8 @@ pub struct Resume {
     pub arguments: Vec<String>,
     /// A path in the state directory that exists once there is a session.
     pub session: String,
+    /// The paths in the state directory that `--workspace` saves instead of `session`.
+    pub save: Option<Vec<PathBuf>>,
 }
 
 impl Preset {
@@ -101,6 +114,21 @@ impl Preset {
     pub fn has_session(&self, state: &Path) -> bool {
         let resume = self.resume.as_ref();
         resume.is_some_and(|it| state.join(&it.session).exists())
+    }
+
+    /// The session's path in the state directory, for `--workspace`.
+    pub fn session(&self) -> &Path {
+        Path::new(
+            self.resume
+                .as_ref()
+                .map_or("session", |it| it.session.trim_start_matches("./")),
+        )
+    }
+
+    /// Only these are saved, because programs write keys to other files of their state.
+    pub fn session_paths(&self) -> Vec<PathBuf> {
+        let listed = self.resume.as_ref().and_then(|it| it.save.clone());
+        listed.unwrap_or_else(|| vec![self.session().to_owned()])
     }
 
     /// The arguments that add these servers.

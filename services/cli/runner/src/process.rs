@@ -1,6 +1,8 @@
-//! A command and everything that it starts, as one process group.
+//! A command and everything that it starts, as one process group. Linux has
+//! `devart_sandbox::supervised` instead, which also finds the processes that leave the group.
 
-use std::process::ExitStatus;
+use std::fs::File;
+use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -19,11 +21,28 @@ pub struct Process {
 }
 
 impl Process {
-    pub fn start(command: &mut Command) -> Result<Self> {
-        let child = command.process_group(0).spawn()?;
+    pub async fn start(command: &std::process::Command, input: Option<File>) -> Result<Self> {
+        let child = Command::new(command.get_program())
+            .args(command.get_args())
+            .current_dir(command.get_current_dir().unwrap_or(".".as_ref()))
+            .env_clear()
+            .envs(
+                command
+                    .get_envs()
+                    .filter_map(|(name, it)| Some((name, it?))),
+            )
+            .stdin(input.map_or_else(Stdio::null, Stdio::from))
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .process_group(0)
+            .spawn()?;
         let id = child.id().context("the command has no process id")?;
         let group = Pid::from_raw(id.try_into()?);
         Ok(Self { child, group })
+    }
+
+    pub fn tree(&self) -> Tree {
+        Tree(self.group)
     }
 
     pub async fn wait(&mut self) -> Result<ExitStatus> {
@@ -46,5 +65,25 @@ impl Process {
 impl Drop for Process {
     fn drop(&mut self) {
         self.signal(Signal::SIGKILL);
+    }
+}
+
+/// The processes of a command.
+#[derive(Clone)]
+pub struct Tree(Pid);
+
+/// Stopped processes, which continue when this is dropped.
+pub struct Stopped(Pid);
+
+impl Tree {
+    pub async fn stop(&self) -> Result<Stopped> {
+        killpg(self.0, Signal::SIGSTOP)?;
+        Ok(Stopped(self.0))
+    }
+}
+
+impl Drop for Stopped {
+    fn drop(&mut self) {
+        let _sent = killpg(self.0, Signal::SIGCONT);
     }
 }

@@ -1,5 +1,6 @@
 //! The command that runs for each task: the user's own, or a preset's.
 
+use std::fs::File;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf, absolute};
 
@@ -7,11 +8,14 @@ use anyhow::{Context, Result, bail, ensure};
 use devart_common::warn;
 use reqwest::Method;
 use serde_json::json;
+use tokio::process::Command;
 
 use crate::api::Api;
 use crate::environment::{self, Variables};
-use crate::options::Options;
+use crate::options::{Options, SandboxOptions};
 use crate::preset::Preset;
+use crate::process::Process;
+use crate::sandbox::Sandbox;
 
 /// An executable with its arguments and environment.
 pub struct Program {
@@ -22,6 +26,7 @@ pub struct Program {
     pub passed: Variables,
     pub model: Option<String>,
     pub tools: Vec<String>,
+    sandbox: Option<Sandbox>,
 }
 
 impl Program {
@@ -52,7 +57,30 @@ impl Program {
                 .iter()
                 .map(|it| it.trim().to_owned())
                 .collect(),
+            sandbox: None,
         })
+    }
+
+    /// Makes every command start in a sandbox.
+    pub async fn confine(&mut self, options: &SandboxOptions) -> Result<()> {
+        let preset = &mut self.preset;
+        preset.command.append(&mut preset.sandbox.arguments);
+        self.sandbox = Some(Sandbox::new(options, self).await?);
+        Ok(())
+    }
+
+    /// Starts a command for the task in `directory`, with only its explicit variables and with both
+    /// outputs piped.
+    pub async fn start(
+        &self,
+        command: &Command,
+        input: Option<File>,
+        directory: &Path,
+    ) -> Result<Process> {
+        match &self.sandbox {
+            Some(sandbox) => sandbox.start(command.as_std(), input, directory).await,
+            None => Process::start(command.as_std(), input).await,
+        }
     }
 
     /// The executable's name, as the first part of an agent's name.
@@ -146,11 +174,13 @@ async fn gateway(api: &Api) -> Result<Api> {
     api.gateway(url.context("no gateway is configured; set GATEWAY_URL for the API")?)
 }
 
-fn find(executable: &str) -> Result<PathBuf> {
-    let is_executable = |path: &Path| {
-        let metadata = path.metadata();
-        metadata.is_ok_and(|it| it.is_file() && it.permissions().mode() & 0o111 != 0)
-    };
+pub fn is_executable(path: &Path) -> bool {
+    let metadata = path.metadata();
+    metadata.is_ok_and(|it| it.is_file() && it.permissions().mode() & 0o111 != 0)
+}
+
+/// The absolute path of a program, which is looked up as a shell does.
+pub fn find(executable: &str) -> Result<PathBuf> {
     if executable.contains('/') {
         let path = absolute(executable)?;
         ensure!(path.exists(), "{executable} does not exist");

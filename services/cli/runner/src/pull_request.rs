@@ -1,10 +1,11 @@
 //! The part of a prompt that describes a task's pull request: its diff, and the format of a review.
 
+use std::fmt;
 use std::path::Path;
 use std::time::Duration;
-use std::{fmt, fs};
 
 use anyhow::Result;
+use devart_snapshot::Folder;
 use serde::Deserialize;
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
@@ -17,7 +18,7 @@ const FORMAT: &str = include_str!("review_format.txt");
 const FETCH_TIMEOUT: Duration = Duration::from_secs(5);
 /// A longer diff could fill a model's context, so it goes into a file.
 const PROMPT_BYTES: usize = 200_000;
-const DIFF_FILE: &str = "pull-request.diff";
+pub const DIFF_FILE: &str = "pull-request.diff";
 
 #[derive(Deserialize)]
 struct PullRequest {
@@ -81,7 +82,7 @@ pub async fn prompt(
     if let Some(failure) = &pull.failure {
         text += &format!("The diff could not be read: {failure}\n\n");
     } else if is_for_model && diff.len() > PROMPT_BYTES {
-        fs::write(work.join(DIFF_FILE), diff)?;
+        Folder::open(work)?.write(DIFF_FILE, diff)?;
         text += &format!("Read the diff in the file {DIFF_FILE}.\n\n");
     } else {
         text += &diff;

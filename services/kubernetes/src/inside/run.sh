@@ -27,8 +27,12 @@ copy <"$out" &
 copy_of_out=$!
 copy <"$err" >&3 &
 copy_of_err=$!
-(exec "$@") >"$out" 2>"$err" 3>&-
+# The readers 6 and 7 keep the pipes open after the copies have ended.
+exec 4>"$out" 5>"$err"
+exec 6<"$out" 7<"$err"
+(exec "$@") >&4 2>&5 3>&- 4>&- 5>&- 6<&- 7<&-
 exit_code=$?
+exec 4>&- 5>&-
 rm -f "$out" "$err"
 # What the command has left in the background may hold its output open for ever.
 (
@@ -38,4 +42,7 @@ rm -f "$out" "$err"
 patience=$!
 wait "$copy_of_out" "$copy_of_err"
 kill "$patience"
+# From now on, the output of background processes goes only to the log.
+cat <&6 >>$log 3>&- &
+cat <&7 >>$log 3>&- &
 finish "$exit_code"

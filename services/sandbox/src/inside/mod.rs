@@ -5,8 +5,9 @@
 
 mod command;
 mod descendants;
+pub(crate) mod etc;
 mod limits;
-mod seccomp;
+pub(crate) mod seccomp;
 
 use std::fs;
 use std::io;
@@ -42,6 +43,7 @@ pub fn main(limits: &str) -> anyhow::Result<()> {
     limits.hold().context("setting limits")?;
     seccomp::install().context("filtering system calls")?;
     fs::create_dir(TEMPORARY).context("making a folder for temporary files")?;
+    etc::write(&[etc::HOSTS]).context("writing /etc/hosts")?;
     // Prevent other processes in the sandbox from accessing this one's descriptors.
     set_dumpable_behavior(DumpableBehavior::NotDumpable)?;
     let runner = io::stdin();

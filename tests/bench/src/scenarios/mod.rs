@@ -27,4 +27,5 @@ pub mod sandboxes;
 pub mod steps;
 pub mod webhooks;
 pub mod workflow;
+pub mod workspaces;
 pub mod year;

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import itertools
 import os
 import threading
@@ -41,6 +42,8 @@ class Attempt(_Numbering):
         is_draining: returns whether the worker is shutting down.
         process_id: the process that claimed the task; None in a pickled copy.
         outputs: holds the state of the attempt's stream, once it has one.
+        files: holds the state of its workspaces and sandboxes, once it has any.
+        on_end: closes its workspaces.
     """
 
     def __init__(self) -> None:
@@ -60,6 +63,23 @@ class Attempt(_Numbering):
         self.is_draining: Callable[[], bool] = lambda: False
         self.process_id: int | None = os.getpid()
         self.outputs: dict[object, Any] = {}
+        self.files: dict[type, Any] = {}
+        self.on_end: Callable[[], None] = lambda: None
+        self._has_handler = False
+
+    @contextlib.contextmanager
+    def handling(self) -> Iterator[None]:
+        """Run a handler in this block. The attempt ends with it."""
+        self._has_handler = True
+        try:
+            yield
+        finally:
+            self.on_end()
+
+    def note_reported(self) -> None:
+        """End an attempt that has no handler, because its task has left the agent."""
+        if not self._has_handler:
+            self.on_end()
 
     def enclosing(self) -> list[Work]:
         """Return the steps and tool calls that the caller is a part of, the outermost first."""
@@ -120,6 +140,9 @@ class Work(_Numbering):
         is_open: whether it is starting or running.
         is_pending: whether it waits in place for an approval.
         is_incomplete: whether something inside it ended the attempt.
+        is_replayable: False for a tool with `replay=False`.
+        changes: the workspace's name and the id of each stored change that it owns.
+        on_finish: ends its turn in the workspaces.
     """
 
     def __init__(
@@ -142,6 +165,9 @@ class Work(_Numbering):
         self.is_open = False
         self.is_pending = False
         self.is_incomplete = False
+        self.is_replayable = True
+        self.changes: list[tuple[str, str]] = []
+        self.on_finish: Callable[[], None] = lambda: None
 
     def enter(self) -> None:
         """Mark the caller, and whatever inherits its context, as part of this work."""
@@ -167,3 +193,4 @@ class Work(_Numbering):
         """Stop counting the work as running."""
         self.attempt.finished += 1
         self.withdraw()
+        self.on_finish()

@@ -7,7 +7,7 @@ import os
 from collections.abc import Iterator
 from contextvars import ContextVar
 from enum import Enum
-from typing import Final
+from typing import Any, Final
 
 from devart._core.models import Task
 
@@ -35,6 +35,17 @@ def task_in_hand() -> Task | None:
     """
     task, process_id = _task_in_hand.get() or (None, None)
     return task if process_id == os.getpid() else None
+
+
+def given_or_in_hand(task: Task[Any] | None) -> Task[Any]:
+    """Return `task`, or else the running handler's."""
+    found = task or task_in_hand()
+    if found is None:
+        raise RuntimeError(
+            "no current task in this thread: pass task=task, or start the thread with "
+            "devart.TaskThreads or asyncio.to_thread"
+        )
+    return found
 
 
 def forked_from_a_handler() -> bool:

@@ -218,6 +218,7 @@ class Money(Calls):
             refusal.service_id = self._as_in_task(service_id, paid_for)
             if paid_for is not None and refusal.task_status is not None:
                 paid_for.reported = True
+                paid_for.attempt_state.note_reported()
             raise
 
     def _dispatch(self, body: dict[str, Any]) -> Hold:

@@ -9,6 +9,7 @@ import tarfile
 import time
 import uuid
 from collections.abc import Callable, Coroutine, Iterable, Mapping
+from contextlib import ExitStack
 from dataclasses import dataclass
 from datetime import datetime
 from functools import partial
@@ -23,6 +24,7 @@ from devart._core.models import parse_time
 from devart._core.threads import InThread
 from devart._transport.calls import Call
 from devart._transport.transport import Patience
+from devart._workspaces.guard import Guard
 
 _log = get_logger("devart.sandbox")
 
@@ -108,6 +110,9 @@ class Sandbox:
         self._request = request
         self._start_seconds = start_seconds
         self._in_thread = in_thread
+        self._attach: Callable[[Sandbox, ExitStack], None] = lambda *_: None
+        self._at_end = ExitStack()
+        self._guard: Guard | None = None
 
     def __enter__(self) -> Sandbox:
         if self.id is not None:
@@ -115,6 +120,7 @@ class Sandbox:
         self.id = self._request()
         try:
             self._wait_until_it_runs()
+            self._attach(self, self._at_end)
         except BaseException:
             self._end()
             raise
@@ -146,11 +152,16 @@ class Sandbox:
             Unavailable: the response was lost; the command may or may not have run.
         """
         seconds = arguments.seconds("timeout", timeout, most=_MAX_COMMAND_SECONDS)
-        body = {
-            "command": _command(command),
-            "stdin": None if stdin is None else arguments.text("stdin", stdin),
-            "timeout_seconds": max(1, math.ceil(seconds)),
-        }
+        parts, stdin = _command(command), None if stdin is None else arguments.text("stdin", stdin)
+        if self._guard:
+            self._guard.check()
+            self._guard.before_change()
+        return self._run(parts, stdin, seconds)
+
+    def _run(
+        self, command: list[str], stdin: str | None = None, seconds: float = 60.0
+    ) -> CommandResult:
+        body = {"command": command, "stdin": stdin, "timeout_seconds": max(1, math.ceil(seconds))}
         patience = Patience(answer_seconds=seconds + _ANSWER_SECONDS)
         try:
             path, read = self._path("exec"), CommandResult.from_json
@@ -189,6 +200,8 @@ class Sandbox:
 
         The archive is untrusted input: extract it with `mode="r:"` and `filter="data"`.
         """
+        if self._guard:
+            self._guard.check(_absolute(path))
         patience = Patience(answer_seconds=_ARCHIVE_SECONDS)
         found = self._call("GET", self._files(_absolute(path)), None, patience, read=_bytes)
         return cast(bytes, found)
@@ -207,12 +220,19 @@ class Sandbox:
         target = _absolute(path)
         if not target.name:
             raise ValueError("path must include a file name")
-        patience = Patience(answer_seconds=_ARCHIVE_SECONDS)
         folder, entries = target.parent, {target.name: content}
         if not folder.name and isinstance(content, Path) and content.is_dir():
             # In a pod, /work and /tmp belong to root, so tar cannot set their times.
             folder, entries = target, {it.name: it for it in sorted(content.iterdir())}
-        self._call("PUT", self._files(folder), _packed(entries), patience)
+        packed = _packed(entries)
+        if self._guard:
+            self._guard.before_change()
+        self._transfer("PUT", folder, packed)
+        if self._guard:
+            self._guard.note_written(partial(_is_written, target, content))
+
+    def _transfer(self, method: str, path: PurePosixPath, body: object) -> None:
+        self._call(method, self._files(path), body, Patience(answer_seconds=_ARCHIVE_SECONDS))
 
     def extend(self, seconds: float) -> datetime | None:
         """Extend the sandbox's lifetime by `seconds` and return its new expiry.
@@ -272,6 +292,7 @@ class Sandbox:
         return row["status"], row["phase_reason"] or row["reason"]
 
     def _end(self) -> None:
+        self._at_end.close()
         try:
             self._call("DELETE", self._path(), {}, _LEAVING_PATIENCE)
         except (DevartError, RuntimeError) as error:
@@ -302,6 +323,13 @@ def _absolute(path: str | PurePosixPath) -> PurePosixPath:
     if not found.is_absolute():
         raise ValueError("path must be absolute, such as /work/test.py")
     return found
+
+
+def _is_written(target: PurePosixPath, content: object, path: PurePosixPath) -> bool:
+    """Return whether writing `content` to `target` replaces the file at `path`."""
+    if isinstance(content, Path) and path.is_relative_to(target):
+        return os.path.lexists(content / path.relative_to(target))
+    return path == target
 
 
 def _packed(entries: Mapping[str, object]) -> bytes:

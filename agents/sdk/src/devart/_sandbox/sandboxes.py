@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import Any
 
 from devart._core import arguments
@@ -11,10 +11,13 @@ from devart._core.models import Task
 from devart._core.task_in_hand import NoTask
 from devart._sandbox.sandbox import Sandbox
 from devart._sandbox.sandbox_request import SandboxRequest
+from devart._sandbox.task_files import TaskFiles
 from devart._steps.approvals import Approval, Approvals
+from devart._workspaces.disk.scanner import DEFAULT_EXCLUDE
+from devart._workspaces.workspaces import Workspaces, checked_options
 
 
-class Sandboxes(Approvals):
+class Sandboxes(Approvals, Workspaces):
     """Sandboxes for untrusted code. A part of `Client`."""
 
     def sandbox(  # noqa: PLR0913 - as many as a sandbox has terms
@@ -29,6 +32,9 @@ class Sandboxes(Approvals):
         runtime_class: str | None = None,
         task: Task[Any] | NoTask | None = None,
         start_timeout: float = 300.0,
+        workspace: bool | None = None,
+        setup: Callable[[Sandbox], object] | None = None,
+        exclude: Iterable[str] = DEFAULT_EXCLUDE,
     ) -> Sandbox:
         """Create a sandbox for a `with` block; see `Sandbox`.
 
@@ -46,6 +52,11 @@ class Sandboxes(Approvals):
             task: the task that pays for it and whose lease limits it; None for the running
                 handler's task, `NO_TASK` for none.
             start_timeout: seconds to wait for it to start.
+            workspace: True records and replays the changes in /work, as `workspace` does, and needs
+                Python 3.10 in the image. With None, using the sandbox fails the task if it lacks a
+                replayed tool call's edit. False turns that check off.
+            setup: as for `workspace`, but it takes the sandbox.
+            exclude: as for `workspace`.
 
         Entering the block raises:
             BudgetRefused: it is over budget.
@@ -59,6 +70,11 @@ class Sandboxes(Approvals):
             RuntimeError: the agent is running, but this thread has no current task.
         """
         found = self._paid_for(task)
+        patterns = checked_options(setup, exclude)
+        if workspace is not None and arguments.flag("workspace", workspace) and found is None:
+            raise ValueError("workspace=True needs a task: call this in a handler, or pass task=")
+        if not workspace and (setup or patterns != DEFAULT_EXCLUDE):
+            raise ValueError("setup and exclude need workspace=True")
         resources: dict[str, float] = {}
         if cpu is not None:
             resources["cpu"] = arguments.seconds("cpu", cpu)
@@ -86,4 +102,7 @@ class Sandboxes(Approvals):
             return self._own_id()
 
         request = SandboxRequest(self._call, owner, wish, ask)
-        return Sandbox(self._call, request, start_seconds, self._in_thread)
+        box = Sandbox(self._call, request, start_seconds, self._in_thread)
+        if found is not None:
+            box._attach = TaskFiles(self, found, workspace, setup, patterns).attach
+        return box

@@ -16,10 +16,12 @@ from urllib.parse import quote
 from devart._core import arguments
 from devart._core.errors import Conflict
 from devart._core.models import Task, parse_time
+from devart._core.task_in_hand import given_or_in_hand
 from devart._core.usd import exact_usd
-from devart._steps.durable import _between_steps, _given_or_in_hand, _leave, _wait_key
+from devart._steps.durable import _between_steps, _leave, _wait_key
 from devart._steps.parallel import suspending
 from devart._transport.calls import Calls
+from devart._workspaces.guard import with_warning
 
 _KINDS = frozenset({"sandbox", "publish", "command"})
 _STATUSES = frozenset({"PENDING", "APPROVED", "REJECTED", "EXPIRED"})
@@ -127,14 +129,14 @@ class Approvals(Calls):
         """
         if kind not in _KINDS:
             raise ValueError(f"kind must be one of {', '.join(sorted(_KINDS))}")
-        task = _given_or_in_hand(task)
+        task = given_or_in_hand(task)
         body = {
             "task_id": task.id,
             "lease_token": task.lease_token,
             "action": _written(action),
             "subject": kind,
             "key": _wait_key(task, key),
-            "summary": summary and arguments.text("summary", summary),
+            "summary": with_warning(task, summary and arguments.text("summary", summary)),
             "cost_usd": exact_usd("cost", cost),
             "preconditions": arguments.names("preconditions", preconditions),
             "quorum": None if quorum is None else arguments.whole("quorum", quorum, 1, 20),

@@ -18,7 +18,7 @@ from devart._core.errors import Conflict, StepRefused, TaskWaits, Unavailable
 from devart._core.json_form import marked
 from devart._core.logs import get_logger
 from devart._core.models import Child, Event, Settlement, StepPermit, Task, Units
-from devart._core.task_in_hand import task_in_hand
+from devart._core.task_in_hand import given_or_in_hand, task_in_hand
 from devart._core.usd import exact_usd
 from devart._money.usage import Usage, at_known_prices
 from devart._steps.parallel import suspending
@@ -83,7 +83,7 @@ class Durable(Calls):
             raise ValueError(f"effect must be one of {', '.join(sorted(_EFFECTS))}")
         if read is not None:
             arguments.function("read", read)
-        task = _given_or_in_hand(task)
+        task = given_or_in_hand(task)
         return Step(self, task, _next_key(task, key), effect, self._in_thread, read)
 
     def wait_for_event(
@@ -112,7 +112,7 @@ class Durable(Calls):
             TaskWaits: the task now waits. Let it propagate.
             TooMany: the agent has too many waiting tasks. Let it propagate.
         """
-        task = _given_or_in_hand(task)
+        task = given_or_in_hand(task)
         wait = {
             "event": arguments.text("name", name),
             "key": arguments.text("key", key),
@@ -129,7 +129,7 @@ class Durable(Calls):
                 computed from the current time.
             task: None for the running handler's task.
         """
-        task = _given_or_in_hand(task)
+        task = given_or_in_hand(task)
         self._outcome(task, {"until": arguments.moment("at", at), "step": _wait_key(task, "sleep")})
 
     def wait_for_children(
@@ -145,7 +145,7 @@ class Durable(Calls):
             Up to 1,000 children in creation order, with results up to 1 MB in total. Read the
                 others with `task`.
         """
-        task = _given_or_in_hand(task)
+        task = given_or_in_hand(task)
         wait = {
             "children": True,
             "expires_in_seconds": _whole_seconds(timeout),
@@ -262,16 +262,6 @@ class Durable(Calls):
             )
 
 
-def _given_or_in_hand(task: Task[Any] | None) -> Task[Any]:
-    found = task or task_in_hand()
-    if found is None:
-        raise RuntimeError(
-            "no current task in this thread: pass task=task, or start the thread with "
-            "devart.TaskThreads or asyncio.to_thread"
-        )
-    return found
-
-
 def _next_key(task: Task[Any], key: str) -> str:
     """Return a name that comes again within an attempt with its number behind it."""
     arguments.identifier("key", key)
@@ -317,6 +307,7 @@ def _between_steps() -> Iterator[None]:
 def _leave(task: Task[Any], why: str) -> NoReturn:
     """End the handler of a task that has left this agent."""
     task.attempt_state.waits = task.reported = True
+    task.attempt_state.note_reported()
     raise TaskWaits(f"task {task.id} is waiting {why}")
 
 

@@ -15,6 +15,8 @@ from typing import Any, TypeVar
 from devart._core.errors import StepRefused, TaskWaits, TooMany
 from devart._core.models import Task
 from devart._core.threads import in_thread
+from devart._workspaces.recorder import without_turn
+from devart._workspaces.turns import Queued
 
 _T = TypeVar("_T")
 
@@ -52,6 +54,9 @@ def when_idle(task: Task[Any], request: Callable[[], _T]) -> _T:
     while True:
         try:
             return request()
+        except Queued as queued:
+            for seconds in queued.pauses:
+                time.sleep(seconds)
         except StepRefused as refusal:
             if retry.may_yield(refusal) and task.attempt_state.yield_calls():
                 continue
@@ -65,6 +70,9 @@ async def when_idle_async(task: Task[Any], request: Callable[[], Awaitable[_T]])
     while True:
         try:
             return await request()
+        except Queued as queued:
+            for seconds in queued.pauses:
+                await asyncio.sleep(seconds)
         except StepRefused as refusal:
             if retry.may_yield(refusal) and await in_thread(task.attempt_state.yield_calls):
                 continue
@@ -86,6 +94,11 @@ class _Retry:
 
     def pauses(self, refusal: StepRefused) -> Iterator[float]:
         """Yield pauses until the request is worth repeating, or raise the refusal."""
+        if refusal is self._task.attempt_state.interruption:
+            raise refusal
+        return without_turn(self._task, self._pauses(refusal), blocking=self._blocking)
+
+    def _pauses(self, refusal: StepRefused) -> Iterator[float]:
         attempt = self._task.attempt_state
         if isinstance(refusal, Pending):
             yield self._poll()

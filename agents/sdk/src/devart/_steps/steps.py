@@ -33,6 +33,7 @@ from devart._money.spend import Settle, Spend
 from devart._money.usage import Usage
 from devart._steps.parallel import when_idle, when_idle_async
 from devart._worker.handler import describe_error
+from devart._workspaces.work_files import WorkFiles
 
 _log = get_logger("devart.steps")
 
@@ -97,18 +98,28 @@ class Step:
         self._read = read
         self._is_awaited = False
         self._work = Work(task.attempt_state, key, is_once=effect == "once")
+        self._files = WorkFiles(task, self._work, f"step {key}")
+        self._permit: StepPermit | None = None
         task.attempt_state.note_step(key)
 
     def __enter__(self) -> Step:
         self._work.enter()
-        return when_idle(self._task, self._start)
+        self._permit = None
+        with self._files.queued(blocking=True):
+            return when_idle(self._task, self._start)
 
     def _start(self) -> Step:
-        self._work.start()
         try:
-            permit = self._begin()
+            self._files.take()
+            self._work.start()
+            permit = self._permit = self._permit or self._begin()
+            if permit.status == "DONE":
+                self._files.replay_step()
+            else:
+                self._files.start()
         except BaseException:
             self._work.withdraw()
+            self._files.release()
             raise
         self.tries = permit.tries
         if permit.status == "DONE":
@@ -133,6 +144,8 @@ class Step:
             if error is None:
                 self.save()
             elif not (self._task.reported or _ended_lease(error)):
+                with contextlib.suppress(Exception):  # It ends the attempt by itself.
+                    self._files.save()
                 self._fail(error)
         finally:
             self._work.finish()
@@ -141,7 +154,9 @@ class Step:
         # Cancelled, the thread goes on, and what it begins would run for ever.
         start = partial(self._in_thread, self._start, Step._leave_unentered)
         self._work.enter()
-        return await when_idle_async(self._task, start)
+        self._permit = None
+        with self._files.queued(blocking=False):
+            return await when_idle_async(self._task, start)
 
     async def __aexit__(
         self,
@@ -190,7 +205,8 @@ class Step:
             return None if spend is None else spend.settle(amount, usage=usage)
         try:
             form, text = self._form_of(result)
-        except StepRefused:
+            self._files.save()
+        except Exception:
             if spend is not None:
                 spend.tell(amount, usage=usage)
             raise
@@ -229,6 +245,8 @@ class Step:
                     self._is_awaited = True
                     block.pop_all()
                     self._work.leave()
+                    if inspect.iscoroutine(result):  # It has not started.
+                        self._files.pause()
                     return cast(_T, self._finish(result))
                 self.save(result)
         return cast(_T, _ready(self.result) if self._is_awaited else self.result)
@@ -237,6 +255,8 @@ class Step:
         self._work.enter()
         async with contextlib.AsyncExitStack() as block:
             block.push_async_exit(self)
+            for seconds in self._files.resume():
+                await asyncio.sleep(seconds)
             await self.save_async(await awaitable)
         return self.result
 

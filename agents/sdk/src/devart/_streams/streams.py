@@ -8,7 +8,7 @@ from weakref import WeakValueDictionary
 
 from devart._core.errors import LeaseLost, TaskWaits
 from devart._core.models import Task
-from devart._steps.durable import _given_or_in_hand
+from devart._core.task_in_hand import given_or_in_hand
 from devart._streams.sender import Output, Sender, lease_lost
 from devart._streams.short_chunks import short_chunk, size_of
 from devart._transport.calls import Calls
@@ -49,7 +49,7 @@ class Streams(Calls):
             RuntimeError: there is no current task, or another process claimed it.
             TypeError, ValueError: the chunk is not JSON serializable or is too large.
         """
-        task = _given_or_in_hand(task)
+        task = given_or_in_hand(task)
         output = self._output(task)
         # Also beside `once` work: a framework cancels its tools when its reader raises.
         if not any(work.is_once for work in task.attempt_state.running.copy()):

@@ -36,6 +36,7 @@ from devart._tools.fields import Fields
 from devart._tools.injected import Injected
 from devart._tools.permit import Permit
 from devart._tools.values import Values, json_text
+from devart._workspaces.work_files import WorkFiles
 
 _log = get_logger("devart.tools")
 
@@ -44,7 +45,7 @@ class ToolCall:
     """Runs a call and records its outcome, or replays it.
 
     Beside the result, the record has `extra`: an object with the result's types (see `Values`), the
-    changes to the `contexts`, and the names of the `steps` inside the call.
+    changes to the `contexts`, `workspaces` and `sandboxes`, and the names of the `steps` inside it.
 
     Args:
         permit: the API's side of the call.
@@ -79,6 +80,7 @@ class ToolCall:
             permit.context = self._fields.digests()
         self._changed_fields: dict[str, str] = {}
         self._contexts = Contexts(self._attempt, self._work, injected.contexts, values.home)
+        self._files = WorkFiles(self._task, self._work, f"tool {self._name}")
         self._extra: dict[str, Any] = {}
         self._asking = threading.Lock()
         self._is_cancelled = False
@@ -87,7 +89,7 @@ class ToolCall:
 
     def run(self, function: Callable[[], Any]) -> Any:
         """Run or replay a plain function."""
-        with self._beginning():
+        with self._beginning(), self._files.queued(blocking=True):
             if not when_idle(self._task, self._begin):
                 for seconds in self._restore():
                     time.sleep(seconds)
@@ -106,7 +108,7 @@ class ToolCall:
 
     async def run_async(self, function: Callable[[], Awaitable[Any]], in_thread: InThread) -> Any:
         """Run or replay an async function."""
-        with self._beginning():
+        with self._beginning(), self._files.queued(blocking=False):
             try:
                 must_run = await when_idle_async(self._task, partial(in_thread, self._begin))
             except asyncio.CancelledError:
@@ -121,6 +123,7 @@ class ToolCall:
                 await asyncio.sleep(seconds)
             result = await function()
         except GeneratorExit:
+            self._files.release()
             raise
         except BaseException as error:
             await in_thread(partial(self._fail, error))
@@ -143,10 +146,48 @@ class ToolCall:
     def _begin(self) -> bool:
         with self._asking:
             try:
-                return not self._is_cancelled and self._permit.begin()
+                return not self._is_cancelled and self._decide()
             except BaseException:
                 self._contexts.note_decided()
+                self._files.release()
                 raise
+
+    def _decide(self) -> bool:
+        """Ask the API in this call's turn, and repeat its changes to files if it is replayed."""
+        permit = self._permit
+        self._files.take()
+        self._contexts.note_undecided()
+        if permit.response.get("verdict") != "replay":  # Else it has let another call go first.
+            permit.files = self._files.describe(with_digest=permit.compares_files)
+            permit.begin()
+            if permit.response["verdict"] == "other_files":
+                self._files.defer()
+            if permit.compares_files and permit.response["verdict"] != "rejected":
+                self._files.note_call()
+        if permit.response["verdict"] != "run":
+            with self._exactly():
+                self._extra = dict(json.loads(permit.response.get("extra") or "{}"))
+            self._files.replay_call(self._extra)
+            return False
+        try:
+            self._files.start()
+        except BaseException:
+            self._abandon()
+            raise
+        return True
+
+    def _save_files(self) -> None:
+        """Store the changes to files. A call whose changes are lost must not get an outcome."""
+        if self._attempt.waits:
+            return
+        try:
+            changes = self._files.save()
+        except BaseException:
+            self._work.is_incomplete = True
+            self._abandon()
+            raise
+        if not self._attempt.has_older_api:
+            self._extra.update(changes)
 
     def _cancel(self) -> None:
         """End a call that has not started. If it waits in place, the task is suspended instead."""
@@ -192,7 +233,6 @@ class ToolCall:
         with self._exactly():
             if result.startswith(json_text(self._notice, "result")[:-1]):
                 raise ValueError(json.loads(result).removeprefix(self._notice))
-            self._extra = json.loads(self._permit.response.get("extra") or "{}")
             for name in self._extra.get("steps", ()):
                 self._task.step_names.skip(name)
                 self._attempt.note_step(name)
@@ -220,6 +260,7 @@ class ToolCall:
 
     def _succeed(self, result: object) -> Any:
         self._note_changes()
+        self._save_files()
         try:
             text, types = self._values.write(result, self._injected)
             if self._permit.replay:
@@ -244,6 +285,8 @@ class ToolCall:
 
     def _fail(self, error: BaseException) -> None:
         self._note_changes()
+        with contextlib.suppress(Exception):  # It ends the attempt by itself.
+            self._save_files()
         is_cancelled = isinstance(error, asyncio.CancelledError)
         if is_cancelled and not self._permit.is_once and not self._task.should_stop:
             error = ToolError(f"The call of {self._name} was cancelled.")

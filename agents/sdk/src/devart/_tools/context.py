@@ -37,8 +37,12 @@ class Contexts:
             for name, root in roots.items()
             if not is_scalar(root)
         }
+        self.note_undecided()
+
+    def note_undecided(self) -> None:
+        """Make parallel calls wait, since this one may have changes to replay."""
         for journal in self._journals.values():
-            journal.undecided.add(work)
+            journal.undecided.add(self._work)
 
     def note_decided(self) -> None:
         """Let parallel calls start, since this one has no changes to replay, or no more."""

@@ -14,6 +14,7 @@ from devart._core.errors import (
     DevartError,
     InvalidArgument,
     StepRefused,
+    TaskFailed,
     TaskWaits,
     TooMany,
     Unavailable,
@@ -29,6 +30,7 @@ _log = get_logger("devart.tools")
 
 _NEWER = "tools that wait, or whose types and context are replayed"
 _NEWEST = "comparing the contexts of tool calls, and tools that fail without an effect"
+_FILES = "warning approvers of files that a sandbox lacks"
 _DEFAULTS = "showing the defaults of Pydantic models to policies and approvers"
 
 
@@ -42,10 +44,12 @@ class Permit:
             `full_arguments`, `question` and `untrusted`.
         wait: seconds to wait in place for an approval.
         replay: whether a later attempt replays the call.
+        workspace: whether the call is replayed only with the same files.
 
     Attributes:
         work: the call as a part of its attempt.
         context: the digests of the context's fields when the call began.
+        files: the state of the files when the call last asked.
         response: the API's latest verdict, and what came with it.
     """
 
@@ -57,12 +61,15 @@ class Permit:
         *,
         wait: int,
         replay: bool,
+        workspace: bool,
     ) -> None:
         self.task = task
         self.tool: str = request["tool"]
         self.is_once: bool = request["effect"] == "once"
         self.replay = replay
+        self.compares_files = workspace
         self.context: Mapping[str, str] = {}
+        self.files: Mapping[str, Any] = {}
         self.response: Mapping[str, Any] = {}
         self._client = client
         self._wait = wait
@@ -70,6 +77,7 @@ class Permit:
         self._digest = hashlib.sha256(f"{self.tool} {request['arguments']}".encode()).digest()
         self._request = {**request, "occurrence": self._attempt.next_occurrence(self._digest)}
         self.work = Work(self._attempt, "", self._yield, is_once=self.is_once)
+        self.work.is_replayable = replay
 
     def begin(self, *, in_place: bool = True) -> bool:
         """Return whether the function must run. Repeat this after `Busy` and `Pending`."""
@@ -138,6 +146,8 @@ class Permit:
         newer: dict[str, Any] = {} if self.replay else {"replay": False}
         if in_place and not (self.task.should_stop or self._attempt.is_draining()):
             newer["wait"] = self._wait
+        if self.files:
+            newer["files"] = self.files if in_place else {**self.files, "patient": False}
         if self.work.enclosing:
             newer["within"] = [work.call_id or work.key for work in self.work.enclosing]
         if self._attempt.replayed_steps:
@@ -178,6 +188,13 @@ class Permit:
                 if "full_arguments" in body and "unknown field `full_arguments`" in refusal.detail:
                     self._client._newer_api.lacks(_DEFAULTS, refusal)
                     body = {name: it for name, it in body.items() if name != "full_arguments"}
+                    continue
+                if "files" in body and "unknown field `files`" in refusal.detail:
+                    if "digest" in self.files:
+                        problem = "workspaces need devart 0.9.0 or later on every server"
+                        raise self._attempt.interrupt(TaskFailed(problem)) from refusal
+                    self._client._newer_api.lacks(_FILES, refusal)
+                    body = {name: it for name, it in body.items() if name != "files"}
                     continue
                 unknown = re.search("unknown field `(untrusted|question)`", refusal.detail)
                 if unknown is None:

@@ -43,6 +43,7 @@ class Tools:
         untrusted: bool = ...,
         no_effect_errors: Iterable[type[Exception]] = ...,
         question: Callable[..., str] | None = ...,
+        workspace: bool = ...,
     ) -> _F: ...
 
     @overload
@@ -60,6 +61,7 @@ class Tools:
         untrusted: bool = ...,
         no_effect_errors: Iterable[type[Exception]] = ...,
         question: Callable[..., str] | None = ...,
+        workspace: bool = ...,
     ) -> Callable[[_F], _F]: ...
 
     def tool(  # noqa: PLR0913 - keyword options
@@ -77,6 +79,7 @@ class Tools:
         untrusted: bool = False,
         no_effect_errors: Iterable[type[Exception]] = (),
         question: Callable[..., str] | None = None,
+        workspace: bool = True,
     ) -> Any:
         """Wrap a tool so that its calls are recorded, and replayed in later attempts.
 
@@ -110,6 +113,8 @@ class Tools:
                 count, and so does the client's list.
             question: with `approver`, a plain function that takes some of the tool's arguments by
                 name and returns the text that the customer confirms. It is cut at 300 characters.
+            workspace: False for a tool that does not depend on a workspace's files. Its calls and
+                approvals then stay valid if the files differ. Its changes are still recorded.
 
         Raises:
             TypeError, ValueError: an argument is invalid.
@@ -131,6 +136,7 @@ class Tools:
         if (question is not None and not (approver and callable(question))) or _is_async(question):
             raise TypeError("question must be a plain function, and needs approver")
         arguments.flag("untrusted", untrusted)
+        arguments.flag("workspace", workspace)
         no_effect_errors = arguments.error_classes("no_effect_errors", no_effect_errors)
         if function is None:
             return functools.partial(
@@ -146,6 +152,7 @@ class Tools:
                 untrusted=untrusted,
                 no_effect_errors=no_effect_errors,
                 question=question,
+                workspace=workspace,
             )
         effect = "once" if approval else effect
         return _Tool(
@@ -162,6 +169,7 @@ class Tools:
             untrusted=untrusted,
             no_effect_errors=no_effect_errors,
             question=question,
+            workspace=workspace,
         ).wrapper()
 
 
@@ -182,6 +190,7 @@ class _Tool:
         untrusted: bool,
         no_effect_errors: tuple[type[Exception], ...],
         question: Callable[..., str] | None,
+        workspace: bool,
     ) -> None:
         if not callable(function):
             raise TypeError(
@@ -205,7 +214,9 @@ class _Tool:
         self._task = task
         self._on_reject = on_reject
         self._no_effect_errors = no_effect_errors
-        self._permit = functools.partial(Permit, client, wait=wait, replay=replay)
+        self._permit = functools.partial(
+            Permit, client, wait=wait, replay=replay, workspace=workspace
+        )
         self._values = Values(client, function)
 
     def wrapper(self) -> Callable[..., Any]:

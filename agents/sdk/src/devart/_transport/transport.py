@@ -18,10 +18,11 @@ from devart._core.errors import DevartError, ServerError, Unavailable, error_fro
 from devart._core.json_form import Hook
 from devart._core.logs import get_logger
 from devart._core.version import VERSION
-from devart._transport.answer_size import read_limited
+from devart._transport.answer_size import read_limited, save_limited
 from devart._transport.answers import read_answer
 from devart._transport.connections import Connections
 from devart._transport.proxies import is_loopback, proxy_variables
+from devart._transport.transfers import Download, Upload
 
 _log = get_logger("devart.transport")
 
@@ -34,6 +35,7 @@ _NO_VERDICTS = frozenset({"no_answer", "not_devart", "unexpected_answer"})
 _PROBLEM = "application/problem+json"
 _ARCHIVE = "application/x-tar"
 BINARY = "application/octet-stream"
+_FILES = (_ARCHIVE, BINARY, "application/gzip")
 _CONNECT_SECONDS = 5.0
 
 
@@ -139,13 +141,19 @@ class Transport:
 
         That is None when it has no content, and bytes for a file. One that `read` does not
         understand is asked for again. A `body` of bytes is sent as it is, by default as an archive.
+        An `Upload` or a `Download` is streamed.
 
         Raises:
             DevartError: the API refused, or did not answer within `patience`.
             RuntimeError: it is closed.
             TypeError, ValueError: `body` has no JSON form, or `path` or `headers` cannot be sent.
         """
-        is_archive = isinstance(body, bytes)
+        download = None
+        if isinstance(body, Download):
+            download, body = body, None
+        elif isinstance(body, Upload):
+            headers = {**headers, "Content-Length": str(body.path.stat().st_size)}
+        is_archive = isinstance(body, (bytes, Upload))
         request = {
             "method": method,
             "url": path,
@@ -153,7 +161,7 @@ class Transport:
             "headers": {"Content-Type": _ARCHIVE, **headers} if is_archive else headers,
         }
         with self._of_this_process().in_use() as pool, pool.borrow() as http:
-            return self._until_answered(http, request, patience, read)
+            return self._until_answered(http, request, patience, read, download)
 
     def _until_answered(
         self,
@@ -161,12 +169,13 @@ class Transport:
         request: dict[str, Any],
         patience: Patience,
         read: Callable[[Any], Any],
+        download: Download | None,
     ) -> Any:
         give_up_at = time.monotonic() + patience.retry_seconds
         attempt = 0
         while True:
             try:
-                return read_answer(read, _attempt(http, request, patience.answer_seconds))
+                return read_answer(read, _attempt(http, request, patience.answer_seconds, download))
             except DevartError as error:
                 error.path = request["url"]
                 left = give_up_at - time.monotonic()
@@ -194,16 +203,22 @@ def _tls() -> ssl.SSLContext:
     return httpx.create_ssl_context()
 
 
-def _attempt(http: httpx.Client, request: dict[str, Any], answer_seconds: float) -> Any:
+def _attempt(
+    http: httpx.Client, request: dict[str, Any], answer_seconds: float, download: Download | None
+) -> Any:
     built = _built(http, request, httpx.Timeout(answer_seconds, connect=_CONNECT_SECONDS))
     deadline = time.monotonic() + answer_seconds
     try:
         response = http.send(built, stream=True)
+        if download and response.is_success and any(_is_of_type(response, it) for it in _FILES):
+            return save_limited(response, deadline, download.path)
         read_limited(response, deadline)
     except (httpx.RequestError, httpx.InvalidURL) as error:  # the URL of a redirect
         raise no_response(error) from error
     if not response.is_success:
         raise _refusal(response)
+    if download:
+        raise _not_devart(response)
     if built.headers.get("Accept") == BINARY and _is_of_type(response, BINARY):
         return response.content
     return _decoded(response)

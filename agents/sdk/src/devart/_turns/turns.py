@@ -12,7 +12,8 @@ from devart._core import arguments
 from devart._core.errors import DevartError, StepRefused
 from devart._core.json_form import marked
 from devart._core.models import Task
-from devart._steps.durable import Durable, _given_or_in_hand, _wait_key, _whole_seconds
+from devart._core.task_in_hand import given_or_in_hand
+from devart._steps.durable import Durable, _wait_key, _whole_seconds
 from devart._transport.newer_api import NewerApi
 from devart._transport.pages import read_pages
 from devart._transport.transport import Patience
@@ -81,7 +82,7 @@ class Turns(Durable):
         """
         if not (schema is None or isinstance(schema, Mapping)):
             raise TypeError("schema must be a dict, such as Model.model_json_schema()")
-        task = _given_or_in_hand(task)
+        task = given_or_in_hand(task)
         if any(work.is_once for work in task.attempt_state.enclosing()):
             raise task.attempt_state.interrupt(
                 StepRefused(
@@ -108,7 +109,7 @@ class Turns(Durable):
             limit: how many of the latest turns to return; None for all.
             task: None for the running handler's task.
         """
-        task = _given_or_in_hand(task)
+        task = given_or_in_hand(task)
         path, body = f"/api/tasks/{task.id}/history", {"lease_token": task.lease_token}
         turns = read_pages(lambda at: self._call("POST", path, body | at), Turn.from_json, limit)
         return turns[::-1]
@@ -139,7 +140,7 @@ class Turns(Durable):
                 sent it as plain text.
             task: None for the running handler's task.
         """
-        task = _given_or_in_hand(task)
+        task = given_or_in_hand(task)
         path, body = f"/api/tasks/{task.id}", {"lease_token": task.lease_token}
         limits = {"max_turns": None, "max_bytes": max_bytes, "max_media_bytes": max_media_bytes}
         if limit != "auto":
@@ -163,13 +164,13 @@ class Turns(Durable):
 
     def customer(self, *, task: Task[Any] | None = None) -> str | None:
         """Return the application's id of the task's customer, if it has one."""
-        path = f"/api/tasks/{_given_or_in_hand(task).id}"
+        path = f"/api/tasks/{given_or_in_hand(task).id}"
         customer: str | None = self._call("GET", path, None, read=lambda it: it.get("customer"))
         return customer
 
     def files(self, *, task: Task[Any] | None = None) -> list[TaskFile]:
         """Return the task's input files, sorted by name."""
-        return self._file_routes().of(_given_or_in_hand(task).id, "input")
+        return self._file_routes().of(given_or_in_hand(task).id, "input")
 
     def read_file(self, file: str | TaskFile, *, task: Task[Any] | None = None) -> bytes:
         """Download an input file by its name, or a file from `files` or `history`.
@@ -178,7 +179,7 @@ class Turns(Durable):
             NotFound: there is no such file.
         """
         if not isinstance(file, TaskFile):
-            file = self._file_routes().named(_given_or_in_hand(task).id, "input", file)
+            file = self._file_routes().named(given_or_in_hand(task).id, "input", file)
         return self._file_routes().download(file)
 
     def write_file(
@@ -201,7 +202,7 @@ class Turns(Durable):
             InvalidArgument: the name is invalid, or the task's files are over their limit.
             LeaseLost: the task's lease was lost.
         """
-        task = _given_or_in_hand(task)
+        task = given_or_in_hand(task)
         headers = {"X-Lease-Token": task.lease_token}
         if content_type is not None:
             headers["Content-Type"] = content_type

@@ -400,7 +400,7 @@ class Worker:
     def _handle(self, task: Task) -> Outcome | None:
         """Run the handler, and return what came of it; None when the task goes back as it was."""
         try:
-            with span(task), in_hand(task):
+            with span(task), in_hand(task), task.attempt_state.handling():
                 self._prepare(task)
                 result = self._run_handler(task)
                 return Outcome(None if task.reported else self._result_form(result))

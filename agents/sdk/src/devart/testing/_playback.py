@@ -123,6 +123,11 @@ class Playback:
         if path == f"/api/tasks/{self._task['id']}":
             # The SDK reads a task's customer from its row.
             return {"status": "IN_PROGRESS", "priority": "MEDIUM", "attempt": 1, **self._task}
+        if "/workspaces/" in path:
+            raise RecordMismatch(
+                "the handler uses a workspace, whose files are not in a record. Test it with "
+                "Rehearsal, or debug the task with `devart task fork`"
+            )
         if path.startswith("/mcp/"):
             raise RecordMismatch(f"tool servers cannot be replayed, and the handler used {path}")
         raise RecordMismatch(

@@ -104,6 +104,7 @@ class Recording:
             _as_worker(),
             contextlib.closing(HandlerRunner(handler)) as runner,
             in_hand(task),
+            task.attempt_state.handling(),
         ):
             try:
                 result = runner.run(task)

@@ -18,6 +18,7 @@ from devart._core.errors import TaskWaits, error_from_problem
 from devart._core.models import Task
 from devart._core.task_in_hand import in_hand
 from devart._streams.sender import Output
+from devart._transport.transfers import Download, Upload
 from devart._transport.transport import Patience
 from devart._turns.turns import Turn
 from devart._worker.handler import HandlerRunner
@@ -27,6 +28,7 @@ from devart.testing._in_lines import in_lines
 from devart.testing._rehearsed_sandboxes import Commands, RehearsedSandboxes
 from devart.testing._rehearsed_tools import RehearsedTools
 from devart.testing._rehearsed_turn import ROUTES, RehearsedStream, RehearsedTurn
+from devart.testing._rehearsed_workspaces import WORKSPACE_ROUTES, RehearsedWorkspaces
 from devart.testing._sample_task import make_task
 
 _URL, _KEY = "http://rehearsal.invalid", "dva_rehearsal"
@@ -55,6 +57,7 @@ class Rehearsal:
         assert rehearsal.attempts == 2  # one more after the wait
 
     Steps are saved in memory, waits end at once, budgets are unlimited, and approvals are granted.
+    `sdk.workspace` returns a real folder, which is restored in each attempt.
 
     Args:
         events: event payloads by name. A wait for any other event times out.
@@ -117,6 +120,7 @@ class Rehearsal:
         self.conclusions: list[Any] = []
         self.files: dict[str, bytes] = {}
         self._sandboxes = RehearsedSandboxes(commands, self.files)
+        self._workspaces = RehearsedWorkspaces(self.steps)
         self._events = {
             name: _emitted(payload, f"user:{uuid.uuid4()}")
             for name, payload in (events or {}).items()
@@ -160,7 +164,7 @@ class Rehearsal:
                 self._crashed = False
                 task = make_task(payload, **{"id": task_id, "attempt": self.attempts, **fields})
                 try:
-                    with in_hand(task):
+                    with in_hand(task), task.attempt_state.handling():
                         result = runner.run(task)
                 except (TaskWaits, Crash):
                     continue
@@ -180,6 +184,8 @@ class Rehearsal:
             if (match := pattern.fullmatch(path)) is not None:
                 with self._lock:
                     return answer(self, body, *map(unquote, match.groups()))
+        if match := WORKSPACE_ROUTES.fullmatch(path):
+            return self._workspaces.respond(body, match[1])
         if ROUTES.fullmatch(path):
             return self._turn.respond(path, body)
         return self._sandboxes.answer(path, body)
@@ -413,6 +419,10 @@ class _Stage(AgentSDK):
         *,
         read: Callable[[Any], Any] = lambda answer: answer,
     ) -> Any:
+        if isinstance(body, Download):
+            return body.path.write_bytes(self._answer(path, {}))
+        if isinstance(body, Upload):
+            body = body.path.read_bytes()
         # To text and back, as on the way to a server; but for archives.
         is_archive = isinstance(body, bytes)
         sent = {"archive": body} if is_archive else exact_json.decode(exact_json.encode(body))

@@ -17,7 +17,20 @@ class _Call:
     within: frozenset[str]
     decision: str | None = None
     outcome: Mapping[str, Any] | None = None
-    yielded: bool = False
+    may_have_run: bool = False
+    digest: str | None = None
+    void_approvals: int = 0
+
+    def forget(self) -> None:
+        """Drop the outcome and the approval, which were for other files."""
+        self.void_approvals += self.decision is not None
+        if self.void_approvals > 2:
+            raise RuntimeError(
+                f"tool {self.tool} finds other files in every attempt, so its approval is always "
+                "void. Write the files that vary in a step, or exclude them"
+            )
+        self.may_have_run |= self.outcome is not None
+        self.outcome = self.decision = None
 
 
 class RehearsedTools:
@@ -42,11 +55,16 @@ class RehearsedTools:
 
     def begin(self, body: Mapping[str, Any]) -> Any:
         """Return the verdict on a call. A call that waits in place is decided at once."""
-        call = self._find(body)
+        call, files = self._find(body), body.get("files", {})
+        if call.digest and files.get("digest", call.digest) != call.digest:
+            if files["patient"]:
+                return {"verdict": "other_files"}
+            call.forget()
+        call.digest = files.get("digest")
         if call.outcome is not None and body.get("replay", True):
             self._replayed.add(call.id)
             return {**call.outcome, "verdict": "replay", "call_id": call.id}
-        may_have_run = call.yielded and body["effect"] == "once"
+        may_have_run = call.may_have_run and body["effect"] == "once"
         if may_have_run or (body["approval"] and call.decision is None):
             if self._running and not body.get("wait"):
                 return {"verdict": "busy"}
@@ -56,7 +74,7 @@ class RehearsedTools:
             if "approver" in body and not may_have_run:
                 request["approver"] = body["approver"]
             call.decision = self._decide(request)
-            call.yielded = False
+            call.may_have_run = False
             if not body.get("wait"):
                 return {"verdict": "waiting", "approval_id": call.id}
         if call.decision not in (None, "approve"):
@@ -73,7 +91,7 @@ class RehearsedTools:
 
     def yield_call(self, call_id: str) -> None:
         """Let the task wait although this call is running."""
-        self._by_id[call_id].yielded = True
+        self._by_id[call_id].may_have_run = True
         self._running.discard(call_id)
 
     def _find(self, body: Mapping[str, Any]) -> _Call:

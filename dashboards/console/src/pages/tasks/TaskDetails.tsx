@@ -21,6 +21,7 @@ import { Thread } from "./Thread";
 import { Timeline } from "./Timeline";
 import { UnrecordedTools } from "./UnrecordedTools";
 import { WhyNotDone } from "./WhyNotDone";
+import { FileWarnings, Workspaces } from "./Workspaces";
 
 /** All of a task: where it stands and why, its time, its data, its money. */
 export default function TaskDetails({ id }: DetailsProps) {
@@ -53,6 +54,7 @@ export default function TaskDetails({ id }: DetailsProps) {
           <WhyNotDone task={found} />
           <Errors task={found} />
           <UnrecordedTools taskId={found.id} />
+          <FileWarnings taskId={found.id} />
           {found.trust === "external" && <Callout tone="person" title={texts.marks.external} />}
           {found.conversation ? (
             <>
@@ -79,6 +81,7 @@ function About({ task }: { task: Task }) {
     <>
       <Facts task={task} />
       <Files task={task} />
+      <Workspaces task={task} />
       <PullRequest task={task} />
       <Sandboxes taskId={task.id} />
     </>

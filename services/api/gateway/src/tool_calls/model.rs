@@ -56,6 +56,22 @@ pub struct NewToolCall {
     pub context: Option<BTreeMap<String, String>>,
     /// The tool's result is untrusted input. After it, the task's `once` calls need approval.
     pub untrusted: Option<bool>,
+    pub files: Option<CallFiles>,
+}
+
+/// The files that a call finds.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CallFiles {
+    /// Of all open workspaces. A result or an approval counts only for the digest that it had.
+    pub digest: Option<String>,
+    /// A hash of each path that changed since the previous call, or `""` if it was deleted.
+    pub changed: Option<BTreeMap<String, String>>,
+    /// Allows the verdict `other_files`: the call was recorded with another digest, so let parallel
+    /// calls go first.
+    pub patient: Option<bool>,
+    /// Paths that earlier calls changed in a sandbox that is not a workspace.
+    pub unrecorded: Option<Vec<String>>,
 }
 
 impl Validate for NewToolCall {

@@ -6,6 +6,8 @@ use sqlx::types::Json;
 use sqlx::{PgConnection, Row};
 use uuid::Uuid;
 
+use super::upload::Parts;
+
 /// A file that is being stored.
 #[derive(Default)]
 pub struct Upload {
@@ -17,9 +19,13 @@ pub struct Upload {
     pub id: Option<Uuid>,
 }
 
-impl Upload {
-    /// Stores a part. Returns the file, unless `more` parts follow.
-    pub async fn write(
+impl Parts for Upload {
+    /// The file, after its last part.
+    type Stored = Option<TaskFile>;
+    const MOST_BYTES: usize = 25 << 20;
+    const TOO_LARGE: &str = "A file must be at most 25 MiB.";
+
+    async fn write(
         &mut self,
         db: &mut PgConnection,
         part: &[u8],

@@ -14,14 +14,12 @@ use devart_api_base::model::file::TaskFile;
 use devart_api_base::openapi::Problems;
 use devart_api_base::routes;
 use devart_api_base::state::AppState;
-use futures::{StreamExt, TryStreamExt, stream};
+use futures::{TryStreamExt, stream};
 use utoipa_axum::router::OpenApiRouter;
 
 use super::data::{self, Upload};
 use super::model::{FileName, TaskFiles};
-
-const PART_BYTES: usize = 512 << 10;
-const FILE_BYTES: usize = 25 << 20;
+use super::upload;
 
 pub fn router() -> OpenApiRouter<AppState> {
     routes![upload_input, list_files, upload_output, download_file]
@@ -66,13 +64,10 @@ async fn upload_output(
     UrlQuery(FileName { name }): UrlQuery<FileName>,
     request: Request,
 ) -> ApiResult<Response> {
-    let lease = request.headers().get("x-lease-token");
-    let lease = lease.and_then(|value| value.to_str().ok()?.parse().ok());
-    let missing = || ApiError::invalid("X-Lease-Token", "X-Lease-Token must be the lease token");
     let upload = Upload {
         name,
         task_id: Some(id),
-        lease_token: Some(lease.ok_or_else(missing)?),
+        lease_token: Some(upload::lease_token(&request)?),
         ..Upload::default()
     };
     receive(&state, session, upload, request).await
@@ -80,57 +75,16 @@ async fn upload_output(
 
 async fn receive(
     state: &AppState,
-    mut session: Session,
+    session: Session,
     mut upload: Upload,
     request: Request,
 ) -> ApiResult<Response> {
-    let _permit = session.last(state).await?;
     let content_type = request.headers().get(header::CONTENT_TYPE);
     upload.content_type = content_type
         .filter(|value| !value.is_empty())
         .map(|value| String::from_utf8_lossy(value.as_bytes()).into_owned());
-    let mut body = request.into_body().into_data_stream();
-    let (mut buffer, mut received, mut refusal) = (Vec::new(), 0, None);
-    // After a refusal the rest is discarded: a client that is still writing would miss the error.
-    while received < 4 * FILE_BYTES
-        && let Some(bytes) = body.next().await
-    {
-        let bytes = bytes.map_err(|_| ApiError::malformed("the request body is incomplete"))?;
-        received += bytes.len();
-        if received > FILE_BYTES {
-            let (status, detail) = (
-                StatusCode::PAYLOAD_TOO_LARGE,
-                "A file must be at most 25 MiB.",
-            );
-            refusal.get_or_insert_with(|| ApiError::new(status, "payload_too_large", detail));
-        }
-        if refusal.is_none() {
-            buffer.extend_from_slice(&bytes);
-        }
-        // The file's id depends on where its parts end.
-        while refusal.is_none() && buffer.len() > PART_BYTES {
-            let part = &buffer[..PART_BYTES];
-            refusal = store(state, &session, &mut upload, part, true).await.err();
-            buffer.drain(..PART_BYTES);
-        }
-    }
-    refusal.map_or(Ok(()), Err)?;
-    let file = store(state, &session, &mut upload, &buffer, false).await?;
+    let file = upload::receive(state, session, upload, request).await?;
     Ok((StatusCode::CREATED, Json(file)).into_response())
-}
-
-async fn store(
-    state: &AppState,
-    session: &Session,
-    upload: &mut Upload,
-    part: &[u8],
-    more: bool,
-) -> ApiResult<Option<TaskFile>> {
-    let _slot = state.file_slots.acquire().await;
-    let mut db = session.begin().await?;
-    let file = upload.write(&mut db, part, more).await?;
-    db.commit().await?;
-    Ok(file)
 }
 
 /// List a task's files

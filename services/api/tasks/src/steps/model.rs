@@ -235,6 +235,9 @@ pub struct Why {
     /// The tools that the model called, and of which the task has no recorded call.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unrecorded_tools: Vec<UnrecordedTool>,
+    /// The last five warnings about the files that tool calls found.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub file_warnings: Vec<FileWarning>,
     /// The last ten tool calls that policies denied, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub denials: Vec<Denial>,
@@ -247,6 +250,14 @@ pub struct Why {
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct UnrecordedTool {
     pub tool: String,
+    pub explanation: String,
+}
+
+/// A tool call whose files differed from the record, or may lack a sandbox's changes.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct FileWarning {
+    pub attempt: i32,
+    pub call_id: Uuid,
     pub explanation: String,
 }
 

@@ -4,6 +4,7 @@ mod files;
 mod logs;
 mod question;
 mod record;
+mod workspace;
 
 use std::path::PathBuf;
 
@@ -88,7 +89,7 @@ pub enum Task {
     Logs(logs::Logs),
     /// List a task's input and output files
     Files(files::Files),
-    /// Save one file of a task
+    /// Save one file of a task, or the changed files of its workspace
     Download(files::Download),
     /// Show a task's open question, or answer it
     Answer(question::Answer),

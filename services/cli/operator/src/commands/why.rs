@@ -55,6 +55,8 @@ struct Answer {
     #[serde(default)]
     unrecorded_tools: Vec<Value>,
     #[serde(default)]
+    file_warnings: Vec<Value>,
+    #[serde(default)]
     denials: Vec<Denial>,
     concurrency: Option<Concurrency>,
 }
@@ -215,7 +217,8 @@ impl Answer {
                 lines.extend(passages.map(line));
             }
         }
-        for note in self.replay_misses.iter().chain(&self.unrecorded_tools) {
+        let notes = self.file_warnings.iter().chain(&self.replay_misses);
+        for note in notes.chain(&self.unrecorded_tools) {
             lines.push(output::one_line(&table::plain(&note["explanation"])));
         }
         lines.extend(self.denials.iter().flat_map(Denial::lines));

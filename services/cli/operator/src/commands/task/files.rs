@@ -10,6 +10,7 @@ use reqwest::Method;
 use serde_json::Value;
 use url::form_urlencoded::byte_serialize;
 
+use super::workspace;
 use crate::api;
 use crate::ids::GivenId;
 use crate::remote::{Refusal, Remote};
@@ -33,9 +34,13 @@ pub struct Files {
 pub struct Download {
     /// Task ID or its last 8 characters
     id: GivenId,
-    /// The file's name; an output comes before an input of the same name
-    name: String,
-    /// Write to this file, even if it exists [default: the file's name, if that is free]
+    /// The file's name; an output comes before an input of the same name. Omit it for a workspace
+    name: Option<String>,
+    /// The workspace to save, if the task has several
+    #[arg(long, value_name = "NAME", conflicts_with = "name")]
+    workspace: Option<String>,
+    /// Write to this file, even if it exists, or a workspace to this new folder [default: the
+    /// file's name or task-ID, if that is free]
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
 }
@@ -68,7 +73,10 @@ pub async fn list(it: &Files) -> Result<()> {
 }
 
 pub async fn download(it: &Download) -> Result<()> {
-    let (remote, name) = (Remote::to_read().await?, &it.name);
+    let Some(name) = &it.name else {
+        return workspace::download(&it.id, it.workspace.as_deref(), it.output.as_deref()).await;
+    };
+    let remote = Remote::to_read().await?;
     let (list, files) = files_of(&remote, &it.id).await?;
     let file = files.iter().rfind(|file| file["name"] == *name);
     let missing = || format!("the task has no file {name}; see `devart task files`");

@@ -1,0 +1,1 @@
+"""Workspaces: folders whose changes are recorded with a task."""

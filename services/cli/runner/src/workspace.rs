@@ -1,0 +1,13 @@
+//! `--workspace`: the command's changed files and its session are saved with the task.
+
+mod notes;
+mod options;
+mod saved;
+mod saver;
+mod store;
+mod tracker;
+
+pub use notes::Notes;
+pub use options::Options;
+pub use saved::Saved;
+pub use saver::Saver;
