@@ -198,7 +198,7 @@ enum Agent {
         capabilities: Vec<String>,
     },
     /// Run a command, or a coding agent such as Codex, for each task
-    Run(devart_runner::Options),
+    Run(Box<devart_runner::Options>),
     #[command(flatten)]
     Manage(agent::Manage),
 }
@@ -236,7 +236,7 @@ async fn run(command: Command) -> Result<()> {
         }
         Command::Agent(Agent::Run(options)) => {
             let project = devart_operator::project::selected();
-            devart_runner::run(options, &remote::api_url()?, project, agent::register).await
+            devart_runner::run(*options, &remote::api_url()?, project, agent::register).await
         }
         Command::Agent(Agent::Manage(command)) => agent::manage(command).await,
         Command::Login(it) => login::login(&it).await,
