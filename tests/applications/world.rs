@@ -1,6 +1,6 @@
 //! An application and an agent that use the HTTP API.
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -100,7 +100,8 @@ impl Attempt {
     /// Ends this attempt and begins the next.
     pub async fn again(&self) -> Result<Self> {
         self.ok("/release", json!({})).await?;
-        Self::claim(&self.agent).await?.context("no next attempt")
+        let claim = async || Self::claim(&self.agent).await.transpose();
+        eventually("the task can be claimed again", claim).await
     }
 
     pub async fn complete(&self, result: &str) -> Result<()> {

@@ -27,6 +27,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::support::queue::{Claim, claim, end_runs, fail};
+use crate::support::wait::eventually;
 use crate::support::{Agent, Database};
 
 /// A database with an agent that can do everything.
@@ -143,6 +144,16 @@ impl World {
             titles.push(next.title);
         }
         Ok(titles)
+    }
+
+    /// Repeats maintenance until the query returns true. A round does only two seconds of work.
+    pub async fn maintain_until(&self, query: &'static str) {
+        eventually(query, async || {
+            self.db.maintain().await.expect("maintenance runs");
+            let is_done = sqlx::query_scalar::<_, bool>(query).fetch_one(&self.db.owner);
+            is_done.await.expect(query).then_some(())
+        })
+        .await;
     }
 
     /// A statement that gives one value.

@@ -166,6 +166,7 @@ async fn a_large_run_ends_at_once_and_its_tasks_in_portions() -> Result<()> {
 #[tokio::test]
 async fn a_large_run_is_retried_in_portions() -> Result<()> {
     let world = World::create().await?;
+    leave_off_after(&world, "1 hour").await?;
     sqlx::raw_sql(
         "create function public.slow() returns trigger language plpgsql as $$
             begin perform pg_sleep(0.04); return new; end $$;
@@ -261,9 +262,8 @@ async fn what_is_left_of_many_ended_runs_is_cancelled_beside_who_writes_for_long
         .await?;
     sqlx::raw_sql("rollback").execute(&mut holder).await?;
     assert!(claim(&world.db.owner, world.agent.id).await?.is_none());
-    for _ in 0..3 {
-        world.db.maintain().await?;
-    }
+    let have_ended = "select not exists (select from devart.tasks where status = 'TODO')";
+    world.maintain_until(have_ended).await;
     let task = "select status::text from devart.tasks where workflow_run_id = $1";
     assert_eq!(world.value::<String>(task, run_id).await?, "CANCELLED");
     Ok(())

@@ -84,8 +84,8 @@ async fn a_thousand_templates_end_of_which_all_but_one_are_skipped_in_a_chain() 
     }));
     let run_id = world.run(json!(templates)).await?;
     world.finish("t0", json!(3)).await?;
-    // On a busy machine a part of it is left to this.
-    world.db.maintain().await?;
+    let has_ended = "select status <> 'RUNNING' from devart.workflow_runs";
+    world.maintain_until(has_ended).await;
     assert_eq!(world.status(run_id).await?.0, "COMPLETED");
     let skipped =
         "select count(*) from devart.tasks where workflow_run_id = $1 and status = 'SKIPPED'";

@@ -644,7 +644,8 @@ pub async fn many_work_beside_people(db: Database) -> Result<()> {
     }
     let workers = (0..8).map(|_| work_beside_people(world.db.url(), world.agent.id));
     try_join(cancel_and_retry(&world), try_join_all(workers)).await?;
-    world.db.maintain().await?;
+    let has_caught_up = "select not exists (select from devart_private.due_runs)";
+    world.maintain_until(has_caught_up).await;
     world.finish_all().await?;
     let open: i64 = sqlx::query_scalar(
         "select count(*) from devart.workflow_runs where status in ('RUNNING', 'PAUSED')",

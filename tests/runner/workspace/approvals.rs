@@ -22,10 +22,12 @@ async fn another_runner_continues_after_an_approval_with_the_files_and_commits()
         echo $(cat code; git log --format=%s; git status --short; ls $DEVART_STATE_DIR)"#;
     let first = start(&world, "a", &options, script)?;
     let id = world.create(json!({"title": "t"})).await?;
-    world.reaches(id, "AWAITING_APPROVAL").await;
-    // The second runner usually has the task before the first has noticed the wait.
+    // The runner is told to exit before the wait, so that it leaves no claim waiting in the API.
+    world.prints(&format!("task {id}: started")).await;
     terminate(&first)?;
     world.prints("Finishing the running tasks").await;
+    world.reaches(id, "AWAITING_APPROVAL").await;
+    // The second runner usually has the task before the first has noticed the wait.
     let _second = start(&world, "b", &options, script)?;
     world.approve().await?;
     assert_eq!(
