@@ -30,6 +30,9 @@ _EXCLUSIVE_TESTS = (
     "tasks::claim_race::",
     "tasks::stop_race::",
     "workflows::races::many_workers",
+    # These depend on a short statement_timeout.
+    "knowledge::search::a_word_that_is_said_again",
+    "steps::events::an_event_that_very_many",
 )
 
 # The quick lane compiles only these programs.

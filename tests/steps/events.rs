@@ -5,7 +5,6 @@ use serde_json::{Value, json};
 use sqlx::Connection;
 
 use super::{at_work, create_outside, emit, next, wait_for, wake_of};
-use crate::support::functions::replace_in;
 use crate::support::queue::{create, status};
 use crate::support::{Database, refusal, sqlstate};
 
@@ -101,9 +100,10 @@ async fn an_event_that_very_many_wait_for_wakes_them_in_portions() -> Result<()>
     )
     .execute(&db.owner)
     .await?;
-    let deadline = "devart_private.leaves_off_at";
-    replace_in(&db.owner, deadline, "7 seconds", "1 second").await?;
     let mut session = db.session().await?;
+    sqlx::raw_sql("set statement_timeout = '2s'")
+        .execute(&mut session)
+        .await?;
     let emitted = emit(&mut session, "go", json!(1)).await?;
     assert_eq!(emitted["first"], true);
     assert!(emitted["woken"].as_i64() < Some(30), "{emitted}");
