@@ -7751,6 +7751,109 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0920_full_arguments.sql', '487320c1652d5e8d39a985bcadd84d225a2126c07c1fe47029862978efde0aa7');
 commit;
 
+-- ---- sql/incremental/0930_replayed_steps.sql ----
+
+begin;
+-- The steps with tool calls, and the latest waits, that each attempt has replayed. Policies count
+-- the calls inside or before them as reached.
+create table devart_private.replayed_steps (
+    task_id uuid not null,
+    key text not null,
+    attempt int not null
+        constraint replayed_steps_attempt_check check (attempt between 0 and 1000000000),
+    replayed_at timestamptz not null default clock_timestamp(),
+    primary key (task_id, key, attempt),
+    constraint replayed_steps_step_fkey foreign key (task_id, key)
+        references devart.task_steps (task_id, key) on delete cascade
+);
+
+-- Earlier releases did not record replays, so their attempts are assumed to have made them.
+insert into devart_private.replayed_steps (task_id, key, attempt, replayed_at)
+select s.task_id, s.key, generate_series(s.attempt + 1,
+    case s.effect::text when 'wait' then s.attempt + 1 else t.attempt end), s.started_at
+from devart.task_steps s join devart.tasks t on t.id = s.task_id and t.attempt > s.attempt
+where s.status = 'DONE' and s.key not like 'tool:%' and exists (
+    select from devart.tool_calls c
+    where c.task_id = s.task_id
+      and (s.effect::text = 'wait' or c.created_at between s.started_at and s.finished_at));
+
+-- The attempts that came back to an approval request, and received its decision.
+create table devart_private.replayed_approvals (
+    approval_id uuid not null constraint replayed_approvals_approval_id_fkey
+        references devart.approvals (id) on delete cascade,
+    attempt int not null
+        constraint replayed_approvals_attempt_check check (attempt between 0 and 1000000000),
+    replayed_at timestamptz not null default clock_timestamp(),
+    primary key (approval_id, attempt)
+);
+
+insert into devart_private.replayed_approvals (approval_id, attempt, replayed_at)
+select a.id, generate_series(2, t.attempt), a.decided_at
+from devart.approvals a join devart.tasks t on t.id = a.subject_id
+where a.action is not null and a.decided_at is not null
+  and exists (select from devart.tool_calls c where c.task_id = t.id);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0930_replayed_steps.sql', '77b4ae394953c31a61c4fdc91291a5a0eddb91b7d15ab468f6b9857f072fb9c3');
+commit;
+
+-- ---- sql/incremental/0940_workspaces.sql ----
+
+begin;
+-- Workspaces: folders whose changes are recorded with a task. A change is an archive in
+-- devart_private.files, with the kind workspace and the workspace's name.
+
+create table devart_private.workspaces (
+    -- Not a foreign key. delete_task_content deletes the rows of a task.
+    task_id uuid not null,
+    name text not null,
+    path text,
+    -- The saved state: the ids of its changes, in order.
+    changes uuid[] not null default '{}',
+    saved_at timestamptz,
+    -- The steps of attempts before this one have no stored changes.
+    first_attempt int not null default 0
+        constraint workspaces_first_attempt_check check (first_attempt between 0 and 1000000000),
+    -- The attempt that opened it last, its agent, and the SHA-256 of its lease token.
+    attempt int not null default 0
+        constraint workspaces_attempt_check check (attempt between 0 and 1000000000),
+    agent_id uuid,
+    lease_digest bytea,
+    -- Whether that attempt has made a save, and its last one.
+    has_saved boolean not null default false,
+    is_closed boolean not null default false,
+    -- The `once` calls that were missing from a restored session.
+    unsaved_calls uuid[] not null default '{}',
+    primary key (task_id, name)
+);
+
+-- For a change, the path, status and size of its files.
+alter table devart_private.files add column changed_files jsonb;
+
+-- The steps and tool calls that a change belongs to.
+create table devart_private.step_changes (
+    task_id uuid not null,
+    key text not null,
+    upload_id uuid not null constraint step_changes_upload_id_fkey
+        references devart_private.files (upload_id) on delete cascade,
+    -- Identifies the run of the step. Null if that run's result is not the step's.
+    step_started_at timestamptz,
+    linked_at timestamptz not null default clock_timestamp(),
+    primary key (task_id, key, upload_id)
+);
+create index step_changes_upload_idx on devart_private.step_changes (upload_id);
+
+-- The files that a tool call found, as begin_tool_call received them.
+create table devart_private.call_files (
+    call_id uuid primary key
+        constraint call_files_call_id_fkey references devart.tool_calls (id) on delete cascade,
+    files jsonb not null,
+    -- The recorded call that was not replayed, because it had found other files.
+    instead_of uuid
+);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0940_workspaces.sql', '5f29dccdb17a15b332c55d5233f26d2e45a1d75bd3259f9694cf01df857fdfcc');
+commit;
+
 -- ---- sql/idempotent/projects/current_project.sql ----
 
 begin;
@@ -16756,10 +16859,19 @@ begin;
 
 -- Returns the stored outcome of the task's wait with this key, or null if there is none yet.
 create or replace function devart_private.outcome_of_wait(p_task_id uuid, p_step_key text)
-returns jsonb language sql stable
+returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
-    select s.result from devart.task_steps s
-    where s.task_id = p_task_id and s.key = p_step_key and s.effect = 'wait'
+declare
+    v_outcome jsonb;
+begin
+    select s.result into v_outcome from devart.task_steps s
+    where s.task_id = p_task_id and s.key = p_step_key and s.effect = 'wait';
+    if found then
+        perform devart_private.note_replayed_step(t.id, p_step_key, t.attempt)
+        from devart.tasks t where t.id = p_task_id;
+    end if;
+    return v_outcome;
+end
 $$;
 
 -- Returns the first running step of the current attempt whose result would be lost without the
@@ -17079,6 +17191,26 @@ create or replace trigger tasks_after_edit_steps
         is distinct from (old.title::text, old.description::text, old.payload)
     )
     execute function devart_private.tasks_after_edit_steps();
+
+-- Records a replay that policies need to know of (replay/reached_calls.sql): of a step with tool
+-- calls, or of the wait that ended the previous attempt.
+create or replace function devart_private.note_replayed_step(
+    p_task_id uuid, p_key text, p_attempt int
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 as $$
+begin
+    insert into devart_private.replayed_steps (task_id, key, attempt)
+    select s.task_id, s.key, p_attempt from devart.task_steps s
+    where s.task_id = p_task_id and s.key = p_key and s.attempt < p_attempt and exists (
+        select from devart.tool_calls c
+        where c.task_id = p_task_id and case s.effect when 'wait' then s.attempt = p_attempt - 1
+            else p_key = any (c.nested_in) or c.created_at between s.started_at and s.finished_at
+        end)
+    on conflict do nothing;
+end
+$$;
 reset role;
 commit;
 
@@ -18129,6 +18261,7 @@ begin
     end if;
     v_why := v_why || jsonb_build_object(
         'denials', devart_private.denials_of_task(v_task),
+        'file_warnings', devart_private.file_warnings(v_task.id),
         'unrecorded_tools', devart_private.unrecorded_tools(v_task.id));
     return jsonb_build_object(
             'task_id', v_task.id, 'status', v_task.status, 'trust', v_task.trust, 'stops', v_stops)
@@ -36024,8 +36157,9 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_question devart.approvals;
     v_answer devart.approvals;
+    v_attempt int;
 begin
-    perform devart_private.lock_lease(request_approval.task_id, request_approval.lease_token);
+    v_attempt := devart_private.lock_lease(request_approval.task_id, request_approval.lease_token);
     perform devart_private.check_question(
         request_approval.subject, request_approval.action, request_approval.key,
         request_approval.summary, request_approval.cost_usd, request_approval.preconditions,
@@ -36046,6 +36180,8 @@ begin
     v_question.on_expiry := request_approval.on_expiry;
     v_answer := devart_private.answer_to(v_question);
     if v_answer.id is not null then
+        insert into devart_private.replayed_approvals (approval_id, attempt)
+        values (v_answer.id, v_attempt) on conflict do nothing;
         return v_answer;
     end if;
     v_answer := devart_private.answer_by_grant(v_question);
@@ -36605,6 +36741,12 @@ declare
     v_id uuid;
     v_approval devart.approvals;
     v_is_restored constant boolean := devart_private.restored_at(p_step.task_id) is not null;
+    v_files_warning constant text := (
+        select 'If you confirm it as done, its changes to the workspace are lost.'
+        from devart_private.workspaces w
+        where w.task_id = p_step.task_id and w.name <> 'runner'
+          and (p_step.tries > 0 or v_is_restored)
+        limit 1);
 begin
     update devart.approvals a set status = 'EXPIRED', decided_at = now()
     where a.subject = 'step' and a.subject_id = p_step.task_id and a.status = 'PENDING';
@@ -36614,12 +36756,13 @@ begin
             secs => devart_private.setting_number('approval_expiry_seconds')::float8),
         jsonb_strip_nulls(jsonb_build_object(
             'step', p_step.key, 'tries', p_step.tries, 'last_error', p_step.error,
-            'restored', nullif(v_is_restored, false),
-            'question', case
+            'restored', nullif(v_is_restored, false), 'files_warning', v_files_warning,
+            'question', concat_ws(' ', case
                 when v_is_restored then devart_private.with_restore_warning('Run this step?')
                 when p_step.tries = 0
                     then 'This task has untrusted input. Allow it to run this irreversible step?'
-                else 'This step was interrupted, and its outcome is unknown. Run it again?' end)));
+                else 'This step was interrupted, and its outcome is unknown. Run it again?' end,
+                v_files_warning))));
     select a.* into v_approval from devart.approvals a where a.id = v_id;
     return v_approval;
 end
@@ -36849,6 +36992,8 @@ set search_path = pg_catalog, pg_temp as $$
     select nullif(left(concat_ws(e'\n', p_approval.summary,
         case when strpos(p_approval.summary, p_approval.detail ->> 'after_change') = 0
             then p_approval.detail ->> 'after_change' end,
+        case when strpos(p_approval.summary, p_approval.detail ->> 'files_warning') = 0
+            then p_approval.detail ->> 'files_warning' end,
         string_agg(format('Policy %s: %s', o ->> 'name', w.words), e'\n' order by o ->> 'name')
     ), 3000), '')
     from jsonb_path_query(p_approval.detail, '$.policies[*]') o,
@@ -38083,7 +38228,8 @@ begin
                 tool_call, tool_call.attempt_occurrence, p_steps);
         end if;
         select p.occurrence, p.changed into tool_call.occurrence, v_changes
-        from devart_private.place_tool_call(tool_call, p_options -> 'context', p_steps) p;
+        from devart_private.place_tool_call(
+            tool_call, p_options -> 'context', p_options -> 'files', p_steps) p;
     end if;
     record := case
         when v_changes is not null then jsonb_build_object('changes', v_changes)
@@ -38097,12 +38243,13 @@ $$;
 
 -- Decides about a call, for write_tool_decision. verdicts are those of its policies, whose counts
 -- stay locked only if the call is to run: one that waits or is denied may lock other tasks.
+-- instead_of is a recorded call with other files. A patient call then gets no decision.
 -- p_options has needs_approval, replay, and:
---   for a function tool  replayed_steps, context and approver, as for begin_tool_call
+--   for a function tool  replayed_steps, context, files and approver, as for begin_tool_call
 --   for a server's tool  resumed and awaited_id, as for begin_server_call
 create or replace function devart_private.decide_tool_call(
     inout tool_call devart.tool_calls, p_options jsonb,
-    out decision jsonb, out verdicts jsonb, out is_under_policy boolean
+    out decision jsonb, out verdicts jsonb, out is_under_policy boolean, out instead_of uuid
 )
 language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -38119,9 +38266,20 @@ begin
     if p_options ? 'replayed_steps' then
         v_steps := array(select jsonb_array_elements_text(p_options -> 'replayed_steps'));
     end if;
+    if tool_call.attempt > 1 then
+        perform devart_private.void_unrestored_approvals(tool_call);
+    end if;
     if tool_call.task_id is not null then
         v_identified := devart_private.identify_tool_call(tool_call, p_options, v_steps);
         tool_call := v_identified.tool_call;
+        if p_options -> 'files' ? 'digest' and tool_call.occurrence is not null then
+            instead_of :=
+                devart_private.call_with_other_files(tool_call, p_options -> 'files', v_steps);
+            if instead_of is not null and p_options @> '{"files": {"patient": true}}' then
+                return;
+            end if;
+            perform devart_private.void_approvals_of_call(instead_of);
+        end if;
         v_facts['record'] := v_identified.record;
         v_had_objections := exists (
             select from devart.tool_calls c
@@ -38489,6 +38647,8 @@ $$;
 -- untrusted: the tool's result is untrusted input.
 -- question: the text of the customer's confirmation.
 -- full_arguments: the arguments with their defaults, which policies and approvers see.
+-- files: the digest of the workspaces' files; a hash of each that has changed since the previous
+--   call; the unrecorded changes to a plain sandbox; and whether the call is patient.
 -- denied says that a policy has just denied the call, and by_code that no model will read a new or
 -- replayed denial. The verdict is one of:
 --   run       run it, then call finish_tool_call
@@ -38497,6 +38657,7 @@ $$;
 --   busy      it needs a user, but other steps are running: call again when they have finished
 --   pending   only with wait: approval_id is not decided yet, so call again soon
 --   waiting   the lease has ended: the task awaits approval_id, or has failed with error
+--   other_files  only if patient: it was recorded with other files, so let parallel calls go first
 -- JIT is off because the guard's query has a high estimate, and compiling it takes 40 ms.
 -- Errors: those of begin_step.
 drop function if exists devart.begin_tool_call(uuid, uuid, text, text, int, text, boolean);
@@ -38516,7 +38677,8 @@ create or replace function devart.begin_tool_call(
     occurrence int default 1, effect text default 'idempotent', approval boolean default false,
     wait int default null, replay boolean default true, nested_in text[] default null,
     replayed_steps text[] default null, approver text default null, context jsonb default null,
-    untrusted boolean default false, question text default null, full_arguments text default null
+    untrusted boolean default false, question text default null, full_arguments text default null,
+    files jsonb default null
 )
 returns table (
     verdict text, call_id uuid, result text, error text, approval_id uuid, extra text,
@@ -38530,6 +38692,7 @@ declare
     v_options jsonb;
     v_decided record;
     v_decision jsonb;
+    v_skipped text;
     v_written jsonb;
     v_by_code boolean := false;
 begin
@@ -38565,6 +38728,8 @@ begin
         perform devart_private.refuse_argument('nested_in', 'must have at most 100 elements');
     end if;
     perform devart_private.check_context(context);
+    files := jsonb_strip_nulls(files);
+    perform devart_private.check_call_files(files);
     select t.id, t.agent_id, t.retry_count, t.project_id
     into v_call.task_id, v_call.agent_id, v_call.retry_count, v_call.project_id
     from devart.tasks t where t.id = task_id;
@@ -38584,17 +38749,28 @@ begin
     v_options := jsonb_strip_nulls(jsonb_build_object(
         'needs_approval', approval and approver is null, 'approver', approver, 'replay', replay,
         'replayed_steps', coalesce(replayed_steps, '{}'), 'context', context, 'wait', wait,
-        'question', question));
+        'question', question, 'files', files));
     v_decided := devart_private.decide_tool_call(v_call, v_options);
     v_call := v_decided.tool_call;
     v_decision := v_decided.decision;
+    if v_decision is null then
+        return query select 'other_files', null::uuid, null, null, null::uuid, null, occurrence,
+            false, false, false;
+        return;
+    end if;
+    v_options['instead_of'] := to_jsonb(v_decided.instead_of);
 
     if (v_decision ->> 'verdict' <> 'ask' or v_decision ->> 'kind' = 'second_run')
        and (v_call.effect = 'once' or v_decided.is_under_policy) then
         perform devart_private.withdraw_tool_request(task_id, devart_private.tool_step_key(v_call));
     end if;
+    if files ? 'digest' and v_call.attempt > 1 and v_decision ->> 'verdict' in ('run', 'ask') then
+        v_skipped := devart_private.skipped_change(task_id, v_call.attempt, v_call);
+    end if;
     v_written := case
-        when v_decision ->> 'verdict' = 'run' and devart_private.has_unused_waits(v_call)
+        when v_skipped is not null then devart_private.fail_at_call(v_call, lease_token, v_skipped)
+        when v_decision ->> 'verdict' = 'run'
+            and devart_private.has_unused_waits(v_call, v_decided.instead_of is not null)
         then devart_private.fail_without_progress(v_call, lease_token, 'waits')
         else devart_private.write_tool_decision(v_call, v_decision, v_decided.verdicts, v_options)
     end;
@@ -38620,6 +38796,11 @@ begin
     if context <> '{}' and v_written ->> 'call_id' is not null then
         insert into devart_private.tool_contexts (call_id, fields)
         values ((v_written ->> 'call_id')::uuid, context) on conflict do nothing;
+    end if;
+    if files <> '{}' and v_written ->> 'call_id' is not null then
+        insert into devart_private.call_files (call_id, files, instead_of)
+        values ((v_written ->> 'call_id')::uuid, files - 'patient', v_decided.instead_of)
+        on conflict do nothing;
     end if;
     return query select d.*, coalesce(v_call.occurrence, occurrence),
         d.verdict = 'replay' and devart_private.has_streamed(task_id, d.call_id::text),
@@ -40524,6 +40705,250 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/replay/call_files.sql ----
+
+begin;
+-- The files that tool calls found in their workspaces. A result or an approval counts only for the
+-- files that it was recorded with. p_files is the argument files of begin_tool_call.
+
+-- Errors: 22023.
+create or replace function devart_private.check_call_files(p_files jsonb)
+returns void language plpgsql strict
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.check_json(p_files, 'files', 1 << 20);
+    if jsonb_typeof(p_files) <> 'object' or exists (
+        select from jsonb_each(p_files) f
+        where jsonb_typeof(f.value) is distinct from case f.key when 'digest' then 'string'
+            when 'changed' then 'object' when 'patient' then 'boolean'
+            when 'unrecorded' then 'array' end
+    ) then
+        perform devart_private.refuse_argument(
+            'files', 'must be an object with any of digest, changed, patient and unrecorded');
+    end if;
+end
+$$;
+
+-- Whether a recorded call found other files. Its latest row counts, because files can change while
+-- a call waits in place. A call from before the code had a workspace has no stored changes, so it
+-- differs too.
+create or replace function devart_private.found_other_files(
+    p_recorded devart.tool_calls, p_files jsonb
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_files ->> 'digest' is null then
+        return false;
+    end if;
+    return (
+        select f.files -> 'digest' <> p_files -> 'digest'
+        from devart.tool_calls c join devart_private.call_files f on f.call_id = c.id
+        where c.task_id = p_recorded.task_id and c.digest = p_recorded.digest
+          and c.occurrence = p_recorded.occurrence and f.files ? 'digest'
+        order by c.created_at desc limit 1) is not false;
+end
+$$;
+
+-- The id of the recorded call that a numbered call would be, were it not for its files.
+create or replace function devart_private.call_with_other_files(
+    p_call devart.tool_calls, p_files jsonb, p_steps text[]
+)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_own devart.tool_calls;
+begin
+    select c.* into v_own from devart.tool_calls c
+    where c.task_id = p_call.task_id and c.digest = p_call.digest
+      and c.occurrence = p_call.occurrence
+    order by c.created_at desc limit 1;
+    if found then
+        return case when v_own.outcome = 'waiting'
+            and devart_private.found_other_files(v_own, p_files) then v_own.id end;
+    end if;
+    return (
+        select c.id from devart_private.unclaimed_calls(p_call, p_steps) c
+        where devart_private.found_other_files(c, p_files) and not exists (
+            select from devart.tool_calls o
+            join devart_private.call_files f on f.call_id = o.id
+            join devart.tool_calls r on r.id = f.instead_of
+            where o.task_id = c.task_id and o.digest = c.digest and r.occurrence = c.occurrence
+              and o.occurrence <> c.occurrence)
+        limit 1);
+end
+$$;
+
+-- Withdraws the open request about a recorded call, and voids its unused approvals.
+create or replace function devart_private.void_approvals_of_call(p_id uuid)
+returns void language plpgsql strict
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_call constant devart.tool_calls := (select c from devart.tool_calls c where c.id = p_id);
+begin
+    perform devart_private.withdraw_tool_request(
+        v_call.task_id, devart_private.tool_step_key(v_call));
+    update devart.approvals a set voided_at = now()
+    where a.id in (
+        select o.id from devart_private.open_approvals(v_call.task_id) o
+        join devart.tool_calls c on c.approval_id = o.id and c.task_id = v_call.task_id
+        where c.digest = v_call.digest and c.occurrence = v_call.occurrence);
+end
+$$;
+
+-- Voids the approvals that were requested with the runner's workspace, if the call's attempt has
+-- not restored it.
+create or replace function devart_private.void_unrestored_approvals(p_call devart.tool_calls)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_attempt int;
+begin
+    select w.attempt into v_attempt from devart_private.workspaces w
+    where w.task_id = p_call.task_id and w.name = 'runner' and w.attempt < p_call.attempt;
+    if found then
+        update devart.approvals a
+        set voided_at = now(), detail = a.detail || '{"state_lost": true}'
+        where a.id in (
+            select o.id from devart_private.open_approvals(p_call.task_id) o
+            join devart.tool_calls c on c.approval_id = o.id and c.task_id = p_call.task_id
+            where c.attempt <= v_attempt);
+    end if;
+end
+$$;
+
+-- An error text if an attempt builds on a call that changed files, but has skipped it. p_call is
+-- its next call, if any.
+create or replace function devart_private.skipped_change(
+    p_task_id uuid, p_attempt int, p_call devart.tool_calls
+)
+returns text language plpgsql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_unmade uuid[];
+begin
+    v_unmade := array(
+        select c.id from devart.tool_calls c
+        where c.task_id = p_task_id and c.attempt < p_attempt and c.nested_in is null
+          and c.outcome in ('succeeded', 'failed') and (c.asked_by = p_call.asked_by) is not true
+          and c.created_at < all (
+              select o.created_at from devart.tool_calls o
+              where o.task_id = p_task_id and o.digest = p_call.digest
+                and o.asked_by is not distinct from p_call.asked_by)
+          and not exists (
+              select from devart.tool_calls o
+              where o.task_id = p_task_id and o.attempt = p_attempt and o.digest = c.digest)
+          and exists (
+              select from devart_private.step_changes s
+              where s.task_id = p_task_id and s.key = devart_private.tool_step_key(c)));
+    if v_unmade = '{}' then
+        return null;
+    end if;
+    return (
+        select format('This attempt continues from a checkpoint, so its workspace lacks the '
+            'changes of %s. Run the agent without a checkpointer.', c.tool)
+        from devart_private.calls_of_attempt(p_task_id, p_attempt, 'infinity', null, p_call) r
+        join devart.tool_calls c on c.id = r.id and c.id = any (v_unmade)
+        where c.asked_by = any (
+                (select devart_private.resumed_responses(p_task_id, p_attempt))::uuid[])
+            -- Code that starts over may call the tool with other arguments.
+            or not exists (
+                select from devart.tool_calls o
+                where o.task_id = p_task_id and o.attempt = p_attempt and o.tool = c.tool)
+        limit 1);
+end
+$$;
+
+-- The hashes that a call's attempt had reported by then, by path.
+create or replace function devart_private.files_at(p_call devart.tool_calls)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(jsonb_object_agg(e.key, e.value order by c.created_at), '{}')
+    from devart.tool_calls c join devart_private.call_files f on f.call_id = c.id,
+        jsonb_each(f.files -> 'changed') e
+    where c.task_id = p_call.task_id and c.attempt = p_call.attempt
+      and c.created_at <= coalesce(p_call.created_at, 'infinity')
+$$;
+
+-- " (a, b and 3 more)", or null without paths.
+create or replace function devart_private.paths_in_words(p_paths text[])
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select ' (' || string_agg(right(p, 80), ', ') || case when cardinality(p_paths) > 5
+        then format(' and %s more)', cardinality(p_paths) - 5) else ')' end
+    from unnest(p_paths[:5]) p
+$$;
+
+-- What users must know about the files of a call, or null.
+create or replace function devart_private.files_warning(
+    p_call devart.tool_calls, p_files jsonb, p_instead_of uuid, p_shows_paths boolean
+)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select nullif(concat_ws(' ', (
+        select format('The files differ from those that an earlier call of %s found%s.', r.tool,
+            devart_private.paths_in_words(array(
+                select key from jsonb_each_text(devart_private.files_at(r)) o
+                full join jsonb_each_text(
+                    devart_private.files_at(p_call) || coalesce(p_files -> 'changed', '{}')
+                ) n using (key)
+                where p_shows_paths and coalesce(o.value, '') <> coalesce(n.value, '')
+                order by key)))
+        from devart.tool_calls r where r.id = p_instead_of
+    ), case when p_files -> 'unrecorded' <> '[]' then format(
+        'Earlier calls changed files in a sandbox that is not a workspace%s. After a wait or a '
+        'retry, %s runs without those changes. Open the sandbox with workspace=True.',
+        devart_private.paths_in_words(array(
+            select jsonb_array_elements_text(p_files -> 'unrecorded') where p_shows_paths)),
+        p_call.tool) end), '')
+$$;
+
+-- Adds the warning about a call's files to the summary and the detail of its request. Customers do
+-- not see it.
+create or replace function devart_private.warn_of_files(
+    p_request devart.approvals, p_call devart.tool_calls, p_options jsonb
+)
+returns devart.approvals language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_warning text := devart_private.files_warning(p_call, p_options -> 'files',
+        (p_options ->> 'instead_of')::uuid, devart_private.shows_prompts(p_call.task_id));
+begin
+    if (select a.detail ? 'state_lost' from devart.approvals a
+        where a.subject_id = p_request.subject_id and a.digest = p_request.digest
+        order by a.id desc limit 1) then
+        v_warning := 'It was approved before, but this attempt lacks the files of the one that '
+            'asked.';
+    end if;
+    if v_warning is not null and not p_request.detail ? 'approver' then
+        p_request.summary := left(format('%s. %s', rtrim(p_request.summary, '.'), v_warning), 500);
+        p_request.detail['files_warning'] := to_jsonb(v_warning);
+    end if;
+    return p_request;
+end
+$$;
+
+-- For devart.why: the first warning of each kind in each attempt, and at most the last five. Null
+-- if there are none.
+create or replace function devart_private.file_warnings(p_task_id uuid)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_agg(jsonb_build_object(
+        'attempt', (w.call).attempt, 'call_id', (w.call).id,
+        'explanation', format('Attempt %s: %s', (w.call).attempt,
+            devart_private.files_warning(w.call, w.files, w.instead_of, devart.reads_prompts()))
+    ) order by (w.call).created_at)
+    from (
+        select distinct on (c.attempt, f.instead_of is null) c as call, f.files, f.instead_of
+        from devart.tool_calls c join devart_private.call_files f on f.call_id = c.id
+        where c.task_id = p_task_id and c.attempt > 0 and (f.instead_of is not null
+            or f.files -> 'unrecorded' <> '[]' and c.replay_of is null
+                and (c.attempt > 1 or c.outcome = 'waiting'))
+        order by c.attempt desc, f.instead_of is null, c.created_at limit 5) w
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/replay/change_questions.sql ----
 
 begin;
@@ -40744,7 +41169,9 @@ begin;
 -- Matches a tool call to one of the identical recorded calls, which
 -- pg_devart/core/src/replay/calls.rs compares with it.
 
-drop function if exists devart_private.digests_fit, devart_private.unexplained_fields;
+drop function if exists devart_private.digests_fit, devart_private.unexplained_fields,
+    devart_private.differences_from(devart.tool_calls, devart.tool_calls, jsonb, timestamptz),
+    devart_private.place_tool_call(devart.tool_calls, jsonb, text[]);
 
 -- Errors: 22023.
 create or replace function devart_private.check_context(p_context jsonb)
@@ -40840,7 +41267,8 @@ $$;
 -- Returns null if the call matches the recorded one. Otherwise returns the differences to ask a
 -- user about, or an empty array if it is certainly another call.
 create or replace function devart_private.differences_from(
-    p_recorded devart.tool_calls, p_call devart.tool_calls, p_context jsonb, p_since timestamptz
+    p_recorded devart.tool_calls, p_call devart.tool_calls, p_context jsonb, p_files jsonb,
+    p_since timestamptz
 )
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -40852,6 +41280,7 @@ declare
         jsonb_build_object('tool', devart_private.tool_name(p_call), 'call_id', p_recorded.id);
     v_record jsonb := jsonb_build_object(
         'call', devart_private.call_facts(p_recorded, null),
+        'has_other_files', devart_private.found_other_files(p_recorded, p_files),
         'is_other_work', p_recorded.created_at < p_since);
     v_verdict jsonb;
 begin
@@ -40887,7 +41316,7 @@ $$;
 -- A call's number within its task, or else the differences to ask about. p_call.occurrence is the
 -- number that the order of calls suggests.
 create or replace function devart_private.place_tool_call(
-    p_call devart.tool_calls, p_context jsonb, p_replayed_steps text[],
+    p_call devart.tool_calls, p_context jsonb, p_files jsonb, p_replayed_steps text[],
     out occurrence int, out changed jsonb
 )
 language plpgsql
@@ -40916,7 +41345,8 @@ begin
     for v_recorded in
         select c.* from devart_private.unclaimed_calls(p_call, p_replayed_steps) c
     loop
-        v_differences := devart_private.differences_from(v_recorded, p_call, p_context, v_since);
+        v_differences :=
+            devart_private.differences_from(v_recorded, p_call, p_context, p_files, v_since);
         if v_differences is null then
             occurrence := v_recorded.occurrence;
             changed := null;
@@ -40931,7 +41361,7 @@ begin
         from devart.tool_calls c where c.task_id = p_call.task_id and c.digest = p_call.digest;
     elsif devart_private.answer_by_field_grants(p_call.task_id, changed) then
         select p.occurrence, p.changed into occurrence, changed
-        from devart_private.place_tool_call(p_call, p_context, p_replayed_steps) p;
+        from devart_private.place_tool_call(p_call, p_context, p_files, p_replayed_steps) p;
     end if;
 end
 $$;
@@ -41206,7 +41636,7 @@ $$;
 
 -- Returns the runs that this call may repeat, oldest first. A run qualifies if the model or the
 -- customer has been asked again since, if the response that requested it leads to other arguments
--- this time, or if a user has said that an identical call is other work.
+-- this time, or if an identical call has other files or is other work.
 create or replace function devart_private.repeated_runs(p_call devart.tool_calls, p_options jsonb)
 returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -41223,7 +41653,8 @@ begin
             select r.* from devart_private.responses_of(p_call, p_call.attempt) r
         ), runs as materialized (
             select c.id, c.attempt, c.created_at, c.digest = p_call.digest
-                    and c.created_at < (select devart_private.other_work_since(p_call.task_id))
+                    and (c.created_at < (select devart_private.other_work_since(p_call.task_id))
+                        or devart_private.found_other_files(c, p_options -> 'files'))
                     as is_replaced,
                 devart_private.may_repeat_for_customer(p_call, c) as is_for_customer,
                 c.asked_by in (select r.id from received r) as is_asked_again
@@ -41245,12 +41676,13 @@ end
 $$;
 
 drop function if exists devart_private.is_about_other_item,
+    devart_private.decisions_about_run(devart.tool_calls, jsonb, devart.tool_calls),
     devart_private.decision_about_run(uuid, uuid, int),
     devart_private.decision_about_run(devart.tool_calls, jsonb, devart.tool_calls, text, int);
 
 -- The decisions that users have made about a run, for suspects_of_call.
 create or replace function devart_private.decisions_about_run(
-    p_call devart.tool_calls, p_context jsonb, p_run devart.tool_calls
+    p_call devart.tool_calls, p_context jsonb, p_files jsonb, p_run devart.tool_calls
 )
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -41263,7 +41695,8 @@ set search_path = pg_catalog, pg_temp as $$
             'has_other_context', a.detail ? 'fields',
             'has_other_message', a.detail ? 'has_other_message'),
         'has_other_context',
-            devart_private.differing_fields(o.call, p_call.task_id, p_context) <> '{}',
+            devart_private.differing_fields(o.call, p_call.task_id, p_context) <> '{}'
+            or a.decision = 'reject' and devart_private.found_other_files(shown, p_files),
         'has_other_message',
             devart_private.follow_other_messages((o.call).asked_by, p_call.asked_by),
         'was_replayed', exists (
@@ -41300,6 +41733,8 @@ begin
             then '"A user confirmed that this call succeeded."'::jsonb end);
     end if;
     perform devart_private.write_tool_step(p_call, 'DONE');
+    perform devart_private.inherit_changes(p_run.task_id, devart_private.tool_step_key(p_run),
+        p_call.task_id, devart_private.tool_step_key(p_call));
     return devart_private.record_tool_call(p_call, 'replay', 'succeeded')
         || jsonb_build_object('result', p_call.result, 'extra', p_call.extra);
 end
@@ -41317,7 +41752,8 @@ begin
             'id', c.id, 'reason', u.reason,
             'is_in_flight', c.outcome = 'running' and c.server is not null,
             'similarity', devart_private.shared_arguments(c.arguments, p_call.arguments),
-            'decisions', devart_private.decisions_about_run(p_call, p_options -> 'context', c)
+            'decisions', devart_private.decisions_about_run(
+                p_call, p_options -> 'context', p_options -> 'files', c)
         ) order by c.created_at), '[]')
         from devart_private.suspect_runs(p_call, p_options) u
         join devart.tool_calls c on c.id = u.id);
@@ -41523,6 +41959,35 @@ begin;
 -- Forks of tasks. A fork inherits a part of the original's record as its attempt 0, and replays it
 -- by the usual rules.
 
+-- Copies a step's changes to workspaces from one task to the step p_to_key of another.
+create or replace function devart_private.inherit_changes(
+    p_from uuid, p_key text, p_to uuid, p_to_key text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_row record;
+begin
+    for v_row in
+        select f as file, c.linked_at,
+            case when c.step_started_at = s.started_at then t.started_at end as step_started_at
+        from devart_private.step_changes c
+        join devart_private.files f on f.upload_id = c.upload_id
+        join devart.task_steps s on s.task_id = p_from and s.key = p_key
+        join devart.task_steps t on t.task_id = p_to and t.key = p_to_key
+        where c.task_id = p_from and c.key = p_key for key share of f
+    loop
+        insert into devart_private.step_changes
+        values (p_to, p_to_key, coalesce((
+            select f.upload_id from devart_private.files f
+            where f.task_id = p_to and f.id = (v_row.file).id
+        ), devart_private.copy_file(v_row.file, p_to)), v_row.step_started_at, v_row.linked_at)
+        on conflict (task_id, key, upload_id) do update
+            set step_started_at = excluded.step_started_at;
+    end loop;
+end
+$$;
+
 -- Copies a tool call into a fork, unless the fork has that call already.
 create or replace function devart_private.inherit_tool_call(
     p_fork_id uuid, p_call devart.tool_calls
@@ -41547,6 +42012,8 @@ begin
     from devart.task_steps s
     where s.task_id = p_call.task_id and s.key = devart_private.tool_step_key(p_call)
     on conflict do nothing;
+    perform devart_private.inherit_changes(p_call.task_id, k, p_fork_id, k)
+    from devart_private.tool_step_key(p_call) k;
     p_call.id := devart.uuid_v7();
     p_call.task_id := p_fork_id;
     p_call.attempt := 0;
@@ -41558,6 +42025,8 @@ begin
     insert into devart_private.tool_contexts
     select p_call.id, x.fields, x.changed_fields from devart_private.tool_contexts x
     where x.call_id = v_original_id;
+    insert into devart_private.call_files (call_id, files)
+    select p_call.id, f.files from devart_private.call_files f where f.call_id = v_original_id;
 end
 $$;
 
@@ -41620,12 +42089,19 @@ begin
         0, s.result, s.result_json, s.error, s.trust, s.repository, now(), now()
     from devart.task_steps s
     where s.task_id = any (v_related) and s.key = p_key and s.effect = 'once' and s.tries > 0
-    order by s.status = 'DONE' desc limit 1
+    order by s.status = 'DONE' desc, s.task_id limit 1
     on conflict (task_id, key) do update
-        set (status, attempt, tries, result, result_json, error, trust, repository, finished_at) = (
+        set started_at = excluded.started_at,
+            (status, attempt, tries, result, result_json, error, trust, repository, finished_at) = (
             excluded.status, 0, 1, excluded.result, excluded.result_json, excluded.error,
             excluded.trust, excluded.repository, excluded.finished_at)
         where own.status not in ('DONE', 'RUNNING') and (own.tries = 0 or excluded.status = 'DONE');
+    if found then
+        perform devart_private.inherit_changes(o.task_id, p_key, p_task_id, p_key) from (
+            select s.task_id from devart.task_steps s
+            where s.task_id = any (v_related) and s.key = p_key and s.status = 'DONE'
+            order by s.task_id limit 1) o;
+    end if;
     perform devart_private.doubt_restored_step(p_task_id, p_key);
 end
 $$;
@@ -41729,6 +42205,10 @@ begin
        or s.status = 'DONE' and s.finished_at < v_from.created_at
           -- A fork has children of its own.
           and not devart_private.is_children_wait(s);
+    perform devart_private.inherit_changes(v_id, s.key, v_fork.id, s.key)
+    from devart_private.plain_steps(v_fork.id) s;
+    insert into devart_private.workspaces (task_id, name, path)
+    select v_fork.id, w.name, w.path from devart_private.workspaces w where w.task_id = v_id;
     return v_fork;
 end
 $$;
@@ -41791,15 +42271,18 @@ begin
 end
 $$;
 
--- Whether this call has new arguments, and at least two earlier attempts were suspended inside
--- calls of the same tool that were never resumed.
-create or replace function devart_private.has_unused_waits(p_call devart.tool_calls)
+-- Whether this call has new arguments or files, and at least two earlier attempts were suspended
+-- inside calls of the same tool that were never resumed.
+drop function if exists devart_private.has_unused_waits(devart.tool_calls);
+create or replace function devart_private.has_unused_waits(
+    p_call devart.tool_calls, p_has_other_files boolean
+)
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
     return p_call.attempt > 2 and not exists (
         select from devart.tool_calls c
-        where c.task_id = p_call.task_id and c.digest = p_call.digest
+        where c.task_id = p_call.task_id and c.digest = p_call.digest and not p_has_other_files
     ) and 1 < (
         select count(distinct w.attempt) from devart.tool_calls w
         where w.task_id = p_call.task_id and w.tool = p_call.tool and w.yielded
@@ -41807,7 +42290,23 @@ begin
           and devart_private.has_not_finished_since(w.task_id, w.created_at)
           and not exists (
               select from devart.tool_calls c
-              where c.task_id = w.task_id and c.digest = w.digest and c.attempt > w.attempt));
+              where c.task_id = w.task_id and c.digest = w.digest and c.attempt > w.attempt
+                and (c.occurrence = w.occurrence or not p_has_other_files)));
+end
+$$;
+
+-- Refuses a call, and fails its task permanently.
+create or replace function devart_private.fail_at_call(
+    p_call devart.tool_calls, p_lease_token uuid, p_error text
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart.report_task_failure(p_call.task_id, p_lease_token, p_error, false);
+    -- Every SDK ends its attempt at the verdict waiting.
+    return devart_private.record_tool_call(
+        p_call, case when p_call.server is null then 'waiting' else 'refused' end, 'refused',
+        p_error);
 end
 $$;
 
@@ -41817,18 +42316,21 @@ create or replace function devart_private.fail_without_progress(
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_files constant text := (
+        select 'Write files that vary inside a tool or a step, or exclude them. '
+            '`devart why` names them.'
+        from devart.tool_calls c join devart_private.call_files f on f.call_id = c.id
+        where c.task_id = p_call.task_id and c.digest = p_call.digest and f.instead_of is not null
+        limit 1);
     v_error text := format(
-        'Two %s went unused, because each attempt calls %s with other arguments. %s', p_unused,
+        'Two %s went unused, because each attempt calls %s with other %s. %s', p_unused,
         devart_private.tool_name(p_call),
-        coalesce(devart_private.replay_misses(p_call.task_id) #>> '{-1,explanation}',
+        case when v_files is null then 'arguments' else 'files' end,
+        coalesce(v_files, devart_private.replay_misses(p_call.task_id) #>> '{-1,explanation}',
             'Generate values that vary inside the tool, and start every attempt with the same '
             'conversation.'));
 begin
-    perform devart.report_task_failure(p_call.task_id, p_lease_token, v_error, false);
-    -- Every SDK ends its attempt at the verdict waiting.
-    return devart_private.record_tool_call(
-        p_call, case when p_call.server is null then 'waiting' else 'refused' end, 'refused',
-        v_error);
+    return devart_private.fail_at_call(p_call, p_lease_token, v_error);
 end
 $$;
 
@@ -41954,6 +42456,7 @@ begin
     v_request := devart_private.word_confirmation(devart_private.described_tool_request(
         p_call, p_decision, p_options -> 'context'), p_options ->> 'question');
     v_request := devart_private.after_change(v_request);
+    v_request := devart_private.warn_of_files(v_request, p_call, p_options);
     if p_call.policies is not null and v_is_inside_step then
         v_expires_in := least(v_expires_in, v_until - now());
     end if;
@@ -42657,6 +43160,7 @@ set search_path = pg_catalog, pg_temp as $$
     select format(case p_detail ->> 'reason'
         when 'failed' then 'An earlier call of %s failed, but may have taken effect.'
         when 'restarted' then 'The conversation started over after a call of %s.'
+        when 'unsaved' then 'The agent continues from files saved before a call of %s.'
         when 'renamed' then 'This may repeat a call of %s under a new name.'
         when 'earlier_turn' then 'Another turn of the conversation called %s.'
         else 'This may repeat an earlier call of %s.' end,
@@ -42744,6 +43248,7 @@ begin
                 from jsonb_array_elements_text(v_detail -> 'fields') f
             ), case when v_detail ? 'has_other_message' and not v_detail ? 'message'
                 then 'The message that led to the call.' end))
+            || devart_private.evidence_line('Files', v_detail ->> 'files_warning')
             || devart_private.evidence_line('Restored from a backup', case
                 when devart_private.restored_at(p_approval.subject_id) is not null
                 then 'The new call may also have run after the backup was taken.' end)
@@ -42952,6 +43457,12 @@ set search_path = pg_catalog, pg_temp as $$
         union all
         select r, 'earlier_turn', 5 from devart_private.runs_of_earlier_turns(p_call) r
         where not p_options ? 'approver' and not devart_private.is_settled(p_call, r)
+        union all
+        select c.id, 'unsaved', 6 from devart_private.workspaces w
+        join devart.tool_calls c on c.id = any (w.unsaved_calls) and c.tool = p_call.tool
+            and c.server is not distinct from p_call.server
+        where p_options @> '{"resumed": true}' and w.task_id = p_call.task_id
+          and not devart_private.is_settled(p_call, c.id)
     ) s (id, reason, rank)
     order by s.id, s.rank
 $$;
@@ -42965,6 +43476,17 @@ begin;
 -- earlier one had made. Computed when devart.why is called, so it adds no cost to a call.
 
 drop function if exists devart_private.changed_tool;
+
+-- Whether a command with the task's token has worked on it, such as a coding agent, whose tools
+-- cannot be wrapped. Only that, or the answer "other work", makes an attempt exact.
+create or replace function devart_private.is_run_by_command(p_task_id uuid)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart_private.replay_attempts a where a.task_id = p_task_id and a.is_exact
+    ) and not exists (
+        select from devart.approvals a where a.subject_id = p_task_id and a.detail ? 'changed')
+$$;
 
 -- Where the requests of two calls first differ. Null if the new one continues the conversation.
 create or replace function devart_private.first_difference(p_old_id uuid, p_new_id uuid)
@@ -42986,7 +43508,10 @@ begin
         when 'result' then format('the result of %s changed.', left(v_name, 128)) || case
             when exists (
                 select from devart.tool_calls c where c.task_id = v_new.task_id and c.tool = v_name)
-            then '' else ' Wrap it with sdk.tool.' end
+            then ''
+            when devart_private.is_run_by_command(v_new.task_id)
+            then ' With --workspace, the runner continues the program''s session instead.'
+            else ' Wrap it with sdk.tool.' end
         else 'the request changed.' end;
 end
 $$;
@@ -43081,7 +43606,7 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
         'framework''s own tool, such as a handoff.', u.name)))
     from (
         select n.name from names n
-        where not exists (
+        where not (select devart_private.is_run_by_command(p_task_id)) and not exists (
             select from recorded r
             where 0 < devart_private.times_called(
                 jsonb_build_object('calls', array[n.name]), r.server, r.tool))
@@ -43097,8 +43622,8 @@ begin;
 -- attempt made, or that this attempt has yet to repeat.
 
 -- The calls that an attempt has not made, but builds on: those inside a replayed step or tool, and
--- those in a session or checkpoint that it continues. p_steps: the replayed steps, or null if they
--- are unknown, in which case every finished step counts.
+-- those in a session or checkpoint that it continues. p_steps: steps that the client has replayed,
+-- perhaps without begin_step.
 create or replace function devart_private.skipped_calls(
     p_task_id uuid, p_attempt int, p_until timestamptz, p_steps text[]
 )
@@ -43120,7 +43645,10 @@ begin
         from devart.task_steps s
         where s.task_id = p_task_id and s.attempt < p_attempt and s.effect <> 'wait'
           and (s.key in (select o.replayed_key from own o)
-               or s.status = 'DONE' and not s.key ^@ 'tool:')
+               or s.status = 'DONE' and not s.key ^@ 'tool:' and (s.key = any (p_steps) or exists (
+                   select from devart_private.replayed_steps r
+                   where r.task_id = p_task_id and r.key = s.key and r.attempt = p_attempt
+                     and r.replayed_at <= p_until)))
     )
     select c.* from devart.tool_calls c
     where c.task_id = p_task_id and c.attempt < p_attempt and (
@@ -43131,21 +43659,53 @@ begin
         or exists (select from own o where o.server is not null and o.attempt_occurrence is null)
         or exists (
             select from steps s
-            where case when c.nested_in is not null
-                then s.key = any (c.nested_in)
-                    and (s.is_tool or p_steps is null or s.key = any (p_steps))
+            where case when c.nested_in is not null then s.key = any (c.nested_in)
                 -- A server's call, or a client without an SDK, does not name its steps.
-                else c.created_at between s.started_at and s.finished_at and case
-                    when s.is_tool then c.server is not null
-                    else p_steps is null or s.key = any (p_steps)
-                        or p_steps = '{}' and c.server is null end end));
+                else c.created_at between s.started_at and s.finished_at
+                    and (c.server is not null or not s.is_tool) end));
 end
+$$;
+
+-- Whether an attempt has come back to the wait, tool call, approval or model request at which the
+-- one before it was suspended. Until then, it may have started over.
+create or replace function devart_private.has_reached_wait(
+    p_task_id uuid, p_attempt int, p_until timestamptz, p_call devart.tool_calls
+)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart_private.replayed_steps r join devart.task_steps s using (task_id, key)
+        where r.task_id = p_task_id and r.attempt = p_attempt and r.replayed_at <= p_until
+          and s.effect = 'wait' and s.finished_at = (
+              select max(l.finished_at) from devart.task_steps l
+              where l.task_id = p_task_id and l.attempt = s.attempt and l.effect = 'wait')
+    ) or exists (
+        select from devart.tool_calls w
+        where w.task_id = p_task_id and w.attempt = p_attempt - 1
+          and w.outcome in ('waiting', 'refused') and (w.digest = p_call.digest or exists (
+              select from devart.tool_calls c
+              where c.task_id = p_task_id and c.attempt = p_attempt and c.digest = w.digest
+                and c.created_at <= p_until))
+    ) or exists (
+        select from devart.task_events e, lateral (
+            select l.id, l.consumed_at, l.action from devart.approvals l
+            where l.subject_id = p_task_id and l.created_at <= e.at order by l.id desc limit 1) a
+        where e.task_id = p_task_id and e.attempt = p_attempt - 1
+          and e.to_status = 'AWAITING_APPROVAL' and (
+              a.consumed_at between e.at and p_until and a.action is not null or exists (
+                  select from devart_private.replayed_approvals r
+                  where r.approval_id = a.id and r.attempt = p_attempt
+                    and r.replayed_at <= p_until))
+    ) or exists (
+        select from devart.model_calls r join devart.model_calls m using (task_id, request_digest)
+        where r.task_id = p_task_id and r.attempt = p_attempt - 1 and r.outcome = 'refused'
+          and m.attempt = p_attempt and m.created_at <= p_until)
 $$;
 
 -- Whether an attempt goes on where the one before it ended, from a session or checkpoint that no
 -- model request shows. p_call is its next call, if any.
 create or replace function devart_private.continues_attempt(
-    p_task_id uuid, p_attempt int, p_call devart.tool_calls
+    p_task_id uuid, p_attempt int, p_until timestamptz, p_call devart.tool_calls
 )
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -43166,12 +43726,13 @@ set search_path = pg_catalog, pg_temp as $$
                 and w.digest = f.digest and w.outcome = 'waiting'
             where f.replay_of is null
               and not exists (select from requests r where r.created_at < f.created_at))
-        -- It follows a wait, and has repeated nothing.
+        -- It has come back to a wait without repeating anything.
         or exists (
             select from devart.task_events e
             where e.task_id = p_task_id and e.attempt = p_attempt - 1 and (e.to_status = 'WAITING'
                 or e.to_status = 'AWAITING_APPROVAL' and p_call.asked_by is null)
-        ) and not exists (select from requests r where r.replayed) and not exists (
+        ) and devart_private.has_reached_wait(p_task_id, p_attempt, p_until, p_call)
+        and not exists (select from requests r where r.replayed) and not exists (
             select from devart.tool_calls c
             where c.task_id = p_task_id and c.attempt < p_attempt
               and c.outcome in ('succeeded', 'failed', 'rejected')
@@ -43197,7 +43758,7 @@ begin
             select s.* from devart_private.skipped_calls(
                 p_task_id, v_attempt, p_until, case when v_attempt = p_attempt then p_steps end) s
         ) c;
-        exit when not devart_private.continues_attempt(p_task_id, v_attempt, p_call);
+        exit when not devart_private.continues_attempt(p_task_id, v_attempt, p_until, p_call);
     end loop;
 end
 $$;
@@ -43218,9 +43779,8 @@ declare
 begin
     if p_task_id = p_call.task_id then
         return query
-        -- The SDKs send only their last 1,000 steps.
-        select r.* from devart_private.calls_of_attempt(p_task_id, p_call.attempt, p_at,
-            case when cardinality(p_steps) < 1000 then p_steps end, p_call) r
+        select r.*
+        from devart_private.calls_of_attempt(p_task_id, p_call.attempt, p_at, p_steps, p_call) r
         union all
         select r.id, null
         from devart.tool_calls w join devart.approvals a on a.id = w.approval_id,
@@ -43747,7 +44307,7 @@ begin;
 create or replace function devart_private.file_json(p_file devart_private.files)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select to_jsonb(p_file) - '{upload_id,project_id,uploaded_by,is_complete}'::text[]
+    select to_jsonb(p_file) - '{upload_id,project_id,uploaded_by,is_complete,changed_files}'::text[]
 $$;
 
 -- Returns a task's complete files as a JSON array. A null p_kind selects both inputs and outputs.
@@ -43759,7 +44319,8 @@ begin
     return (
         select coalesce(jsonb_agg(devart_private.file_json(f) order by f.kind, f.name), '[]')
         from devart_private.files f
-        where f.task_id = p_task_id and f.is_complete and f.kind = coalesce(p_kind, f.kind));
+        where f.task_id = p_task_id and f.is_complete
+          and f.kind = coalesce(p_kind, nullif(f.kind, 'workspace')));
 end
 $$;
 
@@ -43772,7 +44333,8 @@ begin
     perform devart_private.refuse_argument('files', case
         when count(*) > count(distinct (f.kind, f.name)) then 'must have different names'
         else 'A task can have at most 100 files, with 100 MiB in total.' end)
-    from devart_private.files f where f.task_id = p_task_id and f.is_complete
+    from devart_private.files f
+    where f.task_id = p_task_id and f.is_complete and f.kind <> 'workspace'
     having count(*) > least(100, count(distinct (f.kind, f.name))) or sum(f.size) > 100 << 20;
 end
 $$;
@@ -43864,7 +44426,7 @@ begin
     set size = f.size + octet_length(content), is_complete = more is not true,
         id = left(encode(sha256(uuid_send(f.id) || sha256(content)), 'hex'), 32)::uuid
     where f.upload_id = upload_id and not f.is_complete and f.uploaded_by = devart_private.actor()
-      and f.task_id is not distinct from task_id
+      and f.task_id is not distinct from task_id and f.kind <> 'workspace'
     returning f.* into v_file;
     if not found then
         perform devart_private.refuse_argument(
@@ -43912,6 +44474,24 @@ begin
 end
 $$;
 
+-- Returns the copy's upload_id. Its public id is the original's.
+create or replace function devart_private.copy_file(p_file devart_private.files, p_task_id uuid)
+returns uuid language plpgsql
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_original constant uuid := p_file.upload_id;
+begin
+    p_file.upload_id := devart.uuid_v7();
+    p_file.task_id := p_task_id;
+    insert into devart_private.files values (p_file.*);
+    insert into devart_private.file_parts (upload_id, start, content)
+    select p_file.upload_id, p.start, p.content from devart_private.file_parts p
+    where p.upload_id = v_original;
+    return p_file.upload_id;
+end
+$$;
+
 -- Errors: those of visible_task.
 create or replace function devart.task_files(task_id uuid)
 returns jsonb language plpgsql stable security definer
@@ -43937,7 +44517,7 @@ declare
 begin
     select f.* into v_file from devart_private.files f
     where f.task_id = p_task_id and f.id = p_id and f.is_complete
-      and f.kind = coalesce(p_kind, f.kind);
+      and f.kind = coalesce(p_kind, nullif(f.kind, 'workspace'));
     if not found then
         perform devart_private.refuse_argument(
             'file_id', format('The task has no file with the id %s.', p_id), 'P0002');
@@ -44704,7 +45284,6 @@ set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
 declare
     v_file devart_private.files;
-    v_original uuid;
 begin
     insert into devart_private.conversation_turns (
         task_id, key_id, turn, is_copy, history_at, has_read_transcripts, history_windows)
@@ -44718,13 +45297,7 @@ begin
         select f.* from devart_private.files f
         where f.task_id = p_from and f.kind = 'input' for key share
     loop
-        v_original := v_file.upload_id;
-        v_file.upload_id := devart.uuid_v7();
-        v_file.task_id := p_to;
-        insert into devart_private.files values (v_file.*);
-        insert into devart_private.file_parts (upload_id, start, content)
-        select v_file.upload_id, p.start, p.content from devart_private.file_parts p
-        where p.upload_id = v_original;
+        perform devart_private.copy_file(v_file, p_to);
     end loop;
 end
 $$;
@@ -44736,6 +45309,7 @@ begin
     delete from devart_private.customer_tasks c where c.task_id = p_task_id;
     delete from devart_private.conversation_turns c where c.task_id = p_task_id;
     delete from devart_private.history_notes n where n.quoted_ids @> array[p_task_id];
+    delete from devart_private.workspaces w where w.task_id = p_task_id;
     delete from devart_private.files f where f.task_id = p_task_id;
     perform devart_private.delete_stream(p_task_id);
 end
@@ -45800,6 +46374,416 @@ begin
         where t.trust = 'external' and t.id = any (array(
             select i::uuid from json_array_elements_text(v_history -> 'task_ids') i))) e;
     return v_history;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/workspaces/workspace_attempts.sql ----
+
+begin;
+-- Opens a workspace for an attempt. The runner's workspace, named runner, continues from its last
+-- save. Any other starts empty, and gets its files from replayed calls.
+
+create or replace function devart_private.room_for_archives(p_task_id uuid)
+returns bigint language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return (
+        select (1 << 30) - coalesce(sum(f.size), 0) from devart_private.files f
+        where f.task_id = p_task_id and f.kind = 'workspace' and f.is_complete);
+end
+$$;
+
+-- Voids the unused approvals that were requested after p_saved_at, or all if it is null. They were
+-- given for files that this attempt lacks. Such requests that wait in place are withdrawn.
+create or replace function devart_private.void_unsaved_approvals(
+    p_task_id uuid, p_saved_at timestamptz
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.approvals a set status = 'EXPIRED', decided_at = now()
+    where a.subject_id = p_task_id and a.status = 'PENDING' and a.detail ? 'waits_until'
+      and a.created_at >= coalesce(p_saved_at, '-infinity');
+    update devart.approvals a
+    set voided_at = now(), detail = coalesce(a.detail, '{}') || '{"state_lost": true}'
+    where a.id in (select o.id from devart_private.open_approvals(p_task_id) o)
+      and a.created_at >= coalesce(p_saved_at, '-infinity');
+end
+$$;
+
+-- Errors: those of lock_lease.
+create or replace function devart.report_lost_state(task_id uuid, lease_token uuid)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.lock_lease(task_id, lease_token);
+    perform devart_private.void_unsaved_approvals(task_id, null);
+end
+$$;
+
+-- Prepares the task to continue from the runner's last save. Returns the `once` calls after it.
+create or replace function devart_private.rewind_to_save(p_workspace devart_private.workspaces)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_ids uuid[];
+    v_calls jsonb;
+begin
+    perform devart_private.void_unsaved_approvals(p_workspace.task_id, p_workspace.saved_at);
+    select array_agg(c.id), jsonb_agg(jsonb_build_object(
+        'tool', devart_private.tool_name(c), 'arguments', coalesce(left(c.arguments, 2000), ''),
+        'outcome', c.outcome) order by c.created_at)
+    into v_ids, v_calls from devart.tool_calls c
+    where c.task_id = p_workspace.task_id and c.effect = 'once' and c.replay_of is null
+      and c.outcome in ('running', 'succeeded', 'failed', 'unknown') and c.had_no_effect is not true
+      and coalesce(c.finished_at, 'infinity') > p_workspace.saved_at
+          -- A program that was stopped for a periodic save may not have written down a result yet.
+          - case when p_workspace.is_closed then '0' else interval '5 seconds' end;
+    update devart_private.workspaces w
+    set unsaved_calls = array(select distinct unnest(w.unsaved_calls || v_ids))
+    where w.task_id = p_workspace.task_id and w.name = p_workspace.name;
+    return coalesce(v_calls, '[]');
+end
+$$;
+
+-- The changes of each finished step other than a tool call, by its key.
+create or replace function devart_private.changes_of_steps(p_task_id uuid, p_name text)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(jsonb_object_agg(x.key, x.ids), '{}') from (
+        select s.key, jsonb_agg(f.id order by c.linked_at) as ids
+        from devart_private.plain_steps(p_task_id) s
+        join devart_private.step_changes c
+            on c.task_id = p_task_id and c.key = s.key and c.step_started_at = s.started_at
+        join devart_private.files f on f.upload_id = c.upload_id and f.name = p_name
+        where s.status = 'DONE' group by s.key) x
+$$;
+
+-- Errors: those of lock_lease, 22023 name or path.
+create or replace function devart.open_workspace(
+    task_id uuid, lease_token uuid, name text, path text default null, wait boolean default false
+)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_attempt constant int := devart_private.lock_lease(task_id, lease_token);
+    v_workspace devart_private.workspaces;
+    v_is_pending boolean;
+    v_later_calls jsonb := '[]';
+begin
+    if coalesce(name, '') !~ '^[a-z0-9_-]{1,64}$' then
+        perform devart_private.refuse_argument(
+            'name', 'must have 1 to 64 lowercase letters, digits, hyphens or underscores');
+    end if;
+    perform devart_private.check_length('path', path, 4096);
+    insert into devart_private.workspaces as w (task_id, name, path, first_attempt)
+    values (task_id, name, path, v_attempt)
+    on conflict on constraint workspaces_pkey do update set path = coalesce(w.path, excluded.path)
+    returning w.* into v_workspace;
+    perform devart_private.refuse_argument('name', 'A task can have at most 1000 workspaces.')
+    from devart_private.workspaces w where w.task_id = task_id having count(*) > 1000;
+    v_is_pending := wait is true and name = 'runner' and not v_workspace.is_closed
+        and v_workspace.attempt between 1 and v_attempt - 1 and exists (
+            select from devart.task_events e
+            where e.task_id = task_id and e.attempt = v_workspace.attempt
+              and e.from_status = 'IN_PROGRESS' and e.at > now() - interval '5 minutes'
+              and e.to_status in ('WAITING', 'AWAITING_APPROVAL', 'CANCELLED'));
+    if not v_is_pending then
+        if name = 'runner' then
+            v_later_calls := devart_private.rewind_to_save(v_workspace);
+        end if;
+        update devart_private.workspaces w
+        set attempt = v_attempt, agent_id = devart.my_agent_id(), has_saved = false,
+            is_closed = false, lease_digest = sha256(uuid_send(lease_token))
+        where w.task_id = task_id and w.name = name and w.attempt <> v_attempt;
+    end if;
+    return jsonb_build_object(
+        'path', v_workspace.path, 'changes', v_workspace.changes, 'pending', v_is_pending,
+        'steps', devart_private.changes_of_steps(task_id, name), 'later_calls', v_later_calls,
+        'unrecorded_steps', array(
+            select s.key from devart_private.plain_steps(task_id) s
+            where s.status = 'DONE' and s.effect <> 'wait'
+              and s.attempt < v_workspace.first_attempt),
+        'room_bytes', greatest(devart_private.room_for_archives(task_id), 0));
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/workspaces/workspace_saves.sql ----
+
+begin;
+-- Stores the changes of a workspace: the parts of an archive, and then the save that names it.
+
+-- Locks a workspace that this lease has opened. The runner learns of a wait only when its lease has
+-- ended, so it needs no current lease. Errors: those of lock_lease, 55000.
+create or replace function devart_private.own_workspace(
+    p_task_id uuid, p_lease_token uuid, p_name text
+)
+returns devart_private.workspaces language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_workspace devart_private.workspaces;
+begin
+    if p_name is distinct from 'runner' or devart.my_agent_id() is null then
+        perform devart_private.lock_lease(p_task_id, p_lease_token);
+    end if;
+    select w.* into v_workspace from devart_private.workspaces w
+    where w.task_id = p_task_id and w.name = p_name
+      and w.lease_digest = sha256(uuid_send(p_lease_token))
+      and (p_name <> 'runner' or w.agent_id is not distinct from devart.my_agent_id())
+    for no key update;
+    if not found then
+        perform devart_private.refuse_argument('name',
+            'This attempt has not opened the workspace, or a later one has restored it.', '55000');
+    end if;
+    return v_workspace;
+end
+$$;
+
+-- Errors: 55000, 22023.
+create or replace function devart_private.check_room(
+    p_workspace devart_private.workspaces, p_bytes bigint
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_workspace.is_closed then
+        perform devart_private.refuse_argument(
+            'name', 'This attempt has made its last save of the workspace.', '55000');
+    elsif p_bytes > devart_private.room_for_archives(p_workspace.task_id) then
+        perform devart_private.refuse_argument('content',
+            'The changes to a task''s workspaces must be at most 1 GiB. Exclude large folders.');
+    end if;
+end
+$$;
+
+-- Errors: those of own_workspace and check_room, P0002 archive_id, 53400.
+create or replace function devart.upload_workspace_archive(
+    task_id uuid, lease_token uuid, name text, content bytea, archive_id uuid default null
+)
+returns uuid language plpgsql security definer
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+#variable_conflict use_variable
+declare
+    v_workspace constant devart_private.workspaces :=
+        devart_private.own_workspace(task_id, lease_token, name);
+    v_id uuid := archive_id;
+    v_size bigint;
+begin
+    if coalesce(octet_length(content), 0) not between 1 and 25 << 20 then
+        perform devart_private.refuse_argument('content', 'must have from 1 byte to 25 MiB');
+    end if;
+    v_id := coalesce(v_id, devart_private.begin_upload(task_id, name, 'application/gzip'));
+    update devart_private.files f
+    set size = f.size + octet_length(content), kind = 'workspace', id = v_id
+    where f.upload_id = v_id and f.task_id = task_id and f.name = name and not f.is_complete
+      and (archive_id is null or f.kind = 'workspace')
+    returning f.size into v_size;
+    if not found then
+        perform devart_private.refuse_argument(
+            'archive_id', format('No unfinished archive has the id %s.', v_id), 'P0002');
+    end if;
+    -- A full save frees the runner's earlier archives.
+    perform devart_private.check_room(v_workspace, v_size - coalesce(sum(f.size), 0)::bigint)
+    from devart_private.files f
+    where name = 'runner' and f.task_id = task_id and f.kind = 'workspace' and f.name = name
+      and f.is_complete;
+    insert into devart_private.file_parts (upload_id, start, content)
+    values (v_id, v_size - octet_length(content), content);
+    return v_id;
+end
+$$;
+
+-- Errors: 22023.
+create or replace function devart_private.check_changed_files(p_files jsonb)
+returns void language plpgsql strict
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.check_json(p_files, 'files', 4 << 20);
+    if jsonb_typeof(p_files) <> 'array' or p_files -> 1000 is not null or exists (
+        select from jsonb_array_elements(p_files) f
+        where (jsonb_typeof(f -> 'path') = 'string'
+            and f ->> 'status' in ('added', 'modified', 'deleted')
+            and coalesce(f ->> 'size', '0') ~ '^[0-9]{1,18}$') is not true
+    ) then
+        perform devart_private.refuse_argument('files', 'must list at most 1000 files, each with '
+            'a path, a size, and the status added, modified or deleted');
+    end if;
+end
+$$;
+
+-- Errors: P0002.
+create or replace function devart_private.archive_of(
+    p_workspace devart_private.workspaces, p_id uuid, p_is_saved boolean
+)
+returns devart_private.files language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+declare
+    v_file devart_private.files;
+begin
+    select f.* into v_file from devart_private.files f
+    where f.task_id = p_workspace.task_id and f.id = p_id and f.kind = 'workspace'
+      and f.name = p_workspace.name and (f.is_complete or not p_is_saved);
+    if not found then
+        perform devart_private.refuse_argument(
+            case when p_is_saved then 'replayed' else 'archive_id' end,
+            format('The workspace has no archive with the id %s.', p_id), 'P0002');
+    end if;
+    return v_file;
+end
+$$;
+
+-- Makes a change part of the current run of a step. Errors: P0002.
+create or replace function devart_private.link_change(p_archive devart_private.files, p_key text)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    insert into devart_private.step_changes (task_id, key, upload_id, step_started_at)
+    select s.task_id, s.key, p_archive.upload_id, s.started_at from devart.task_steps s
+    where s.task_id = p_archive.task_id and s.key = p_key
+    on conflict (task_id, key, upload_id) do update
+        set step_started_at = excluded.step_started_at, linked_at = excluded.linked_at;
+    if not found then
+        perform devart_private.refuse_argument('step', 'The task has no such step.', 'P0002');
+    end if;
+end
+$$;
+
+-- Errors: those of own_workspace and check_room, P0002 an id or the step, 22023.
+create or replace function devart.save_workspace(
+    task_id uuid, lease_token uuid, name text, archive_id uuid default null,
+    files jsonb default null, call_id uuid default null, step text default null,
+    replayed uuid[] default null, is_full boolean default false, is_last boolean default false,
+    age_ms int default 0
+)
+returns bigint language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_workspace devart_private.workspaces :=
+        devart_private.own_workspace(task_id, lease_token, name);
+    v_archive devart_private.files;
+begin
+    perform devart_private.check_changed_files(files);
+    if age_ms < 0 then
+        perform devart_private.refuse_argument('age_ms', 'must be 0 or more');
+    elsif name <> 'runner' and (is_full or is_last) then
+        perform devart_private.refuse_argument('name', 'must be runner for a full or last save');
+    elsif name = 'runner' and (call_id is not null or step is not null) then
+        perform devart_private.refuse_argument('name', 'must not be runner for a call or a step');
+    end if;
+    if archive_id is not null then
+        v_archive := devart_private.archive_of(v_workspace, archive_id, false);
+    elsif name <> 'runner' then
+        -- An SDK saves like this before it completes its task.
+        perform devart_private.refuse_argument('replayed', e)
+        from devart_private.skipped_change(task_id, v_workspace.attempt, null) e
+        where e is not null;
+    end if;
+    if name = 'runner' and coalesce(v_archive.is_complete, v_workspace.is_closed and is_last) then
+        -- The client is retrying its request.
+        return greatest(devart_private.room_for_archives(task_id), 0);
+    elsif is_full then
+        delete from devart_private.files f
+        where f.task_id = task_id and f.kind = 'workspace' and f.name = name and f.is_complete;
+    end if;
+    perform devart_private.check_room(
+        v_workspace, case when not v_archive.is_complete then v_archive.size end);
+    perform devart_private.archive_of(v_workspace, r, true) from unnest(replayed) r;
+    update devart_private.files f set is_complete = true, changed_files = files
+    where f.upload_id = v_archive.upload_id and not f.is_complete;
+    if call_id is not null then
+        step := devart_private.tool_step_key(
+            devart_private.own_tool_call(task_id, lease_token, call_id));
+    end if;
+    if step is not null and archive_id is not null then
+        perform devart_private.link_change(v_archive, step);
+    end if;
+    if is_full or name <> 'runner' and not v_workspace.has_saved then
+        v_workspace.changes := '{}';
+    end if;
+    update devart_private.workspaces w
+    set has_saved = true, is_closed = is_last is true,
+        saved_at = clock_timestamp() - coalesce(age_ms, 0) * interval '1 millisecond',
+        changes = v_workspace.changes || array(
+            select n.id
+            from unnest(array(select unnest(replayed)) || archive_id) with ordinality n (id, place)
+            where n.id is not null and n.id <> all (v_workspace.changes)
+            group by n.id order by min(n.place))
+    where w.task_id = task_id and w.name = name;
+    return greatest(devart_private.room_for_archives(task_id), 0);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/workspaces/workspace_reads.sql ----
+
+begin;
+-- Lists and reads the saved state of workspaces, which is as private as prompts.
+
+-- The net effect of a workspace's changes: the members files (at most 1000) and is_truncated.
+create or replace function devart_private.files_of_workspace(p_workspace devart_private.workspaces)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+    with entries as (
+        select c.place, e.path, e.status, e.size, e.number
+        from unnest(p_workspace.changes) with ordinality c (id, place)
+        join devart_private.files f on f.task_id = p_workspace.task_id and f.id = c.id,
+            rows from (jsonb_to_recordset(f.changed_files) as (path text, status text, size bigint))
+                with ordinality e (path, status, size, number)
+    ), paths as (
+        select e.path, (array_agg(e.status order by e.place))[1] = 'added' as is_new,
+            (array_agg(e.status order by e.place desc))[1] = 'deleted' as is_gone,
+            (array_agg(e.size order by e.place desc))[1] as size
+        from entries e group by e.path
+    ), changed as (
+        select p.*, row_number() over (order by p.path collate "C") as number
+        from paths p where not (p.is_new and p.is_gone)
+    )
+    select jsonb_build_object(
+        'is_truncated', count(*) > 1000 or exists (select from entries e where e.number = 1000),
+        'files', coalesce(jsonb_agg(jsonb_build_object(
+            'path', c.path, 'size', coalesce(c.size, 0), 'status',
+            case when c.is_gone then 'deleted' when c.is_new then 'added' else 'modified' end
+        ) order by c.number) filter (where c.number <= 1000), '[]'))
+    from changed c
+$$;
+
+-- Errors: those of check_content_access.
+create or replace function devart.task_workspaces(task_id uuid)
+returns jsonb language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+begin
+    perform devart_private.visible_task(task_id);
+    if not exists (select from devart_private.workspaces w where w.task_id = task_id) then
+        return '[]';
+    end if;
+    perform devart.check_content_access(task_id);
+    return (
+        select jsonb_agg(devart_private.files_of_workspace(w) || jsonb_build_object(
+            'name', w.name, 'changes', w.changes, 'saved_at', w.saved_at) order by w.name)
+        from devart_private.workspaces w where w.task_id = task_id);
+end
+$$;
+
+-- Errors: those of check_content_access, P0002 file_id, 22023 start.
+create or replace function devart.read_workspace_archive(
+    task_id uuid, file_id uuid, start bigint default 0
+)
+returns bytea language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart.check_content_access(task_id);
+    return devart_private.file_part(task_id, file_id, 'workspace', start);
 end
 $$;
 reset role;
@@ -65246,7 +66230,8 @@ comment on function devart.begin_tool_call is
     'many seconds before the task is suspended. With the approver customer, the customer confirms '
     'the call instead of a user. context has a digest of each field of the tool''s context: if '
     'one differs from the recorded call''s, a user decides whether this is the same work. With '
-    'untrusted, the result is untrusted input. denied says that a policy has just denied the call.';
+    'untrusted, the result is untrusted input. denied says that a policy has just denied the call. '
+    'files describes the workspaces: a call is replayed only with the digest that it had.';
 comment on function devart.yield_tool_call is
     'Lets the task be suspended while this call of a function tool is running. The next attempt '
     'treats the call as interrupted.';
@@ -65695,6 +66680,19 @@ comment on function devart.check_content_access is
     'Raises an error unless the caller may read the files and the stream of a task.';
 comment on function devart.read_task_file is
     'Returns the next bytes of a file from the offset start, and none at its end.';
+comment on function devart.open_workspace is
+    'Opens a workspace for this attempt, and returns its path and saved changes. For the workspace '
+    'runner, it voids unused approvals that were requested after the last save.';
+comment on function devart.upload_workspace_archive is
+    'Stores a part of an archive, and returns the archive_id for its next part and its save.';
+comment on function devart.save_workspace is
+    'Adds replayed changes and an archive to the state of a workspace. Returns the bytes left.';
+comment on function devart.report_lost_state is
+    'Voids the unused approvals of a task whose attempt lacks the files of the previous one.';
+comment on function devart.task_workspaces is
+    'Lists the workspaces of a task, with their archives and changed files.';
+comment on function devart.read_workspace_archive is
+    'Returns the next bytes of an archive from the offset start, and none at its end.';
 comment on function devart.equip_new_task is
     'Used by create_task to apply a task''s budget, input files and options as a turn.';
 
@@ -66229,6 +67227,13 @@ grant select on devart.task_logs to authenticated, devart_agent;
 grant execute on function devart.append_task_logs to devart_agent;
 grant execute on function devart_private.issue_task_token, devart_private.authenticate_task_token
     to authenticator;
+
+-- Workspaces
+grant execute on function
+    devart.open_workspace, devart.upload_workspace_archive, devart.save_workspace,
+    devart.report_lost_state to devart_agent;
+grant execute on function devart.task_workspaces, devart.read_workspace_archive
+    to authenticated, devart_agent;
 
 -- Applications: streams, questions, conversations, files and access tokens
 grant execute on function

@@ -20,3 +20,19 @@ where s.status = 'DONE' and s.key not like 'tool:%' and exists (
     select from devart.tool_calls c
     where c.task_id = s.task_id
       and (s.effect::text = 'wait' or c.created_at between s.started_at and s.finished_at));
+
+-- The attempts that came back to an approval request, and received its decision.
+create table devart_private.replayed_approvals (
+    approval_id uuid not null constraint replayed_approvals_approval_id_fkey
+        references devart.approvals (id) on delete cascade,
+    attempt int not null
+        constraint replayed_approvals_attempt_check check (attempt between 0 and 1000000000),
+    replayed_at timestamptz not null default clock_timestamp(),
+    primary key (approval_id, attempt)
+);
+
+insert into devart_private.replayed_approvals (approval_id, attempt, replayed_at)
+select a.id, generate_series(2, t.attempt), a.decided_at
+from devart.approvals a join devart.tasks t on t.id = a.subject_id
+where a.action is not null and a.decided_at is not null
+  and exists (select from devart.tool_calls c where c.task_id = t.id);

@@ -353,3 +353,25 @@ async fn an_attempt_that_continues_a_checkpoint_without_its_edits_fails() -> Res
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn the_question_about_an_interrupted_call_says_that_its_edits_are_lost() -> Result<()> {
+    let world = World::start().await?;
+    for has_workspace in [true, false] {
+        let task = world.running().await?;
+        if has_workspace {
+            task.ok("/workspaces/local/open", json!({})).await?;
+        }
+        let call = json!({"tool": "release", "arguments": "{}", "effect": "once"});
+        task.ok("/tool-calls", call.clone()).await?;
+        let permit = task.again().await?.ok("/tool-calls", call).await?;
+        assert_eq!(permit["verdict"], "waiting");
+        let summary: String = sqlx::query_scalar(
+            "select devart_private.full_summary(a) from devart.approvals a order by id desc limit 1",
+        )
+        .fetch_one(&world.db.owner)
+        .await?;
+        assert_eq!(summary.contains("workspace are lost"), has_workspace);
+    }
+    Ok(())
+}

@@ -139,8 +139,9 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_question devart.approvals;
     v_answer devart.approvals;
+    v_attempt int;
 begin
-    perform devart_private.lock_lease(request_approval.task_id, request_approval.lease_token);
+    v_attempt := devart_private.lock_lease(request_approval.task_id, request_approval.lease_token);
     perform devart_private.check_question(
         request_approval.subject, request_approval.action, request_approval.key,
         request_approval.summary, request_approval.cost_usd, request_approval.preconditions,
@@ -161,6 +162,8 @@ begin
     v_question.on_expiry := request_approval.on_expiry;
     v_answer := devart_private.answer_to(v_question);
     if v_answer.id is not null then
+        insert into devart_private.replayed_approvals (approval_id, attempt)
+        values (v_answer.id, v_attempt) on conflict do nothing;
         return v_answer;
     end if;
     v_answer := devart_private.answer_by_grant(v_question);

@@ -77,6 +77,12 @@ declare
     v_id uuid;
     v_approval devart.approvals;
     v_is_restored constant boolean := devart_private.restored_at(p_step.task_id) is not null;
+    v_files_warning constant text := (
+        select 'If you confirm it as done, its changes to the workspace are lost.'
+        from devart_private.workspaces w
+        where w.task_id = p_step.task_id and w.name <> 'runner'
+          and (p_step.tries > 0 or v_is_restored)
+        limit 1);
 begin
     update devart.approvals a set status = 'EXPIRED', decided_at = now()
     where a.subject = 'step' and a.subject_id = p_step.task_id and a.status = 'PENDING';
@@ -86,12 +92,13 @@ begin
             secs => devart_private.setting_number('approval_expiry_seconds')::float8),
         jsonb_strip_nulls(jsonb_build_object(
             'step', p_step.key, 'tries', p_step.tries, 'last_error', p_step.error,
-            'restored', nullif(v_is_restored, false),
-            'question', case
+            'restored', nullif(v_is_restored, false), 'files_warning', v_files_warning,
+            'question', concat_ws(' ', case
                 when v_is_restored then devart_private.with_restore_warning('Run this step?')
                 when p_step.tries = 0
                     then 'This task has untrusted input. Allow it to run this irreversible step?'
-                else 'This step was interrupted, and its outcome is unknown. Run it again?' end)));
+                else 'This step was interrupted, and its outcome is unknown. Run it again?' end,
+                v_files_warning))));
     select a.* into v_approval from devart.approvals a where a.id = v_id;
     return v_approval;
 end

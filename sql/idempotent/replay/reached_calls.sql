@@ -67,9 +67,15 @@ set search_path = pg_catalog, pg_temp as $$
               where c.task_id = p_task_id and c.attempt = p_attempt and c.digest = w.digest
                 and c.created_at <= p_until))
     ) or exists (
-        select from devart.approvals a join devart.task_events e on e.task_id = a.subject_id
-        where a.subject_id = p_task_id and a.action is not null and e.attempt = p_attempt - 1
-          and e.to_status = 'AWAITING_APPROVAL' and a.consumed_at between e.at and p_until
+        select from devart.task_events e, lateral (
+            select l.id, l.consumed_at, l.action from devart.approvals l
+            where l.subject_id = p_task_id and l.created_at <= e.at order by l.id desc limit 1) a
+        where e.task_id = p_task_id and e.attempt = p_attempt - 1
+          and e.to_status = 'AWAITING_APPROVAL' and (
+              a.consumed_at between e.at and p_until and a.action is not null or exists (
+                  select from devart_private.replayed_approvals r
+                  where r.approval_id = a.id and r.attempt = p_attempt
+                    and r.replayed_at <= p_until))
     ) or exists (
         select from devart.model_calls r join devart.model_calls m using (task_id, request_digest)
         where r.task_id = p_task_id and r.attempt = p_attempt - 1 and r.outcome = 'refused'

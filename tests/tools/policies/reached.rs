@@ -140,6 +140,25 @@ async fn an_attempt_continues_a_checkpoint_only_once_it_is_back_at_its_wait() ->
 }
 
 #[tokio::test]
+async fn only_the_latest_approval_request_shows_a_checkpoint() -> Result<()> {
+    let shop = shop().await?;
+    let request = |key| format!("select devart.request_approval(TASK, LEASE, 'a', key => '{key}')");
+    for decision in ["approve", "reject"] {
+        let mut work = shop.task("customer => 'grace'").await?;
+        work.value(&request("first")).await?;
+        work.decide("approve").await?;
+        work.verify("Bo", "'pure'").await?;
+        work.value(&request("second")).await?;
+        work.decide(decision).await?;
+        work.value(&request("first")).await?;
+        assert_eq!(work.refund("Ada", 1).await?, "raises");
+        work.value(&request("second")).await?;
+        assert_eq!(work.refund("Bo", 1).await?, "run");
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_servers_call_counts_only_the_steps_that_its_attempt_has_replayed() -> Result<()> {
     let world = World::start().await?;
     world.sql(ALLOW_ALL).await?;
