@@ -563,6 +563,8 @@ export interface components {
             steps: {
                 [key: string]: string[];
             };
+            /** @description The steps that finished before the task had this workspace. */
+            unrecorded_steps: string[];
         };
         /**
          * @description How a task ended.

@@ -14709,6 +14709,8 @@ export interface components {
             steps: {
                 [key: string]: string[];
             };
+            /** @description The steps that finished before the task had this workspace. */
+            unrecorded_steps: string[];
         };
         /** @description A message for a bridge. */
         OutboxRow: {
