@@ -71,3 +71,12 @@ CREATE  FUNCTION devart_private."judge_tool_call"(
 IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'judge_tool_call_wrapper';
+
+CREATE  FUNCTION devart_private."differs_only_in_time"(
+	"recorded" TEXT, /* & str */
+	"request" TEXT, /* & str */
+	"periods" jsonb /* RawJsonb */
+) RETURNS bool /* Result < bool, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'differs_only_in_time_wrapper';

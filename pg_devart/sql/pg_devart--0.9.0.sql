@@ -488,6 +488,15 @@ IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'differing_excerpt_wrapper';
 
+CREATE  FUNCTION devart_private."differs_only_in_time"(
+	"recorded" TEXT, /* & str */
+	"request" TEXT, /* & str */
+	"periods" jsonb /* RawJsonb */
+) RETURNS bool /* Result < bool, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'differs_only_in_time_wrapper';
+
 CREATE  FUNCTION devart_private."fill_configuration"(
 	"schema" jsonb, /* RawJsonb */
 	"configuration" jsonb /* RawJsonb */

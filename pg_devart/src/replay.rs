@@ -1,7 +1,7 @@
 //! The comparisons of `devart_core::replay`, for `sql/idempotent/replay/`.
 
 use devart_core::replay::contexts::{self, Context};
-use devart_core::replay::{arguments, calls, messages, misses, requests};
+use devart_core::replay::{arguments, calls, messages, misses, redated, requests};
 use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
 use serde_json::json;
@@ -42,6 +42,16 @@ mod devart_private {
         };
         let difference = requests::compare(record, request, typed!(periods));
         Ok(RawJsonb::of(&json!(difference)))
+    }
+
+    #[pg_extern(immutable, parallel_safe)]
+    fn differs_only_in_time(
+        recorded: &str,
+        request: &str,
+        periods: RawJsonb,
+    ) -> Result<bool, ErrorReport> {
+        let periods = typed!(periods);
+        Ok(redated::differs_only_in_time(recorded, request, periods))
     }
 
     /// Returns a `misses::Cause`.

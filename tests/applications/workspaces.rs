@@ -362,7 +362,7 @@ async fn the_question_about_an_interrupted_call_says_that_its_edits_are_lost() -
         if has_workspace {
             task.ok("/workspaces/local/open", json!({})).await?;
         }
-        let call = json!({"tool": "release", "arguments": "{}", "effect": "once"});
+        let call = json!({"tool": "release", "arguments": "{}", "effect": "once", "occurrence": 1});
         task.ok("/tool-calls", call.clone()).await?;
         let permit = task.again().await?.ok("/tool-calls", call).await?;
         assert_eq!(permit["verdict"], "waiting");

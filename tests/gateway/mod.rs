@@ -22,6 +22,7 @@ mod provider_objects;
 mod provider_quirks;
 mod rate_limits;
 mod record;
+mod redated;
 mod search;
 mod stored_messages;
 mod unfinished;

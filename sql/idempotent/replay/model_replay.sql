@@ -311,6 +311,7 @@ declare
     v_response text;
     v_difference jsonb;
     v_changed jsonb;
+    v_redatable uuid[];
 begin
     if v_id is null and v_can_ask then
         v_changed := coalesce((
@@ -325,6 +326,14 @@ begin
         end if;
     end if;
     v_id := coalesce(v_id, devart_private.corresponding_call(p_call, v_offered));
+    if v_id is null and v_can_ask then
+        v_redatable := devart_private.calls_to_redate(p_call);
+    end if;
+    if v_redatable <> '{}' and p_options ->> 'request' is null then
+        return '{"verdict": "send_request"}';
+    elsif v_redatable <> '{}' then
+        v_id := devart_private.redated_call(p_call, p_options ->> 'request', v_redatable);
+    end if;
     select c.* into v_original from devart.model_calls c where c.id = v_id;
     if not found then
         return null;

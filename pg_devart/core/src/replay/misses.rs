@@ -8,12 +8,15 @@ use serde_json::Value;
 use super::lenient;
 
 /// The members that do not make a request another one.
-const IGNORED: [&str; 5] = [
+pub const NOT_IDENTIFYING: [&str; 8] = [
     "stream",
     "stream_options",
     "metadata",
     "user",
     "prompt_cache_key",
+    "prompt_cache_retention",
+    "cache_control",
+    "safety_identifier",
 ];
 
 /// The system prompt is the cause only if nothing else has changed.
@@ -56,7 +59,7 @@ pub fn first_difference(old: &str, new: &str, list: &str) -> Cause {
     let names: BTreeSet<_> = old_members.keys().chain(new_members.keys()).collect();
     let changed = names
         .into_iter()
-        .filter(|it| old.get(it) != new.get(it) && !IGNORED.contains(&it.as_str()))
+        .filter(|it| old.get(it) != new.get(it) && !NOT_IDENTIFYING.contains(&it.as_str()))
         .min_by_key(|it| SYSTEM.contains(&it.as_str()));
     changed.map_or(Cause::Unknown, |it| Cause::Member(it.clone()))
 }

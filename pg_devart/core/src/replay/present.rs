@@ -3,6 +3,8 @@
 //! The agent's time zone is unknown. So a word counts as the time of its request only if the other
 //! request has its own time in the same format and zone. The SDKs share `present.json` as tests.
 
+use std::ops::Range;
+
 use chrono::{DateTime, Datelike, NaiveDate};
 use serde::Deserialize;
 
@@ -14,8 +16,11 @@ const LATER_SECONDS: i64 = 60;
 const ZONES: i64 = 105;
 
 const DATE_FORMATS: usize = 15;
-const CLOCK: usize = DATE_FORMATS;
-const UNIX_TIME: usize = DATE_FORMATS + 1;
+pub(super) const CLOCK: usize = DATE_FORMATS;
+pub(super) const UNIX_TIME: usize = DATE_FORMATS + 1;
+/// The formats that are only a day or a year.
+pub(super) const NUMBERS: Range<usize> = 7..11;
+pub(super) const MONTH_NAMES: Range<usize> = 13..15;
 
 const WEEKDAYS: &str = "monday tuesday wednesday thursday friday saturday sunday";
 const MONTHS: &str =
@@ -33,7 +38,7 @@ pub struct Period {
 type Readings = [u128; UNIX_TIME + 1];
 
 /// The ways to write the times of a period.
-struct Times {
+pub(super) struct Times {
     from: i64,
     to: i64,
     /// Each date in all formats, with the zones in which the period touches it.
@@ -71,7 +76,7 @@ impl Present {
 }
 
 impl Times {
-    fn of(period: Period) -> Self {
+    pub(super) fn of(period: Period) -> Self {
         let from = period.began.saturating_sub(EARLIER_SECONDS);
         let to = period.sent.saturating_add(LATER_SECONDS);
         let mut dates: Vec<(NaiveDate, _, u128)> = Vec::new();
@@ -86,7 +91,7 @@ impl Times {
         Self { from, to, dates }
     }
 
-    fn readings(&self, word: &str) -> Readings {
+    pub(super) fn readings(&self, word: &str) -> Readings {
         let mut readings = Readings::default();
         for (_, texts, zones) in &self.dates {
             for (reading, _) in readings.iter_mut().zip(texts).filter(|it| it.1 == word) {

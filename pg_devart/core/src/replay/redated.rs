@@ -1,0 +1,138 @@
+//! Recognizes a request that equals a recorded one, except that each states its own date or time.
+
+use serde_json::Value;
+
+use super::lenient;
+use super::misses::NOT_IDENTIFYING;
+use super::present::{CLOCK, MONTH_NAMES, NUMBERS, Times, UNIX_TIME};
+use super::requests::Periods;
+
+/// A bare number is part of a date only within so many pieces of the month's name.
+const NEAR: usize = 6;
+
+/// Compares two requests as JSON text.
+pub fn differs_only_in_time(recorded: &str, request: &str, periods: Periods) -> bool {
+    let [Some(old), Some(new)] = [recorded, request].map(|json| {
+        let mut request = lenient::parse(json);
+        let members = request.as_object_mut()?;
+        members.retain(|name, _| !NOT_IDENTIFYING.contains(&name.as_str()));
+        Some(request)
+    }) else {
+        return false;
+    };
+    is_same(&old, &new, &[periods.old, periods.new].map(Times::of))
+}
+
+fn is_same(old: &Value, new: &Value, times: &[Times; 2]) -> bool {
+    match (old, new) {
+        (Value::String(old), Value::String(new)) => old == new || is_redated(old, new, times),
+        (Value::Array(old), Value::Array(new)) => {
+            old.len() == new.len() && old.iter().zip(new).all(|it| is_same(it.0, it.1, times))
+        }
+        (Value::Object(old), Value::Object(new)) => {
+            let is_kept = |(name, value): (&String, &Value)| {
+                new.get(name).is_some_and(|it| is_same(value, it, times))
+            };
+            old.len() == new.len() && old.iter().all(is_kept)
+        }
+        _ => old == new,
+    }
+}
+
+/// Whether each changed word denotes the time of its request, in the same format and zone.
+fn is_redated(old: &str, new: &str, times: &[Times; 2]) -> bool {
+    let texts = [pieces(old), pieces(new)];
+    let word = |side: usize, at: usize| texts[side][at].to_lowercase();
+    let formats = |at: usize| {
+        let [old, new] = [0, 1].map(|side| times[side].readings(&word(side, at)));
+        (0..=UNIX_TIME).filter(move |it| old[*it] & new[*it] != 0)
+    };
+    let length = texts[0].len();
+    let near = |at: usize| (at.saturating_sub(NEAR)..length.min(at + NEAR + 1)).flat_map(formats);
+    let is_time = |at: usize| {
+        if (0..2).all(|side| matches!(word(side, at).as_str(), "am" | "pm")) {
+            return near(at).any(|it| it == CLOCK);
+        }
+        formats(at).any(|it| !NUMBERS.contains(&it) || near(at).any(|it| MONTH_NAMES.contains(&it)))
+    };
+    length == texts[1].len() && (0..length).all(|at| texts[0][at] == texts[1][at] || is_time(at))
+}
+
+/// Splits a text into words and single other characters. A date or time is one word.
+fn pieces(text: &str) -> Vec<&str> {
+    let bytes = text.as_bytes();
+    let is_digit = |at: usize| bytes.get(at).is_some_and(u8::is_ascii_digit);
+    let is_in_word = |at: usize| match bytes[at] {
+        b'.' | b':' | b'/' | b'-' => at > 0 && is_digit(at - 1) && is_digit(at + 1),
+        other => other.is_ascii_alphanumeric(),
+    };
+    let mut pieces = Vec::new();
+    let mut start = 0;
+    for (at, _) in text.char_indices().skip(1) {
+        if !(is_in_word(at - 1) && is_in_word(at)) {
+            pieces.push(&text[start..at]);
+            start = at;
+        }
+    }
+    pieces.push(&text[start..]);
+    pieces
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::replay::present::Period;
+
+    /// From Thursday, 2026-12-31 09:30 UTC, to 14:10 on the next day.
+    fn matches(old: &Value, new: &Value) -> bool {
+        let at = |sent| Period { began: sent, sent };
+        let periods = Periods {
+            old: at(1_798_709_400),
+            new: at(1_798_812_600),
+        };
+        differs_only_in_time(&old.to_string(), &new.to_string(), periods)
+    }
+
+    #[test]
+    fn only_the_current_time_may_differ() {
+        for (old, new, expected) in [
+            ("Today is 2026-12-31.", "Today is 2027-01-01.", true),
+            ("Thu Dec 31, 2026", "Fri Jan 1, 2027", true),
+            ("31st of December 2026", "1st of January 2027", true),
+            ("2026-12-31T09:30:01.5Z", "2027-01-01T14:10:00.25Z", true),
+            ("Zürich, 10:30 AM", "Zürich, 3:10 PM", true),
+            ("now=1798709400", "now=1798812600", true),
+            ("Pay invoice 31", "Pay invoice 1", false),
+            ("Sales of 2026", "Sales of 2027", false),
+            ("Due 2026-12-20", "Due 2026-12-21", false),
+            ("Meet at 09:30", "Meet at 15:10", false),
+            ("Meet at 8 AM", "Meet at 8 PM", false),
+            ("2026-12-31: pay Ada", "2027-01-01: pay Bob", false),
+            ("2026-12-31: a < b", "2027-01-01: a > b", false),
+            ("2026-12-31", "2027-01-01 and more", false),
+            ("2026-12-31", "", false),
+        ] {
+            let request = |text| json!({"messages": [{"content": text}], "user": text});
+            assert_eq!(matches(&request(old), &request(new)), expected, "{new}");
+        }
+    }
+
+    #[test]
+    fn other_parameters_make_another_request() {
+        let old = json!({"input": ["2026-12-31"], "seed": 1});
+        assert!(matches(
+            &old,
+            &json!({"input": ["2027-01-01"], "seed": 1, "stream": true})
+        ));
+        for new in [
+            json!({"input": ["2027-01-01"], "seed": 2}),
+            json!({"input": ["2027-01-01"]}),
+            json!({"input": ["2027-01-01", "Go on"], "seed": 1}),
+            json!(null),
+        ] {
+            assert!(!matches(&old, &new), "{new}");
+        }
+    }
+}
