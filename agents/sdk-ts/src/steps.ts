@@ -4,6 +4,7 @@ import { describe, encode, sha256, storable } from "./json.js";
 import type { Lease } from "./lease.js";
 import type { Work } from "./parallel.js";
 import type { Api } from "./schema.js";
+import { OnceWork, OTHER_FILES } from "./workspace/once-work.js";
 
 export interface StepOptions {
   /**
@@ -62,14 +63,36 @@ export class Steps {
       const entry: Work = { key: step.name, isOnce: effect === "once" };
       const result = await this.lease.parallel.run(
         entry,
-        () => this.#begin(step.name, effect),
-        (permit) => (permit.status === "DONE" ? replay(entry, permit) : this.#execute(step, entry, work)),
+        () => this.#beginWithFiles(entry, effect),
+        (permit) => (permit.status === "DONE" ? this.#replay(entry, permit) : this.#execute(step, entry, permit, work)),
       );
       this.#unfinished.delete(key);
       return result ?? null;
     } finally {
       this.#running.delete(key);
     }
+  }
+
+  #onceInWorkspace({ key, isOnce, turn }: Work): OnceWork | undefined {
+    return isOnce && turn ? new OnceWork(this.lease, key) : undefined;
+  }
+
+  /** If a user may have approved the step for other files, a failed try asks again. */
+  async #beginWithFiles(entry: Work, effect: Api["StepEffect"]): Promise<Api["StepPermit"]> {
+    const once = this.#onceInWorkspace(entry);
+    const digest = once && entry.turn?.files().digest;
+    if (once && digest && (await once.hasOtherFiles(digest))) {
+      const permit = await this.#begin(entry.key, effect);
+      if (permit.status === "DONE" || !(await once.mustAsk(digest))) return permit;
+      await this.#fail(entry.key, OTHER_FILES);
+    }
+    return this.#begin(entry.key, effect);
+  }
+
+  async #replay(entry: Work, permit: Api["StepPermit"]): Promise<unknown> {
+    await entry.turn?.replay(`step "${entry.key}"`);
+    await this.#onceInWorkspace(entry)?.warnUnlessSaved(permit.tries);
+    return permit.result;
   }
 
   async #begin(name: string, effect: Api["StepEffect"]): Promise<Api["StepPermit"]> {
@@ -88,12 +111,14 @@ export class Steps {
   async #execute(
     step: { name: string; error?: string },
     entry: Work,
+    { tries }: Api["StepPermit"],
     work: () => unknown,
   ): Promise<unknown> {
     try {
       const value = await (entry.turn ? entry.turn.record(work) : work());
       await this.lease.stream.flush();
       if (entry.interruption) throw entry.interruption;
+      await this.#onceInWorkspace(entry)?.noteSaved(tries);
       return await this.#save(step.name, value);
     } catch (error) {
       step.error = describe(error);
@@ -120,11 +145,6 @@ export class Steps {
   async #fail(name: string, error: string): Promise<void> {
     await this.lease.send(route(name, "fail"), { error });
   }
-}
-
-async function replay({ key, turn }: Work, permit: Api["StepPermit"]): Promise<unknown> {
-  await turn?.replay(`step "${key}"`);
-  return permit.result;
 }
 
 function route(name: string, action: string): string {

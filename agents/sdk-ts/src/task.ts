@@ -10,6 +10,7 @@ import { type StepOptions, Steps } from "./steps.js";
 import type { TaskLog } from "./task-log.js";
 import { readTranscripts, type Transcript } from "./transcripts.js";
 import { withoutDefaultTrust } from "./trust.js";
+import { checkFiles, filesPrecondition } from "./workspace/approved-files.js";
 import type { WorkspaceOptions } from "./workspace/options.js";
 
 /** A task as the API returns it. */
@@ -19,7 +20,10 @@ export type TaskRecord = Api["Task"];
 export type Approval = Api["Approval"];
 
 /** The fields of `POST /api/approvals`. `key` distinguishes a task's requests. */
-export type ApprovalOptions = Omit<Api["NewApproval"], "action" | "task_id" | "lease_token">;
+export type ApprovalOptions = Omit<Api["NewApproval"], "action" | "task_id" | "lease_token"> & {
+  /** False keeps the approval even if the workspace has other files. */
+  workspace?: boolean;
+};
 
 /** The fields of `POST /api/tasks`. */
 export type ChildOptions = Omit<Api["NewTask"], "parent_task_id">;
@@ -270,26 +274,33 @@ export class Task<Payload = unknown> {
   /** Requests approval of an exact action, waits for the decision and returns it. */
   async requestApproval(action: string, options: ApprovalOptions = {}): Promise<Approval> {
     const { api, task } = this.#lease;
+    const { workspace = true, ...fields } = options;
+    if (typeof workspace !== "boolean") throw new TypeError("workspace must be true or false");
     const key = await this.#steps.waitName(options.key ?? "approval");
     const body: Api["NewApproval"] = {
-      ...options,
+      ...fields,
       action,
       key,
       task_id: task.task_id,
       lease_token: task.lease_token,
     };
     return this.#mayWait(async () => {
+      const files = workspace ? await filesPrecondition(this.#lease, { isWaiting: true }) : undefined;
+      if (files) body.preconditions = [...(fields.preconditions ?? []), files];
       const approval = await api.request<Approval>("POST", "/api/approvals", body, withNewKey());
       if (approval.status === "PENDING") this.#lease.leave(`approval of ${options.summary ?? key}`);
+      checkFiles(this.#lease, approval, files);
       return approval;
     });
   }
 
   /**
    * Marks an approval as used. Perform the action only after this resolves. It rejects if the
-   * action differs, a precondition fails, or the approval is not approved, used or expired.
+   * action or the workspace's files differ, a precondition fails, or the approval is not approved,
+   * used or expired.
    */
   async useApproval(approval: Approval, action: string): Promise<Approval> {
+    checkFiles(this.#lease, approval, await filesPrecondition(this.#lease));
     const body: Api["Use"] = { digest: await sha256(action) };
     return this.#lease.api.request("POST", `/api/approvals/${approval.id}/use`, body, withNewKey());
   }

@@ -30,6 +30,7 @@ import {
 } from "./tool-record.js";
 import { withoutDefaultTrust } from "./trust.js";
 import type { Class } from "./values.js";
+import { OnceWork, warnOfLostChanges } from "./workspace/once-work.js";
 import { OPEN_FIRST } from "./workspace/slot.js";
 import type { FileEvent } from "./workspace/workspace.js";
 
@@ -251,8 +252,24 @@ export class ToolCall {
       throw this.#lease.interrupt(this.#cannotReplay(error));
     }
     if (record.extra.files) await this.#replayFiles(record.extra.files);
+    else if (this.#work.turn) await this.#replayUnrecorded();
     if (typeof record.error === "string") throw restoreError(record);
     return value;
+  }
+
+  #once(): OnceWork | undefined {
+    const { isOnce, identity } = this.#work;
+    return isOnce && identity ? new OnceWork(this.#lease, identity) : undefined;
+  }
+
+  async #replayUnrecorded(): Promise<void> {
+    warnOfLostChanges(this.#lease, `tool ${this.#request.tool}`);
+    await this.#replayFiles((await this.#once()?.failedChanges()) ?? []);
+  }
+
+  async #noteFailure(files: FileEvent[]): Promise<void> {
+    const changes = files.filter((it) => typeof it === "string");
+    if (changes.length > 0) await this.#once()?.failedChanges(changes);
   }
 
   async #replayFiles(events: FileEvent[]): Promise<void> {
@@ -290,7 +307,7 @@ export class ToolCall {
     if (this.#work.interruption) throw this.#work.interruption;
     const record = error ? recordError(error) : recordResult(value, this.#classes);
     record.extra.patches = patches;
-    record.extra.files = unlessEmpty(files);
+    record.extra.files = this.#work.turn && files;
     record.extra.steps = unlessEmpty(this.#work.steps ?? []);
     const changed = [...(patches ? this.#readFields() : [])].filter(
       ([name, [exact]]) => exact !== this.#fields.get(name)?.[0],
@@ -299,6 +316,7 @@ export class ToolCall {
     if (error) {
       if (this.#work.isOnce && hadNoEffect(error, this.#noEffectErrors)) newest.had_no_effect = true;
       // The tool's own error says more than a failure to record it.
+      await this.#noteFailure(files).catch(() => undefined);
       await this.#finish(record, newest).catch(() => undefined);
       throw record.error === error.message ? error : restoreError(record);
     }

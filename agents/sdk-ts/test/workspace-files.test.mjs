@@ -3,9 +3,11 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { it } from "node:test";
+import { gunzipSync } from "node:zlib";
 import { pack, unpack } from "../dist/workspace/archive.js";
 import { Exclusions } from "../dist/workspace/exclusions.js";
 import { Folder, newPath } from "../dist/workspace/folder.js";
+import { withBranches } from "../dist/workspace/git.js";
 import { loadNode } from "../dist/workspace/node.js";
 import { Restore } from "../dist/workspace/restore.js";
 import { Tree } from "../dist/workspace/tree.js";
@@ -100,7 +102,7 @@ it("sees an edit within one tick of the clock", async (t) => {
 });
 
 it("excludes dependencies and caches, but no file that git tracks", async (t) => {
-  const { change } = await open(t, "git init -q repo; cd repo; mkdir target; touch target/kept; git add .");
+  const { change } = await open(t, "git init -q repo; cd repo; mkdir target; touch pom.xml target/kept; git add .");
   const scan = await change(`mkdir -p .venv/lib/python3/site-packages __pycache__; touch target __pycache__/a
     cd repo; mkdir node_modules; touch node_modules/a target/built; echo 1 >target/kept`);
   assert.deepEqual(pathsOf(scan), ["repo/target/kept", "target"]);
@@ -112,8 +114,8 @@ it("excludes dependencies and caches, but no file that git tracks", async (t) =>
 
 it("takes another list of exclusions", async (t) => {
   const { change } = await open(t, "", ["*.log", "dist"]);
-  const scan = await change("mkdir -p web/dist dist target; touch web/dist/a web/a.log alog");
-  assert.deepEqual(pathsOf(scan), ["alog", "target", "web"]);
+  const scan = await change("mkdir -p web/dist dist target; touch pom.xml web/dist/a web/a.log alog");
+  assert.deepEqual(pathsOf(scan), ["alog", "pom.xml", "target", "web"]);
 });
 
 it("has only the commit of HEAD from .git in the digest", async (t) => {
@@ -170,4 +172,35 @@ it("shows bundlers no module of Node.js but async_hooks", () => {
   const files = fs.readdirSync("dist", { recursive: true }).filter((it) => it.endsWith(".js"));
   const code = files.map((it) => fs.readFileSync(`dist/${it}`, "utf8")).join();
   assert.deepEqual(code.match(/(?<=(from |import\()")node:\w+/g), ["node:async_hooks"]);
+});
+
+it("excludes only the target of a build", async (t) => {
+  const { change } = await open(t, "mkdir -p target src/target b/target; touch pom.xml b/target/CACHEDIR.TAG");
+  assert.deepEqual(pathsOf(await change("touch target/a src/target/a b/target/a")), ["src/target/a"]);
+});
+
+it("keeps the order of the files' times", async (t) => {
+  const [source, target] = [await open(t), await open(t)];
+  await copy(await source.change("touch -d 2020-01-01 b; touch -d 2021-01-01 c; touch a"), source, target);
+  assert.equal(await sh(target.path, "ls -tr"), "b\nc\na");
+});
+
+it("restores a list of reftables with all its tables", async (t) => {
+  const add = (name) => `mkdir -p .git/reftable; cd .git/*; echo ${name} | tee -a ${name} tables.list`;
+  const [source, target] = [await open(t, add("a")), await open(t, add("b"))];
+  const scan = await source.change(add("c"));
+  await copy({ ...scan, changes: await withBranches(source.root, scan.changes) }, source, target);
+  assert.equal(await sh(target.path, "cd .git/*; xargs cat <tables.list"), "a\nc");
+});
+
+it("stores no credential, and keeps the attempt's own", async (t) => {
+  const clone = (secret) => `git init -q; git remote add a https://ada:${secret}@example.org/a
+    git remote add b https://ghp_0123456789abcdef${secret}@example.org/b
+    git config http.https://example.org/.extraHeader 'Authorization: ${secret}'`;
+  const [source, target] = [await open(t, clone("secret1")), await open(t, clone("secret2"))];
+  await copy(await source.change("git remote add fork https://ada@example.org/c"), source, target);
+  assert.ok(!gunzipSync(fs.readFileSync(source.archive)).includes("secret"));
+  assert.equal(await sh(target.path, "cat .git/config"), await sh(source.path, "sed s/secret1/secret2/ .git/config"));
+  await copy(await source.change("sed -i s/example.org/example.com/ .git/config"), source, target);
+  assert.doesNotMatch(await sh(target.path, "cat .git/config"), /secret/);
 });

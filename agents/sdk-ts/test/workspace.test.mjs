@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { existsSync, readdirSync } from "node:fs";
 import { describe, it } from "node:test";
-import { DEFAULT_EXCLUDE } from "devart";
+import { DEFAULT_EXCLUDE, TaskStopped } from "devart";
 import OpenAI from "openai";
 import { admin, assertTask, decide, eventually, pending, register, start } from "./support.mjs";
 import { gate, LIST, sh, temporary } from "./workspace-support.mjs";
 
 /** An agent with a task and a shell. `ran` has the commands that were not replayed. */
-async function coder(options) {
+async function coder(options, fields) {
   const registered = await register(options);
   const { agent, run } = registered;
-  const [taskId, ran] = [await registered.create(), []];
+  const [taskId, ran] = [await registered.create(fields), []];
   const outside = async (command) => sh(await agent.workspace(), command);
   const live = (command) => (ran.push(command), outside(command));
   /** Runs `body` in two attempts, and returns what it returned in each. */
@@ -19,7 +19,7 @@ async function coder(options) {
     const handler = async (task) => {
       await task.workspace(workspace);
       results.push(await body(task));
-      await task.requestApproval("continue");
+      await task.requestApproval("continue", { workspace: false });
     };
     await run(handler);
     await approve();
@@ -454,5 +454,100 @@ describe("a workspace whose surroundings change between attempts", OPTIONS, () =
     const { twice, failed } = await coder({ fetch: changing("/open", (it) => ({ ...it, unrecorded_steps: ["edit"] })) });
     await twice((task) => task.step("edit", () => 1));
     await failed(/ran before the task had a workspace/);
+  });
+});
+
+describe("users' decisions in a workspace", OPTIONS, () => {
+  for (const [kind, versions] of [["request", "11"], ["request", "122"], ["step", "11"], ["step", "122"]]) {
+    it(`asks about a ${kind} once for each version in ${versions}`, async () => {
+      const { run, outside, live, approve, done, ran } = await coder({}, { untrusted: true });
+      const handler = async (task) => {
+        await outside(`echo ${versions[task.attempt - 1]} >a`);
+        if (kind === "step") return task.step("push", () => live("cat a"), { effect: "once" });
+        await task.useApproval(await task.requestApproval("push"), "push");
+        return live("cat a");
+      };
+      for (let attempt = 1; attempt < versions.length; attempt++) await run(handler).then(approve);
+      assert.deepEqual(ran, []);
+      await run(handler);
+      await done({ result: versions.at(-1) });
+    });
+  }
+
+  it("approves a revised change", async () => {
+    const { taskId, run, shell, outside, done } = await coder();
+    const handler = async (task) => {
+      await task.workspace();
+      while ((await task.requestApproval("push")).decision === "revise") await shell("printf 1 >>a");
+      return outside("cat a");
+    };
+    for (const decision of ["revise", "approve"]) await run(handler).then(() => decide(taskId, decision));
+    await run(handler);
+    await done({ result: "1" });
+  });
+
+  it("does not use an approval after an edit", async () => {
+    const { twice, outside, failed } = await coder();
+    await twice(async (task) => {
+      const approval = await task.requestApproval("push");
+      await outside("touch a");
+      await task.useApproval(approval, "push");
+    });
+    await failed(/with other files/);
+  });
+
+  for (const versions of ["111", "112"]) {
+    it(`counts a used approval only for its files, with the versions ${versions}`, async () => {
+      const { twice, run, outside, approve, done, failed } = await coder();
+      const handler = async (task) => {
+        await outside(`echo ${versions[task.attempt - 1]} >a`);
+        const approval = await task.requestApproval("push");
+        if (!approval.consumed_at) await task.useApproval(approval, "push");
+      };
+      await twice(handler).then(approve);
+      await run(handler);
+      await (versions === "111" ? done() : failed(/with other files/));
+    });
+  }
+
+  for (const kind of ["tool", "step"]) {
+    it(`warns of lost changes only for a ${kind} that a user confirmed`, async () => {
+      const { agent, taskId, run, shell, outside, read, done } = await coder();
+      const handler = async (task) => {
+        const once = (name, work) =>
+          kind === "step" ? task.step(name, work, { effect: "once" }) : agent.tool(name, work, { effect: "once" })();
+        await task.workspace();
+        await once("finished", () => null);
+        await once("killed", async () => {
+          await outside("touch a").then(() => shell("ls"));
+          throw new TaskStopped("stopped midway");
+        });
+        return (await shell("ls")) === (await outside("ls"));
+      };
+      await run(handler);
+      await run(handler);
+      await admin("POST", `/tasks/${taskId}/steps/${(await pending(taskId)).detail.step}/confirm`, {});
+      await run(handler);
+      await done({ result: true });
+      assert.deepEqual((await read("logs")).match(/(?<=may lack changes of \w+\W+)\w+/g), ["killed"]);
+    });
+  }
+
+  it("repeats the changes of a failed call that a user confirmed", async () => {
+    const confirmed = (it) => (it.verdict === "replay" ? { ...it, result: "null", error: null, extra: null } : it);
+    const { agent, twice, live, outside } = await coder({ fetch: changing("/tool-calls", confirmed) });
+    const edit = agent.tool("edit", live, { effect: "once" });
+    assert.deepEqual(await twice(() => edit("touch a; false").catch(String).then(() => outside("ls"))), ["a", "a"]);
+  });
+
+  it("names a credential that an approval's wait has lost", async () => {
+    const { twice, shell, outside, read } = await coder();
+    const [, url] = await twice(async () => {
+      await shell("git init -q; git remote add origin https://ada:secret@example.org");
+      await shell("git config user.name Ada");
+      return outside("git remote get-url origin");
+    });
+    assert.equal(url, "https://credential-not-recorded@example.org");
+    assert.match(await read("logs"), /config was restored without a credential/);
   });
 });

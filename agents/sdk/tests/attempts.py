@@ -24,8 +24,8 @@ def sh(folder: Path, command: str) -> str:
 class Attempts:
     """A new task without retries."""
 
-    def __init__(self, admin: Admin, agent: Agent, client: Client) -> None:
-        self.id = admin.create_task(agent, max_retries=0)
+    def __init__(self, admin: Admin, agent: Agent, client: Client, **fields: object) -> None:
+        self.id = admin.create_task(agent, max_retries=0, **fields)
         self._admin = admin
         self._client = client
 
@@ -34,10 +34,18 @@ class Attempts:
         self._client.run(handle, max_tasks=1, wait_seconds=1)
         return self._admin.task(self.id)
 
-    def approve(self) -> None:
+    def approve(self, decision: str = "approve") -> None:
         [approval] = self._admin.pending_approvals(self.id)
         with contextlib.closing(Admin(self._admin.api_url, os.environ["DEVART_TOKEN"])) as approver:
-            approver.decide(approval, "approve")
+            approver.decide(approval, decision)
+
+    def confirm(self) -> None:
+        """Confirm that the interrupted step or call is done."""
+        path = f"/api/tasks/{self.id}/steps"
+        [key] = [
+            it["key"] for it in self._admin._send("GET", path)["items"] if it["status"] == "ASKED"
+        ]
+        self._admin._send("POST", f"{path}/{key}/confirm", {})
 
     def twice(self, handle: Callable[[Task], object]) -> dict[str, Any]:
         """Run until the task asks for approval, approve, and run again."""

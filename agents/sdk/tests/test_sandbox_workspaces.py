@@ -184,7 +184,7 @@ def test_a_later_workspace_still_lacks_the_change(sdk: SplitClient, attempts: At
         with sdk.sandbox(workspace=task.attempt > 1 or None) as box:
             sh(box, "echo bug > app")
             sdk.shell(box, "echo fixed > app", workspace=False)  # Other tools run again.
-            sdk.request_approval("go on")
+            sdk.request_approval("go on", workspace=False)
             return sh(box, "cat app")
 
     assert "start a new task" in attempts.error(handle)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gzip
 import os
 import shutil
 import tarfile
@@ -144,7 +145,9 @@ def test_the_digest_has_only_the_commit_of_git(new: New) -> None:
 def test_a_tracked_file_is_never_excluded(
     new: New, monkeypatch: pytest.MonkeyPatch, has_git: bool
 ) -> None:
-    folder = new(f"git init -qb main; mkdir -p src/target/a; touch src/target/a/kept; {_COMMIT}")
+    folder = new(
+        f"git init -qb main; mkdir -p src/target/a; touch src/pom.xml src/target/a/kept; {_COMMIT}"
+    )
     sh(folder.path, "cd src/target; echo x | tee a/kept a/built added; git add added")
     if not has_git:
         monkeypatch.setenv("PATH", str(folder.path))
@@ -262,3 +265,54 @@ def test_a_path_from_another_workers_tmpdir_is_created_or_named(tmp_path: Path) 
     (tmp_path / "file").touch()
     with pytest.raises(TaskFailed, match="same writable TMPDIR"):
         LocalFolder(f"{tmp_path}/file/{name}", ())
+
+
+def test_only_the_target_of_a_build_is_excluded(new: New) -> None:
+    folder = new("mkdir -p target src/target b/target; touch pom.xml b/target/CACHEDIR.TAG")
+    assert list(folder.save("touch target/a src/target/a b/target/a")["changed"]) == [
+        "src/target/a"
+    ]
+
+
+def test_restored_files_keep_the_order_of_their_times(new: New) -> None:
+    first, second = new(":"), new(":")
+    first.save("touch -d 2020-01-01 b; touch -d 2021-01-01 c; touch a")
+    second.apply(first)
+    assert sh(second.path, "ls -tr").split() == ["b", "c", "a"]
+
+
+def test_a_list_of_reftables_is_restored_with_all_its_tables(new: New) -> None:
+    add = "mkdir -p .git/reftable; cd .git/*; echo {0} | tee -a {0} tables.list".format
+    first, second = new(add("a")), new(add("b"))
+    first.save(add("c"))
+    second.apply(first)
+    assert sh(second.path, "cd .git/*; xargs cat < tables.list") == "a\nc\n"
+
+
+def test_reftables_are_not_restored_onto_another_commit(new: New) -> None:
+    first, second = (new(f"mkdir -p .git/reftable; echo {it} > .git/HEAD") for it in "ab")
+    first.save("touch .git/reftable/tables.list")
+    with pytest.raises(Refused, match="HEAD is at another commit"):
+        second.apply(first)
+
+
+@pytest.mark.parametrize(
+    "setting",
+    [
+        "remote.origin.url https://ada:{}@example.org/a",
+        "remote.origin.url https://ghp_0123456789abcdef{}@example.org/a",
+        "http.https://example.org/.extraHeader 'Authorization: {}'",
+    ],
+)
+def test_a_credential_is_not_stored_and_the_attempts_own_is_kept(new: New, setting: str) -> None:
+    clone = f"git init -qb main; git config {setting}".format
+    first, second = new(clone("secret1")), new(clone("secret2"))
+    first.save("git remote add fork https://ada@example.org/b")
+    assert b"secret" not in gzip.decompress(first.archive.read_bytes())
+    assert second.apply(first)["redacted"] == []
+    assert sh(second.path, "cat .git/config") == sh(
+        first.path, "sed s/secret1/secret2/ .git/config"
+    )
+    other_host = new(clone("secret3").replace(".org", ".com"))
+    assert other_host.apply(first)["redacted"] == [".git/config"]
+    assert "secret" not in sh(other_host.path, "cat .git/config")

@@ -49,6 +49,12 @@ def attempts(
 
 
 @pytest.fixture
+def patient(attempts: Attempts, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Let a replay wait for the calls that came before it, however slow the machine is."""
+    monkeypatch.setattr(turns, "_GRACE_SECONDS", 60)
+
+
+@pytest.fixture
 def shell(client: Client) -> Shell:
     return Shell(client)
 
@@ -115,7 +121,7 @@ def test_with_other_files_only_steps_and_tools_without_files_are_replayed(
             client.step("copy")(lambda: shell.plain("tee b < a")),
             client.tool(shell.plain, workspace=False)("tee c < a"),
         ]
-        client.request_approval("go on")
+        client.request_approval("go on", workspace=False)
         return results
 
     assert attempts.result(handle) == ["2", "1", "1"]
@@ -150,11 +156,8 @@ def test_a_once_call_with_other_files_asks_a_user(
     assert (attempts.twice(handle)["status"], len(shell.ran)) == ("AWAITING_APPROVAL", 1)
 
 
-def test_calls_in_threads_take_turns(
-    client: Client, attempts: Attempts, shell: Shell, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(turns, "_GRACE_SECONDS", 60)
-
+@pytest.mark.usefixtures("patient")
+def test_calls_in_threads_take_turns(client: Client, attempts: Attempts, shell: Shell) -> None:
     def handle(_: Task) -> object:
         client.workspace()
         commands = [f"mkdir turn; sleep 0.02; echo {it} >> a; rmdir turn" for it in range(4)]
@@ -165,6 +168,7 @@ def test_calls_in_threads_take_turns(
     assert (attempts.result(handle), len(shell.ran)) == ("0 1 2 3", 5)
 
 
+@pytest.mark.usefixtures("patient")
 @pytest.mark.parametrize("kinds", ["ttt", "sss", "tst", "sts"])
 def test_parallel_tools_and_steps_are_replayed_in_their_recorded_order(
     client: Client, attempts: Attempts, shell: Shell, kinds: str
@@ -221,7 +225,7 @@ def test_a_replay_does_not_wait_for_a_call_that_never_comes(
         await asyncio.gather(
             *(shell.run_async(f"printf {it} >> a") for it in range(task.attempt, 4))
         )
-        client.request_approval("go on")
+        client.request_approval("go on", workspace=False)
         return shell.run("cat a")
 
     assert attempts.result(handle) == "23"
@@ -270,6 +274,7 @@ def test_a_call_gives_up_its_turn_for_a_wait(
     assert (attempts.result(handle), len(shell.ran)) == ("1", 2)
 
 
+@pytest.mark.usefixtures("patient")
 def test_a_call_gives_up_its_turn_for_an_approval_and_is_replayed_in_parts(
     client: Client, attempts: Attempts, shell: Shell
 ) -> None:
@@ -406,7 +411,7 @@ def test_an_async_agent_chooses_what_is_excluded(
     async def handle(_: Task) -> object:
         async with AsyncAgentSDK(admin.api_url, agent.api_key) as sdk:
             await sdk.workspace(exclude={*DEFAULT_EXCLUDE, "*.log"} - {"target"})
-            await sdk.tool(shell.awaited)("mkdir target .venv; touch a.log")
+            await sdk.tool(shell.awaited)("mkdir target .venv; touch a.log target/CACHEDIR.TAG")
             await sdk.request_approval("go on")
             return await sdk.tool(shell.awaited)("ls -A")
 
@@ -508,3 +513,116 @@ def test_a_recorded_test_refuses_a_workspace(
         pytest.raises(AssertionError, match="uses a workspace"),
     ):
         Recording(tmp_path / "record.json").run(lambda _: offline.workspace())
+
+
+@pytest.mark.parametrize("kind", ["request", "step"])
+@pytest.mark.parametrize("versions", ["11", "122"])
+def test_an_action_or_a_step_is_approved_again_only_for_other_files(
+    admin: Admin, agent: Agent, client: Client, shell: Shell, kind: str, versions: str
+) -> None:
+    def handle(task: Task) -> object:
+        sh(client.workspace(), f"echo {versions[task.attempt - 1]} > a")
+        if kind == "step":
+            return client.step("push", effect="once")(lambda: shell.plain("cat a"))
+        client.use_approval(client.request_approval("push"), "push")
+        return shell.plain("cat a")
+
+    attempts = Attempts(admin, agent, client, untrusted=True)
+    for _ in versions[1:]:
+        assert (attempts.run(handle)["status"], shell.ran) == ("AWAITING_APPROVAL", [])
+        attempts.approve()
+    assert attempts.run(handle)["result"] == versions[-1]
+
+
+def test_a_revised_change_is_approved(client: Client, attempts: Attempts, shell: Shell) -> None:
+    def handle(_: Task) -> object:
+        client.workspace()
+        while (approval := client.request_approval("push")).decision == "revise":
+            shell.run("printf 1 >> a")
+        client.use_approval(approval, "push")
+        return shell.plain("cat a")
+
+    attempts.run(handle)
+    attempts.approve("revise")
+    assert attempts.result(handle) == "1"
+
+
+def test_an_approval_cannot_be_used_after_an_edit(client: Client, attempts: Attempts) -> None:
+    def handle(_: Task) -> None:
+        folder = client.workspace()
+        approval = client.request_approval("push")
+        sh(folder, "touch a")
+        client.use_approval(approval, "push")
+
+    assert "with other files" in attempts.error(handle)
+
+
+@pytest.mark.parametrize(("versions", "status"), [("111", "DONE"), ("112", "FAILED")])
+def test_a_used_approval_counts_only_for_its_files(
+    client: Client, attempts: Attempts, versions: str, status: str
+) -> None:
+    def handle(task: Task) -> None:
+        sh(client.workspace(), f"echo {versions[task.attempt - 1]} > a")
+        if not (approval := client.request_approval("push")).used:
+            client.use_approval(approval, "push")
+            client.give_back(task)
+
+    attempts.twice(handle)
+    assert attempts.run(handle)["status"] == status
+
+
+@pytest.mark.parametrize("kind", ["tool", "step"])
+def test_only_confirmed_work_warns_of_its_lost_changes(
+    admin: Admin, client: Client, attempts: Attempts, shell: Shell, kind: str
+) -> None:
+    def once(name: str, work: Callable[[], object]) -> object:
+        if kind == "step":
+            return client.step(name, effect="once")(work)
+        return client.tool(work, name=name, effect="once")()
+
+    def handle(task: Task) -> object:
+        client.workspace()
+        once("finished", lambda: None)
+        once("killed", lambda: [shell.plain("touch a"), shell.run("ls"), client.give_back(task)])
+        return [shell.run("ls"), shell.plain("ls")]
+
+    attempts.run(handle)
+    attempts.run(handle)
+    attempts.confirm()
+    reported, found = attempts.run(handle)["result"]
+    [(level, message)] = admin.logs(attempts.id)
+    assert (reported, level) == (found, "warning")
+    assert f"may lack changes of {kind} killed" in message
+
+
+def test_a_confirmed_call_keeps_the_changes_that_a_later_step_saw(
+    client: Client, attempts: Attempts, shell: Shell
+) -> None:
+    @client.tool(effect="once")
+    async def edit() -> None:
+        shell.plain("touch a")
+        raise asyncio.CancelledError
+
+    async def handle(task: Task) -> object:
+        client.workspace()
+        with contextlib.suppress(asyncio.CancelledError):
+            await edit()
+        seen = client.step("list")(lambda: shell.plain("ls"))
+        return client.give_back(task) if task.attempt == 1 else [seen, shell.plain("ls")]
+
+    attempts.run(handle)
+    attempts.run(handle)
+    attempts.confirm()
+    assert attempts.run(handle)["result"] == ["a", "a"]
+
+
+def test_the_log_names_a_credential_that_is_not_restored(
+    admin: Admin, client: Client, attempts: Attempts, shell: Shell
+) -> None:
+    def handle(_: Task) -> object:
+        client.workspace()
+        shell.run("git init -qb main; git remote add origin https://ada:secret@example.org")
+        return shell.push("git remote get-url origin")
+
+    assert attempts.result(handle) == "https://credential-not-recorded@example.org"
+    assert ".git/config was restored without a credential" in admin.logs(attempts.id)[0][1]

@@ -1,7 +1,7 @@
 // A stored change: a gzipped tar file with `manifest.json`, and then each new content as `blobs/SHA256`.
 import { StepRefused } from "../errors.js";
 import type { Change, State } from "./change.js";
-import { chunksOf, ignoreMissing, parentOf, toRaw, toText } from "./disk.js";
+import { contentOf, ignoreMissing, lstat, native, parentOf, toRaw, toText } from "./disk.js";
 import { crypto, fs, stream, zlib } from "./node.js";
 import { MAX_MEMBER_BYTES, type Member, readTar, whole, writeTar } from "./tar.js";
 import type { Scan } from "./tree.js";
@@ -23,7 +23,6 @@ const GZIP = { level: 1, chunkSize: 128 * 1024 };
 export class StillChanging extends Error {}
 
 export const sizeOf = (state: State | null): number => (state?.type === "file" ? state.size : 0);
-const byPath = (a: Change, b: Change): number => (a.path < b.path ? -1 : 1);
 
 /** Writes an archive of at most `room` bytes to `file`. */
 export async function pack(root: string, scan: Scan, file: string, room: number): Promise<void> {
@@ -36,7 +35,7 @@ export async function pack(root: string, scan: Scan, file: string, room: number)
   );
 }
 
-/** Writes an archive's contents into `folder`, named by their hashes, and returns its changes in order. */
+/** Writes an archive's contents into `folder`, named by their hashes, and returns its changes, oldest first. */
 export async function unpack(source: AsyncIterable<Uint8Array>, folder: string): Promise<Scan> {
   let manifest: Manifest | undefined;
   await stream.promises.pipeline(source, zlib.createGunzip(GZIP), async (chunks) => {
@@ -51,7 +50,7 @@ export async function unpack(source: AsyncIterable<Uint8Array>, folder: string):
     before: decoded(it.before),
     after: decoded(it.after),
   }));
-  return { changes: changes.sort(byPath), dependencies: manifest.excluded?.map(toRaw) ?? [], heads: manifest.heads };
+  return { changes, dependencies: manifest.excluded?.map(toRaw) ?? [], heads: manifest.heads };
 }
 
 export function tooLarge(changes: Change[]): Error {
@@ -68,8 +67,13 @@ export function tooLarge(changes: Change[]): Error {
   );
 }
 
+function oldestFirst(root: string, changes: Change[]): Change[] {
+  const modified = ({ path, after }: Change) => (after && lstat(native(`${root}/${path}`)))?.mtimeMs ?? 0;
+  return changes.map((it) => ({ ...it, time: modified(it) })).sort((a, b) => a.time - b.time);
+}
+
 function* membersOf(root: string, { changes, dependencies, heads }: Scan): Generator<Member> {
-  const entries = changes.toSorted(byPath).map(({ path, before, after }) => ({
+  const entries = oldestFirst(root, changes).map(({ path, before, after }) => ({
     path: toText(path),
     path_hex: hexOf(path),
     before: encoded(before),
@@ -91,7 +95,7 @@ async function* verified(root: string, path: string, file: State & { type: "file
   const hash = crypto.createHash("sha256");
   let size = 0;
   try {
-    for await (const chunk of chunksOf(`${root}/${path}`, file.size)) {
+    for await (const chunk of contentOf(`${root}/${path}`, file.size)) {
       hash.update(chunk);
       size += chunk.length;
       yield chunk;

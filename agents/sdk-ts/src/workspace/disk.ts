@@ -2,6 +2,7 @@
 // strings, with one character for each byte.
 import type { Stats } from "node:fs";
 import type { State } from "./change.js";
+import { isConfig, redact } from "./credentials.js";
 import { crypto, fs, timers } from "./node.js";
 
 const CHUNK_BYTES = 64 * 1024;
@@ -71,6 +72,17 @@ export async function* chunksOf(path: string, size: number): AsyncGenerator<Buff
   }
 }
 
+/** Reads the content of a file that is recorded. */
+export async function* contentOf(path: string, size: number): AsyncGenerator<Buffer> {
+  if (!isConfig(path)) {
+    yield* chunksOf(path, size);
+    return;
+  }
+  let config = "";
+  for await (const chunk of chunksOf(path, Infinity)) config += chunk.toString("latin1");
+  yield Buffer.from(redact(config), "latin1");
+}
+
 /** Returns null for a missing file, a socket or a pipe. */
 export async function readState(path: string, stats = lstat(native(path))): Promise<State | null> {
   if (!stats) return null;
@@ -80,8 +92,12 @@ export async function readState(path: string, stats = lstat(native(path))): Prom
     if (stats.isSymbolicLink()) return { type: "link", target: fs.readlinkSync(native(path), "latin1") };
     if (!stats.isFile()) return null;
     const hash = crypto.createHash("sha256");
-    for await (const chunk of chunksOf(path, stats.size)) hash.update(chunk);
-    return { type: "file", mode, size: stats.size, sha256: hash.digest("hex") };
+    let size = 0;
+    for await (const chunk of contentOf(path, stats.size)) {
+      hash.update(chunk);
+      size += chunk.length;
+    }
+    return { type: "file", mode, size, sha256: hash.digest("hex") };
   } catch (error) {
     return ignoreMissing(error);
   }

@@ -6,6 +6,9 @@ import { CACHES, DEFAULT_EXCLUDE } from "./options.js";
 /** Package managers install into these, within an excluded folder. */
 const PACKAGE_FOLDER = /^(lib|python[\d.]+t?|site-packages|@.+)$/;
 
+/** Only one of these beside it makes a folder named `target` the output of a build. */
+const BUILD_FILES = ["Cargo.toml", "pom.xml", "build.sbt", "project.clj", "target/CACHEDIR.TAG"];
+
 export class Exclusions {
   readonly #folders: RegExp;
   readonly #files: RegExp;
@@ -17,14 +20,19 @@ export class Exclusions {
   }
 
   /** Returns whether a path, or a folder above it, has an excluded name. */
-  has(path: string, isFolder: boolean): boolean {
-    if (!this.#folders.test(path) || isInGit(path)) return false;
-    return isFolder || this.#files.test(path) || this.#folders.test(parentOf(path));
+  mayHave(path: string): boolean {
+    return this.#folders.test(path) && !isInGit(path);
+  }
+
+  /** Returns whether a path in the folder `root` is excluded. */
+  has(root: string, path: string, isFolder: boolean): boolean {
+    if (!this.mayHave(path)) return false;
+    return this.#files.test(path) || this.#folders.test(withoutSources(root, isFolder ? path : parentOf(path)));
   }
 
   /** Returns whether an excluded folder is neither a cache nor part of another excluded folder. */
-  holdsDependencies(path: string): boolean {
-    return !CACHES.includes(path.slice(path.lastIndexOf("/") + 1)) && !this.#folders.test(parentOf(path));
+  holdsDependencies(root: string, path: string): boolean {
+    return !CACHES.includes(path.slice(path.lastIndexOf("/") + 1)) && !this.has(root, parentOf(path), true);
   }
 }
 
@@ -37,6 +45,13 @@ export function fingerprint(folder: string): string {
     return [name, stats?.ino, hasPackages ? fingerprint(`${folder}/${name}`) : stats?.mtimeMs];
   });
   return hashOf(parts.join());
+}
+
+/** Removes each name `target` from a path, unless that folder is the output of a build. */
+function withoutSources(root: string, folder: string): string {
+  return folder.replace(/(?<=^|\/)target(?=\/|$)/g, (name, at: number) =>
+    BUILD_FILES.some((it) => lstat(native(`${root}/${folder.slice(0, at)}${it}`))) ? name : "",
+  );
 }
 
 function anyName(globs: readonly string[]): RegExp {

@@ -1,6 +1,6 @@
 // What a workspace must know about git. `.git` differs in every clone, so it has rules of its own.
 import type { Change } from "./change.js";
-import { hasCode, native, parentOf, readState, toText } from "./disk.js";
+import { hasCode, namesIn, native, parentOf, readState, toText } from "./disk.js";
 import { childProcess, fs, process } from "./node.js";
 
 export const isInGit = (path: string): boolean => /(^|\/)\.git(\/|$)/.test(path);
@@ -17,12 +17,14 @@ export function headOf(folder: string): Promise<string> {
   return git(folder, "rev-parse", "--quiet", "--verify", "HEAD");
 }
 
-/** By the path of a `.git/HEAD`, its commits before and after a change of the repository's index. */
+const TIED_TO_HEAD = ["index", "reftable/tables.list"];
+
+/** By the path of a `.git/HEAD`, its commits before and after a change of a file that is tied to it. */
 export type Bases = Record<string, string[]>;
 
 export function basesOf(changes: Change[], before: Map<string, string>, after: Map<string, string>): Bases {
   const paths = new Set(changes.map((it) => it.path));
-  const heads = [...after].filter(([path]) => paths.has(`${parentOf(path)}/index`));
+  const heads = [...after].filter(([path]) => TIED_TO_HEAD.some((it) => paths.has(`${parentOf(path)}/${it}`)));
   return Object.fromEntries(heads.map(([path, commit]) => [path, [before.get(path) ?? "", commit]]));
 }
 
@@ -36,16 +38,25 @@ export async function movedHead(root: string, bases: Bases): Promise<string | un
 
 /** Adds the branches that were checked out, which may have moved in a later clone. */
 export async function withBranches(root: string, changes: Change[]): Promise<Change[]> {
-  const all = [...changes];
+  const [all, paths] = [[...changes], tablesOf(root, changes)];
   for (const head of changes.filter((it) => it.after?.type === "file" && /(^|\/)\.git\/HEAD$/.test(it.path))) {
     const text = fs.readFileSync(native(`${root}/${head.path}`), "latin1");
     const branch = /^ref: (refs(\/[^./\n][^/\n]*)+)$/m.exec(text)?.[1];
-    if (!branch) continue;
-    const path = `${parentOf(head.path)}/${branch}`;
+    if (branch) paths.push(`${parentOf(head.path)}/${branch}`);
+  }
+  for (const path of paths) {
     const state = await readState(`${root}/${path}`);
     if (state && !changes.some((it) => it.path === path)) all.push({ path, before: state, after: state });
   }
   return all;
+}
+
+/** Tables of refs have other names in every clone, so a changed list needs all of its tables. */
+function tablesOf(root: string, changes: Change[]): string[] {
+  return changes
+    .filter((it) => it.after && it.path.endsWith("/reftable/tables.list") && isInGit(it.path))
+    .flatMap(({ path }) => namesIn(`${root}/${parentOf(path)}`).map((name) => `${parentOf(path)}/${name}`))
+    .filter((it) => !it.endsWith(".lock"));
 }
 
 /** Returns the tracked files that pass a test, and their folders. Each path starts with `prefix`. */

@@ -1,22 +1,30 @@
 // Repeats a stored change. Nothing outside the folder is read or written, also not through a link.
 import { StepRefused } from "../errors.js";
 import { type Change, identity, type State } from "./change.js";
+import { isConfig, PLACEHOLDER, refill } from "./credentials.js";
 import { lstat, namesIn, native, parentOf, readState, remove, toText, yieldIfDue } from "./disk.js";
 import type { Exclusions } from "./exclusions.js";
 import { type Bases, isChecked, isInGit, isObject, movedHead } from "./git.js";
 import { fs } from "./node.js";
 
+// `utimes` may round down by a microsecond.
+const TICK_SECONDS = 2e-6;
+
 export class Restore {
+  /** The git configurations that lack a credential after `apply`. */
+  readonly redacted: string[] = [];
+  readonly #byPath: Change[];
   /** The modes that folders get at the end. Until then they must be writable. */
   readonly #modes = new Map<string, number>();
 
-  /** `changes` is sorted by path, and the folder `blobs` has their contents. */
+  /** `changes` has the oldest file first, and the folder `blobs` has their contents. */
   constructor(
     private readonly root: string,
     private readonly changes: Change[],
     private readonly blobs: string,
     private readonly heads: Bases = {},
   ) {
+    this.#byPath = changes.toSorted((a, b) => (a.path < b.path ? -1 : 1));
     const contents = new Set(fs.readdirSync(blobs));
     for (const { path, after } of changes) {
       const isOutside = path.split("/").some((name) => ["", ".", ".."].includes(name));
@@ -30,7 +38,7 @@ export class Restore {
   async compare(exclusions: Exclusions): Promise<{ isAsFound: boolean; conflict?: string }> {
     const listed = new Set(this.changes.map((it) => it.path));
     let isAsFound = true;
-    for (const { path, before, after } of this.changes.filter((it) => isChecked(it.path))) {
+    for (const { path, before, after } of this.#byPath.filter((it) => isChecked(it.path))) {
       const now = identity(this.#isFolder(parentOf(path)) ? await readState(`${this.root}/${path}`) : null);
       isAsFound &&= now === identity(before);
       if (now === identity(after)) continue;
@@ -46,16 +54,28 @@ export class Restore {
   }
 
   async apply(): Promise<void> {
-    for (const { path, after } of this.changes.toReversed()) {
+    for (const { path, after } of this.#byPath.toReversed()) {
       if (!after) await this.#delete(path);
       await yieldIfDue();
     }
-    for (const { path, after } of this.changes) {
+    for (const { path, after } of this.#byPath) {
       if (after) await this.#create(path, after);
       await yieldIfDue();
     }
+    await this.#orderTimes();
     for (const [path, mode] of [...this.#modes].sort(([a], [b]) => b.length - a.length)) {
       if (this.#isFolder(path)) fs.chmodSync(this.#at(path), mode & 0o777);
+    }
+  }
+
+  /** The order of the files' times tells `make` what is out of date. */
+  async #orderTimes(): Promise<void> {
+    let time = 0;
+    for (const { path, after } of this.changes) {
+      if (after?.type !== "file" || isInGit(path)) continue;
+      time = Math.max(time + TICK_SECONDS, Date.now() / 1000);
+      fs.lutimesSync(this.#at(path), time, time);
+      await yieldIfDue();
     }
   }
 
@@ -73,14 +93,26 @@ export class Restore {
     if (stats && isObject(path)) return;
     if (state.type === "dir") this.#modes.set(path, state.mode);
     if (state.type === "dir" && stats?.isDirectory()) return;
-    // Writing in place would also change the file's other hard links.
+    if (state.type === "file") return this.#write(path, state);
     await remove(`${this.root}/${path}`);
     if (state.type === "dir") fs.mkdirSync(location);
-    else if (state.type === "link") fs.symlinkSync(native(state.target), location);
-    else {
-      await fs.promises.copyFile(`${this.blobs}/${state.sha256}`, location, fs.constants.COPYFILE_EXCL);
-      fs.chmodSync(location, state.mode & 0o777);
+    else fs.symlinkSync(native(state.target), location);
+  }
+
+  async #write(path: string, { sha256, mode }: State & { type: "file" }): Promise<void> {
+    const location = this.#at(path);
+    let blob = `${this.blobs}/${sha256}`;
+    if (isConfig(path)) {
+      const current = lstat(location)?.isFile() ? fs.readFileSync(location, "latin1") : "";
+      const config = refill(fs.readFileSync(blob, "latin1"), current);
+      if (config.includes(PLACEHOLDER)) this.redacted.push(path);
+      blob = `${this.blobs}/config`;
+      fs.writeFileSync(blob, config, "latin1");
     }
+    // Writing in place would also change the file's other hard links.
+    await remove(`${this.root}/${path}`);
+    await fs.promises.copyFile(blob, location, fs.constants.COPYFILE_EXCL);
+    fs.chmodSync(location, mode & 0o777);
   }
 
   /** Makes a path a writable folder that no link leads to, or throws. */
@@ -98,7 +130,7 @@ export class Restore {
 
   #isRecorded(path: string, exclusions: Exclusions): boolean {
     const stats = lstat(this.#at(path));
-    return !!stats && !stats.isSocket() && !stats.isFIFO() && !exclusions.has(path, stats.isDirectory());
+    return !!stats && !stats.isSocket() && !stats.isFIFO() && !exclusions.has(this.root, path, stats.isDirectory());
   }
 
   #isFolder(path: string): boolean {

@@ -128,14 +128,14 @@ export class Tree {
 
   async #isLeftOut({ path }: Entry, stats: Stats, repository: Repository | undefined): Promise<boolean> {
     const { exclusions, root } = this;
-    if (!exclusions.has(path, stats.isDirectory())) return false;
+    if (!exclusions.has(root, path, stats.isDirectory())) return false;
     if (repository) {
       repository.tracked ??= await trackedIn(`${root}/${repository.path}`, repository.path, (it) =>
-        exclusions.has(it, true),
+        exclusions.mayHave(it),
       );
     }
     const isTracked = repository?.tracked?.has(path) ?? false;
-    if (stats.isDirectory() && exclusions.holdsDependencies(path)) {
+    if (stats.isDirectory() && exclusions.holdsDependencies(root, path)) {
       this.#fingerprints.set(path, `${String(isTracked)} ${fingerprint(`${root}/${path}`)}`);
     }
     return !isTracked;
@@ -156,7 +156,7 @@ export class Tree {
 
   #newEntry(folder: Entry, name: string): Entry {
     const path = folder.path ? `${folder.path}/${name}` : name;
-    return new Entry(name, path, native(`${this.root}/${path}`), this.exclusions.has(path, true));
+    return new Entry(name, path, native(`${this.root}/${path}`), this.exclusions.mayHave(path));
   }
 
   #set(entry: Entry, after: State | null): void {

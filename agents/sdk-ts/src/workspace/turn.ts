@@ -38,6 +38,17 @@ export class Turn {
     return { digest: this.workspace.tree.digest(), changed: this.workspace.changedFiles.hashes() };
   }
 
+  /** Returns the digest of the files, in a turn of its own. During a `wait`, the enclosing work does not keep it. */
+  async digest(isWaiting: boolean): Promise<string> {
+    try {
+      await this.take();
+      return this.workspace.tree.digest();
+    } finally {
+      if (isWaiting) this.giveUp();
+      else await this.end();
+    }
+  }
+
   noteFilesRecorded(): void {
     this.workspace.changedFiles.reset();
   }

@@ -46,7 +46,7 @@ export class Workspace {
   constructor(
     readonly lease: Lease,
     readonly folder: Folder,
-    record: Api["OpenWorkspace"] & { unrecorded_steps?: string[] },
+    record: Api["OpenWorkspace"],
     options: WorkspaceOptions,
   ) {
     this.#exclusions = new Exclusions(options.exclude);
@@ -56,7 +56,7 @@ export class Workspace {
     this.tree = new Tree(folder.root, this.#exclusions, () => folder.now());
     this.changedFiles = new ChangedFiles(this.tree);
     this.steps = new Map(Object.entries(record.steps));
-    this.unrecordedSteps = record.unrecorded_steps ?? [];
+    this.unrecordedSteps = record.unrecorded_steps;
   }
 
   /** After an error the files may differ from the record, so it ends the attempt even if it is caught. */
@@ -102,6 +102,12 @@ export class Workspace {
     }
     if (found.conflict) throw conflict(subject, found.conflict);
     await restore.apply();
+    for (const path of restore.redacted) {
+      this.lease.logs.writer.warn(
+        `${toText(path)} was restored without a credential, so git cannot authenticate. Set the credential ` +
+          "outside of tools and steps, or use a credential helper.",
+      );
+    }
     await remove(toRaw(blobs));
     this.setup.noteMissing(dependencies);
     this.turns.noteReplay();

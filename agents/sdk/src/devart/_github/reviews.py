@@ -132,7 +132,7 @@ class Reviews(Approvals):
             if not isinstance(action := refusal.extra.get("action"), str):
                 raise
             how = {"key": "review", **(question or {}), "kind": "publish", "task": task}
-            approval = self.request_approval(action, **how)
+            approval = self.request_approval(action, **how | {"workspace": False})
             if not approval.approved:
                 why = approval.note or "the review was not approved"
                 raise Conflict(why, code="not_approved") from refusal

@@ -94,7 +94,9 @@ class Sandboxes(Approvals, Workspaces):
         start_seconds = arguments.seconds("start_timeout", start_timeout)
 
         def ask(action: str) -> Approval:
-            return self.request_approval(action, kind="sandbox", key="sandbox", task=found)
+            return self.request_approval(
+                action, kind="sandbox", key="sandbox", workspace=False, task=found
+            )
 
         def owner() -> str:
             if found is None and not isinstance(task, NoTask):

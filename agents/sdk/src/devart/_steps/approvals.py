@@ -21,6 +21,7 @@ from devart._core.usd import exact_usd
 from devart._steps.durable import _between_steps, _leave, _wait_key
 from devart._steps.parallel import suspending
 from devart._transport.calls import Calls
+from devart._workspaces.approved_files import approved_files, check_files, files_precondition
 from devart._workspaces.guard import with_warning
 
 _KINDS = frozenset({"sandbox", "publish", "command"})
@@ -39,6 +40,7 @@ class Approval:
         note: the approver's note.
         used: whether `use_approval` was called. An approval can be used once.
         usable_until: the deadline for using it.
+        preconditions: those of the request.
     """
 
     id: str
@@ -47,6 +49,7 @@ class Approval:
     note: str | None
     used: bool
     usable_until: datetime | None
+    preconditions: tuple[str, ...] = ()
 
     @property
     def approved(self) -> bool:
@@ -66,6 +69,7 @@ class Approval:
             note=answer.get("note"),
             used=answer.get("consumed_at") is not None,
             usable_until=None if until is None else parse_time(until),
+            preconditions=tuple(answer.get("preconditions") or ()),
         )
 
 
@@ -100,6 +104,7 @@ class Approvals(Calls):
         people: Iterable[str] | None = None,
         expires_in: float | None = None,
         on_expiry: str = "reject",
+        workspace: bool = True,
         task: Task[Any] | None = None,
     ) -> Approval:
         """Request approval of an exact action, wait for the decision and return it.
@@ -119,18 +124,21 @@ class Approvals(Calls):
             people: ids of the eligible approvers; None for all supervisors.
             expires_in: seconds to wait; None for the setting `approval_expiry_seconds`.
             on_expiry: `reject` returns an EXPIRED approval, `cancel` cancels the task.
+            workspace: False if the action does not depend on a workspace's files. Otherwise
+                approvers are asked again when those differ.
             task: None for the running handler's task.
 
         Raises:
             LeaseLost: the task's lease was lost.
-            StepRefused: called inside a step. Request approval between steps.
+            StepRefused: called inside a step, or the approval was used with other files.
             TaskWaits: the task now waits. Let it propagate.
             TooMany: the agent has too many waiting tasks. Let it propagate.
         """
         if kind not in _KINDS:
             raise ValueError(f"kind must be one of {', '.join(sorted(_KINDS))}")
         task = given_or_in_hand(task)
-        body = {
+        arguments.flag("workspace", workspace)
+        body: dict[str, Any] = {
             "task_id": task.id,
             "lease_token": task.lease_token,
             "action": _written(action),
@@ -145,35 +153,45 @@ class Approvals(Calls):
             "expires_in_seconds": _whole_seconds(expires_in),
             "on_expiry": arguments.text("on_expiry", on_expiry),
         }
-        approval = suspending(task, lambda: self._ask(body))
+        approval = suspending(task, lambda: self._ask(task, body, workspace=workspace))
         if approval.status == "PENDING":
             _leave(task, f"for approval of {summary or key}")
         return approval
 
-    def _ask(self, body: Mapping[str, Any]) -> Approval:
+    def _ask(self, task: Task[Any], body: Mapping[str, Any], *, workspace: bool) -> Approval:
+        files = files_precondition(task) if workspace else []
+        body = {**body, "preconditions": [*body["preconditions"], *files]}
         # A retry arrives after the lease has ended, so it needs a key to find the first response.
         headers = {"Idempotency-Key": str(uuid.uuid4())}
         with _between_steps():
             approval: Approval = self._call(
                 "POST", "/api/approvals", body, headers=headers, read=Approval.from_json
             )
+        check_files(task, approved_files(approval.preconditions), files)
         return approval
 
-    def use_approval(self, approval: Approval, action: str | bytes) -> Approval:
+    def use_approval(
+        self, approval: Approval, action: str | bytes, *, task: Task[Any] | None = None
+    ) -> Approval:
         """Mark an approval as used. Perform the action only after this returns.
 
         Args:
             approval: the result of `request_approval`.
             action: what you are about to send or run. It must equal the approved bytes.
+            task: None for the running handler's task. It is needed only with a workspace.
 
         Raises:
             Conflict: the action differs, the approval was used or has expired, or a precondition
                 fails.
             Forbidden: the task's lease was lost.
+            StepRefused: a workspace's files have changed since the request.
         """
         digest = hashlib.sha256(_as_bytes(action)).hexdigest()
         if not approval.approved:
             raise Conflict("the action was not approved", code="wrong_state")
+        if approved := approved_files(approval.preconditions):
+            task = given_or_in_hand(task)
+            check_files(task, approved, files_precondition(task))
         path = f"/api/approvals/{quote(approval.id, safe='')}/use"
         headers = {"Idempotency-Key": str(uuid.uuid4())}
         return cast(

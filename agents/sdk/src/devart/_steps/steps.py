@@ -112,9 +112,11 @@ class Step:
         try:
             self._files.take()
             self._work.start()
-            permit = self._permit = self._permit or self._begin()
+            permit = self._permit = self._permit or self._files.begin_step(
+                self._begin, self._tell_failure
+            )
             if permit.status == "DONE":
-                self._files.replay_step()
+                self._files.replay_step(permit.tries)
             else:
                 self._files.start()
         except BaseException:
@@ -145,7 +147,7 @@ class Step:
                 self.save()
             elif not (self._task.reported or _ended_lease(error)):
                 with contextlib.suppress(Exception):  # It ends the attempt by itself.
-                    self._files.save()
+                    self._files.save_step(self.tries)
                 self._fail(error)
         finally:
             self._work.finish()
@@ -205,7 +207,7 @@ class Step:
             return None if spend is None else spend.settle(amount, usage=usage)
         try:
             form, text = self._form_of(result)
-            self._files.save()
+            self._files.save_step(self.tries)
         except Exception:
             if spend is not None:
                 spend.tell(amount, usage=usage)

@@ -167,7 +167,8 @@ class ToolCall:
         if permit.response["verdict"] != "run":
             with self._exactly():
                 self._extra = dict(json.loads(permit.response.get("extra") or "{}"))
-            self._files.replay_call(self._extra)
+            is_rejected = permit.response["verdict"] == "rejected"
+            self._files.replay_call({"workspaces": []} if is_rejected else self._extra)
             return False
         try:
             self._files.start()
@@ -287,6 +288,7 @@ class ToolCall:
         self._note_changes()
         with contextlib.suppress(Exception):  # It ends the attempt by itself.
             self._save_files()
+            self._files.note_failed()
         is_cancelled = isinstance(error, asyncio.CancelledError)
         if is_cancelled and not self._permit.is_once and not self._task.should_stop:
             error = ToolError(f"The call of {self._name} was cancelled.")

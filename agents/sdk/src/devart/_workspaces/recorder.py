@@ -34,6 +34,7 @@ class Recorder:
         open: the open workspaces, by name.
         threads: for async calls. Plain calls that wait for a turn can fill the event loop's.
         lock: held while files are scanned or restored.
+        warn: adds a warning to the task's log.
     """
 
     def __init__(self, task: Task[Any], warn: Callable[[str], None]) -> None:
@@ -43,7 +44,7 @@ class Recorder:
         self.lock = threading.RLock()
         self._task = task
         self._attempt = task.attempt_state
-        self._warn = warn
+        self.warn = warn
         self._stores: list[Store] = []
         self._writer: Work | None = None
         self._failure: Exception | None = None
@@ -119,11 +120,17 @@ class Recorder:
             for name, workspace in workspaces
             for path, mark in sorted(workspace.changed().items())
         )
-        digests = " ".join(f"{name} {it.digest}" for name, it in workspaces)
-        return {
-            "digest": hashlib.sha256(digests.encode()).hexdigest(),
-            "changed": dict(itertools.islice(changed, MAX_NAMED)),
-        }
+        return {"digest": self.digest(), "changed": dict(itertools.islice(changed, MAX_NAMED))}
+
+    def digest(self) -> str:
+        """Return the digest of all workspaces at the last scan."""
+        digests = " ".join(f"{name} {it.digest}" for name, it in sorted(self.open.items()))
+        return hashlib.sha256(digests.encode()).hexdigest()
+
+    def remember(self, topic: str, value: object) -> Any:
+        """Return the first value that any attempt gave for a topic."""
+        with self.exactly("the workspace cannot be saved"):
+            return self._stores[-1].remember(topic, value)
 
     def start(self, work: Work) -> None:
         """Prepare the files for work that runs, and give it the changes from now on."""
@@ -133,7 +140,7 @@ class Recorder:
     def update_dependencies(self) -> None:
         """Install what replayed calls had installed."""
         for workspace in list(self.open.values()):
-            workspace.update_dependencies(self._warn)
+            workspace.update_dependencies(self.warn)
 
     def release(self, work: Work) -> None:
         """Return the turn to the enclosing work."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 from pathlib import Path
 from typing import Any
 
@@ -68,6 +69,16 @@ class Store:
         """Make this attempt's changes the saved state."""
         if self._replayed or not self._has_reported:
             self._report({})
+
+    def remember(self, topic: str, value: object) -> Any:
+        """Store a value in a step of its own, or return the value that the step already has."""
+        path = f"steps/devart:files:{hashlib.sha256(topic.encode()).hexdigest()[:16]}"
+        lease = {"lease_token": self._task.lease_token}
+        permit = self._send("POST", f"{path}/begin", {**lease, "effect": "pure"})
+        if permit["status"] == "DONE":
+            return permit["result"]
+        self._send("POST", f"{path}/complete", {**lease, "result": value})
+        return value
 
     def _assign(self, change: str, owners: list[Work], details: dict[str, Any]) -> None:
         for work in owners:

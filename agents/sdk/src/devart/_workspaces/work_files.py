@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterator, Mapping, Sequence
+import uuid
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
 from devart._core.attempt import Work
 from devart._core.errors import StepRefused
-from devart._core.models import Task
+from devart._core.models import StepPermit, Task
 from devart._workspaces.guard import Guards, guards_of
 from devart._workspaces.recorder import Recorder, recorder_of
 
@@ -80,6 +81,23 @@ class WorkFiles:
         if self._recorder:
             raise self._recorder.turns.defer(self._work)
 
+    def begin_step(
+        self, begin: Callable[[], StepPermit], fail: Callable[[str], None]
+    ) -> StepPermit:
+        """Begin a step. If a user may have approved it for other files, a failed try asks again."""
+        if not (self._work.is_once and (recorder := self._holding())):
+            return begin()
+        digest, token = recorder.digest(), uuid.uuid4().hex
+        has_other_files = self._remember("first", digest) != digest
+        permit = begin()
+        if permit.status != "DONE" and has_other_files and self._remember(digest, token) == token:
+            fail(
+                "This try did not start, because the workspace's files differ from an earlier "
+                "attempt's."
+            )
+            return begin()
+        return permit
+
     def start(self) -> None:
         """Start to record."""
         if recorder := self._holding():
@@ -92,19 +110,32 @@ class WorkFiles:
             with recorder.exactly(f"the files of {self._label} cannot be saved"):
                 recorder.scan()
         guards = self._guards()
-        extra = {
-            "workspaces": self._work.changes,
-            "sandboxes": guards and guards.finish(self._work),
-        }
-        return {name: value for name, value in extra.items() if value}
+        extra: dict[str, Any] = {"workspaces": self._work.changes} if recorder else {}
+        if guards and (changed := guards.finish(self._work)):
+            extra["sandboxes"] = changed
+        return extra
+
+    def save_step(self, tries: int) -> None:
+        """Store a step's changes, and note that they are complete."""
+        self.save()
+        self._remember(f"saved {tries}", True)
+
+    def note_failed(self) -> None:
+        """Keep a call's changes, which later steps may describe. Confirming it clears `extra`."""
+        if self._work.changes:
+            self._remember("failed", self._work.changes)
 
     def replay_call(self, extra: Mapping[str, Any]) -> None:
         """Repeat a tool call's changes, and end the turn."""
-        self._replay(extra.get("workspaces", ()))
+        if "workspaces" in extra or not self._holding():
+            self._replay(extra.get("workspaces", ()))
+        else:
+            self._replay(self._remember("failed", []))
+            self._warn_of_lost_changes()
         if "sandboxes" in extra:
             guards_of(self._task).replay(self._work, extra["sandboxes"])
 
-    def replay_step(self) -> None:
+    def replay_step(self, tries: int) -> None:
         """Repeat a step's changes, and end the turn."""
         stores = [it.store for it in list(self._recorder.open.values())] if self._recorder else []
         if any(self._work.key in it.unrecorded_steps for it in stores):
@@ -113,7 +144,10 @@ class WorkFiles:
                 "changes to files were not recorded. Start a new task"
             )
             raise self._work.attempt.interrupt(StepRefused(problem))
+        is_complete = not (self._work.is_once and stores) or self._remember(f"saved {tries}", False)
         self._replay([(it.name, one) for it in stores for one in it.steps.get(self._work.key, ())])
+        if not is_complete:
+            self._warn_of_lost_changes()
 
     def pause(self) -> None:
         """Give up the turn until `resume`."""
@@ -139,7 +173,9 @@ class WorkFiles:
                 problem = f"{failure}: it changed the workspace {name!r}. Open that before the call"
                 raise self._work.attempt.interrupt(StepRefused(problem))
             with recorder.exactly(failure):
-                if not recorder.open[name].apply(change, owners, if_same=self._is_patient):
+                if not recorder.open[name].apply(
+                    change, owners, recorder.warn, if_same=self._is_patient
+                ):
                     self.defer()
             self._applied += 1
             recorder.turns.note_change()
@@ -147,6 +183,19 @@ class WorkFiles:
             with recorder.exactly(failure):
                 recorder.start(outer[-1])
         self.release()
+
+    def _remember(self, topic: str, value: object) -> Any:
+        """Return the first value for a topic of `once` work in a workspace, and else `value`."""
+        if self._work.is_once and (recorder := self._holding()):
+            return recorder.remember(f"{topic} {self._work.key}", value)
+        return value
+
+    def _warn_of_lost_changes(self) -> None:
+        if self._recorder:
+            self._recorder.warn(
+                f"The workspace may lack changes of {self._label}. It was replayed without a "
+                "complete record of them, as happens when a user confirms it as done."
+            )
 
     def _holding(self) -> Recorder | None:
         recorder = self._recorder

@@ -51,7 +51,9 @@ class Workspace:
         if "files" in report:
             self._applied.add(self.store.save(self.folder.archive, report["files"], owners))
 
-    def apply(self, change: str, owners: list[Work], *, if_same: bool) -> bool:
+    def apply(
+        self, change: str, owners: list[Work], warn: Callable[[str], None], *, if_same: bool
+    ) -> bool:
         """Repeat a change unless the folder has it, and return whether it has it now."""
         if change not in self._applied:
             self.store.download(change, self.folder.archive)
@@ -60,6 +62,11 @@ class Workspace:
             self._note(report)
             self._applied.add(change)
             self._outdated.update(report["excluded"])
+            for path in report["redacted"]:
+                warn(
+                    f"{path} was restored without a credential, so git cannot authenticate. Set "
+                    "the credential outside of tools and steps, or use a credential helper."
+                )
             self.store.note_replayed(change, owners)
         return True
 

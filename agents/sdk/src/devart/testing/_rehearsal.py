@@ -22,6 +22,7 @@ from devart._transport.transfers import Download, Upload
 from devart._transport.transport import Patience
 from devart._turns.turns import Turn
 from devart._worker.handler import HandlerRunner
+from devart._workspaces.approved_files import approved_files
 from devart.agent import AgentSDK
 from devart.async_agent import AsyncAgentSDK
 from devart.testing._in_lines import in_lines
@@ -275,13 +276,21 @@ class Rehearsal:
 
     def _ask(self, body: Mapping[str, Any]) -> Any:
         asked = self._approvals.get(body["key"])
-        if asked is not None and asked["action"] == body["action"]:
+        if (
+            asked is not None
+            and asked["action"] == body["action"]
+            and (
+                asked.get("consumed_at")
+                or approved_files(asked["preconditions"]) == approved_files(body["preconditions"])
+            )
+        ):
             return asked
         self._refuse_running_step()
         decision = self._decide(body)
         self._approvals[body["key"]] = {
             "id": body["key"],
             "action": body["action"],
+            "preconditions": body["preconditions"],
             "status": _STATUS_OF_DECISION[decision],
             "decision": decision,
         }

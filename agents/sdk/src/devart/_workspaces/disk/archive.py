@@ -6,6 +6,7 @@ import gzip
 import hashlib
 import io
 import json
+import os
 import re
 import shutil
 import tarfile
@@ -16,7 +17,7 @@ from typing import IO, Any
 from devart._workspaces.disk.states import (
     Changes,
     Refused,
-    no_follow,
+    open_content,
     printable,
     read_name,
     read_state,
@@ -30,9 +31,10 @@ class StillChanging(Exception):
 
 def pack(archive: str, root: str, changes: Changes, notes: dict[str, Any], room: int) -> None:
     """Write an archive of at most `room` bytes. `notes` are added to its manifest."""
+    oldest_first = sorted(changes.items(), key=lambda it: (_modified(f"{root}/{it[0]}"), it[0]))
     entries = [
         {**write_name("path", path), "before": before, "after": after}
-        for path, (before, after) in sorted(changes.items())
+        for path, (before, after) in oldest_first
     ]
     manifest = json.dumps({"version": 1, **notes, "entries": entries}).encode()
     blobs = {
@@ -85,6 +87,13 @@ def unpack(archive: str, blobs: str) -> tuple[Changes, dict[str, Any]]:
     return changes, manifest
 
 
+def _modified(path: str) -> int:
+    try:
+        return os.lstat(path).st_mtime_ns
+    except OSError:
+        return 0
+
+
 def _member(name: str, size: int) -> tarfile.TarInfo:
     member = tarfile.TarInfo(name)
     member.size = size
@@ -96,7 +105,7 @@ def _add(
 ) -> str:
     """Add a file, and return the digest of what was read."""
     try:
-        with open(path, "rb", opener=no_follow) as file:
+        with open_content(path) as file:
             reader = _Reader(file, check)
             tar.addfile(member, reader)
     except (FileNotFoundError, EOFError):

@@ -5,8 +5,11 @@ from __future__ import annotations
 import contextlib
 import os
 import shutil
+import time
 from collections.abc import Iterable, Iterator
+from pathlib import Path
 
+from devart._workspaces.disk.credentials import PLACEHOLDER, is_config, refill
 from devart._workspaces.disk.repository import is_in_git, is_object
 from devart._workspaces.disk.states import (
     Changes,
@@ -22,8 +25,11 @@ from devart._workspaces.disk.states import (
 )
 
 
-def restore(root: str, changes: Changes, blobs: str, present: Iterable[str]) -> None:
-    """Apply changes, given the folder with their contents and the paths that a scan has found."""
+def restore(root: str, changes: Changes, blobs: str, present: Iterable[str]) -> list[str]:
+    """Apply changes, given the folder with their contents and the paths that a scan has found.
+
+    Return the git configurations that now lack a credential.
+    """
     found = {path: _state(root, path) for path in changes}
     _check(changes, found, present)
     wanted = {
@@ -39,6 +45,12 @@ def restore(root: str, changes: Changes, blobs: str, present: Iterable[str]) -> 
             _make_parents(root, path)
             with _writable_parent(f"{root}/{path}"):
                 _create(f"{root}/{path}", after, blobs)
+    files = [it for it, (_, after) in changes.items() if is_a("file", after)]
+    for path in files:
+        if not is_in_git(path):  # Their order tells `make` what is out of date.
+            os.utime(f"{root}/{path}", ns=(time.time_ns(),) * 2, follow_symlinks=False)
+    configs = [it for it in files if is_config(f"/{it}")]
+    return [printable(it) for it in configs if PLACEHOLDER in Path(root, it).read_bytes()]
 
 
 def _check(changes: Changes, found: dict[str, State | None], present: Iterable[str]) -> None:
@@ -87,7 +99,12 @@ def _create(path: str, state: State, blobs: str) -> None:
         os.symlink(read_name("target", state), path)
         return
     if state["type"] == "file":
-        _write(path, f"{blobs}/{state['sha256']}")
+        blob = f"{blobs}/{state['sha256']}"
+        if is_config(path) and is_a("file", read_state(path)):
+            config = refill(Path(blob).read_bytes(), Path(path).read_bytes())
+            blob = f"{blobs}/config"
+            Path(blob).write_bytes(config)
+        _write(path, blob)
     elif not is_a("dir", read_state(path)):
         remove(path)
         os.mkdir(path)

@@ -18,6 +18,9 @@ _CACHES = ("__pycache__", ".pytest_cache", ".mypy_cache", ".ruff_cache", ".cache
 DEFAULT_EXCLUDE: tuple[str, ...] = ("node_modules", ".venv", "target", "*.egg-info", *_CACHES)
 """The names of the dependencies and caches that a workspace leaves out."""
 
+# Only one of these beside it makes a folder named `target` the output of a build.
+_BUILD_FILES = ("Cargo.toml", "pom.xml", "build.sbt", "project.clj", "target/CACHEDIR.TAG")
+
 # An installation shows near the top of its folder, and reading all of it would slow every call.
 _SAMPLED_ENTRIES = 500
 _COARSEST_TICK_NS = 2_000_000_000
@@ -63,6 +66,7 @@ class Scanner:
         self._root = root
         self._scratch = scratch
         self._exclude = re.compile("|".join(map(fnmatch.translate, exclude)) or "(?!)")
+        self._own_patterns = [it for it in exclude if it not in DEFAULT_EXCLUDE]
         self._skip = skip
         self._top = _Listing()
         self._changes: Changes = {}
@@ -89,7 +93,7 @@ class Scanner:
             self._compare(prefix, listing, [], [])
             return
         try:
-            if (stamp := _stamp(os.fstat(folder))) != listing.stamp:
+            if (stamp := (*_stamp(os.fstat(folder)), in_excluded)) != listing.stamp:
                 listing.stamp = self._trusted(stamp)
                 self._list(prefix, listing, os.listdir(folder), in_excluded=in_excluded)
             if listing.repository is not None:
@@ -125,6 +129,10 @@ class Scanner:
     def _excludes(self, prefix: str, name: str) -> bool:
         if not self._exclude.match(name):
             return False
+        if name == "target" and not any(fnmatch.fnmatch(name, it) for it in self._own_patterns):
+            folder = f"{self._root}/{prefix}"
+            if not any(os.path.lexists(folder + it) for it in _BUILD_FILES):
+                return False
         # The default names are those of folders. A file called `target` is ordinary work.
         return name not in DEFAULT_EXCLUDE or not os.path.isfile(f"{self._root}/{prefix}{name}")
 

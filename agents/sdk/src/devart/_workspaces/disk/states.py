@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import contextlib
 import hashlib
+import io
 import os
 import shutil
 import stat
-from typing import Any
+from typing import IO, Any
+
+from devart._workspaces.disk.credentials import is_config, redact
 
 State = dict[str, Any]
 Changes = dict[str, tuple[State | None, State | None]]
@@ -30,7 +33,7 @@ def read_state(path: str) -> State | None:
             return {"type": "dir", "mode": mode & 0o777}
         if stat.S_ISREG(mode):
             digest, size = hashlib.sha256(), 0
-            with open(path, "rb", buffering=0, opener=no_follow) as file:
+            with open_content(path) as file:
                 while chunk := file.read(CHUNK_BYTES):
                     digest.update(chunk)
                     size += len(chunk)
@@ -41,6 +44,14 @@ def read_state(path: str) -> State | None:
                 "sha256": digest.hexdigest(),
             }
     return None
+
+
+def open_content(path: str) -> IO[bytes]:
+    """Open a file to read the content that is recorded."""
+    if not is_config(path):
+        return open(path, "rb", opener=no_follow)
+    with open(path, "rb", opener=no_follow) as file:
+        return io.BytesIO(redact(file.read()))
 
 
 def no_follow(path: str, flags: int) -> int:

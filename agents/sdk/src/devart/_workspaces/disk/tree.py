@@ -18,6 +18,7 @@ ARCHIVE = "change.tar.gz"
 MAX_NAMED = 200
 _MAX_LISTED = 1000
 _PACK_TRIES = 5
+_TIED_TO_HEAD = ("index", "reftable/tables.list")
 
 
 class Tree:
@@ -65,6 +66,7 @@ class Tree:
     def apply(self, if_same: bool) -> dict[str, Any] | None:
         """Repeat a change, scan, and also return the `excluded` paths that the change touched.
 
+        `redacted` has the git configurations that lack a credential.
         With `if_same`, return None instead unless all files are as the change found them.
         """
         with tempfile.TemporaryDirectory(dir=self._scratch) as blobs:
@@ -73,8 +75,8 @@ class Tree:
             if if_same and manifest.get("digest") not in (None, self._digest()):
                 return None
             self._check_bases(manifest.get("heads", {}))
-            restore(self._root, changes, blobs, self._scanner.states)
-        return {**self.scan(), "excluded": manifest.get("excluded", [])}
+            redacted = restore(self._root, changes, blobs, self._scanner.states)
+        return {**self.scan(), "excluded": manifest.get("excluded", []), "redacted": redacted}
 
     def summary(self) -> dict[str, str]:
         """Return short hashes of all files or, if they are too many, of the top-level entries."""
@@ -92,14 +94,18 @@ class Tree:
         """Return the branches that were checked out, which may have moved in a later clone."""
         states = self._scanner.states
         paths = [branch_file(self._root, it) for it in self._scanner.heads if it in changes]
+        # Tables of refs have other names in every clone, so a list needs all of its tables.
+        lists = [it for it in changes if it.endswith("/reftable/tables.list") and is_in_git(it)]
+        if folders := tuple(it.removesuffix("tables.list") for it in lists):
+            paths += [it for it in states if it.startswith(folders)]
         return {it: (states[it], states[it]) for it in paths if it in states}
 
     def _bases(self, changes: Changes) -> dict[str, list[str]]:
-        """Return HEAD's commits before and after, for each repository whose index has changed."""
+        """Return HEAD's commits before and after, where a file that is tied to it has changed."""
         return {
             path: [self._heads.get(path, ""), commit]
             for path, commit in self._scanner.heads.items()
-            if f"{path.removesuffix('HEAD')}index" in changes
+            if any(path.removesuffix("HEAD") + it in changes for it in _TIED_TO_HEAD)
         }
 
     def _check_bases(self, bases: dict[str, list[str]]) -> None:
