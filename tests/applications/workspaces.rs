@@ -371,7 +371,7 @@ async fn the_question_about_an_interrupted_call_says_that_its_edits_are_lost() -
         )
         .fetch_one(&world.db.owner)
         .await?;
-        assert_eq!(summary.contains("workspace are lost"), has_workspace);
+        assert_eq!(summary.contains("workspace may be lost"), has_workspace);
     }
     Ok(())
 }

@@ -78,7 +78,7 @@ declare
     v_approval devart.approvals;
     v_is_restored constant boolean := devart_private.restored_at(p_step.task_id) is not null;
     v_files_warning constant text := (
-        select 'If you confirm it as done, its changes to the workspace are lost.'
+        select 'If you confirm it as done, its changes to the workspace may be lost.'
         from devart_private.workspaces w
         where w.task_id = p_step.task_id and w.name <> 'runner'
           and (p_step.tries > 0 or v_is_restored)
