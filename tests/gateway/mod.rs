@@ -15,6 +15,7 @@ mod gemini;
 mod health;
 mod key_files;
 mod keys;
+mod media;
 mod models;
 mod other_models;
 mod prices;

@@ -63,6 +63,14 @@ const CACHE_WRITE_1H: &str = "cache_write_1h_token";
 /// The units that add up to a call's total input.
 const INPUTS: [&str; 4] = [INPUT, CACHED_INPUT, CACHE_WRITE, CACHE_WRITE_1H];
 
+/// The total of a call's audio. A price for it takes the place of the prices of its parts.
+const AUDIO: &str = "audio_token";
+const AUDIO_PARTS: [&str; 3] = [
+    "audio_input_token",
+    "audio_cached_token",
+    "audio_output_token",
+];
+
 /// Units used, and how many of each: `{"input_token": 1200, "output_token": 300}`.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Usage(BTreeMap<String, Decimal>);
@@ -275,13 +283,24 @@ impl Prices {
     }
 
     /// Returns the billable part of a provider's usage, and the unpriced units that may make the
-    /// real cost higher. Input without its own price is billed as the nearest kind that has one.
+    /// real cost higher. Input or a search without its own price is billed as the nearest kind that
+    /// has one.
     pub fn billable(&self, usage: &Usage) -> (Usage, Vec<String>) {
         let (mut billable, mut unpriced) = (Usage::default(), Vec::new());
+        let uses = |unit: &str| usage.0.contains_key(unit);
+        let counted_twice: &[&str] = match uses(AUDIO) && AUDIO_PARTS.into_iter().any(uses) {
+            true if self.has(AUDIO) => &AUDIO_PARTS,
+            true => &[AUDIO],
+            false => &[],
+        };
         for (unit, quantity) in &usage.0 {
+            if counted_twice.contains(&unit.as_str()) {
+                continue;
+            }
             let nearest: &[&str] = match unit.as_str() {
                 CACHE_WRITE_1H => &[CACHE_WRITE_1H, CACHE_WRITE, INPUT],
                 CACHED_INPUT | CACHE_WRITE => &[unit, INPUT],
+                "maps_search" => &[unit, "web_search"],
                 _ => &[unit],
             };
             if let Some(billed) = nearest.iter().find(|unit| self.has(unit)) {

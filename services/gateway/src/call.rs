@@ -111,6 +111,7 @@ impl Call {
             && self.test_of.is_none()
             && !may_repeat
             && self.other_models.is_empty()
+            && crate::media::expected(&self.request).is_none()
             && let Some(verdict) = store
                 .begin_in_batch(self, ticket, identity, &conversation, is_urgent)
                 .await?

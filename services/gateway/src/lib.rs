@@ -23,6 +23,7 @@ mod gemini;
 mod in_flight;
 mod incoming;
 mod key_file;
+mod media;
 mod model_list;
 mod observe;
 mod other_models;

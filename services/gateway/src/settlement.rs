@@ -11,6 +11,7 @@ use crate::batches::SharedError;
 use crate::ending::{Ending, SUCCEEDED};
 use crate::endpoint::Endpoint;
 use crate::in_flight::Flight;
+use crate::media::{audio, images};
 use crate::request::ModelRequest;
 use crate::state::Gateway;
 use crate::store::Admission;
@@ -82,9 +83,11 @@ impl Held {
         };
         let continues =
             conversation::digest(&request.previous_response()).filter(|_| reported.is_none());
+        let mut output_tokens = output_tokens;
         let mut usage = reported.unwrap_or_else(|| {
             let mut usage = Usage::default();
             usage.add(INPUT, request.input_tokens);
+            output_tokens = audio::add_estimate(&mut usage, request, response, output_tokens);
             usage
         });
         if estimated {
@@ -92,6 +95,7 @@ impl Held {
             let so_far = usage.units.get(OUTPUT).copied().unwrap_or_default();
             usage.add(OUTPUT, output_tokens.min(most).saturating_sub(so_far));
         }
+        let estimated = images::add_used(&mut usage, request, response) || estimated;
         let names = [
             &*self.admission.upstream,
             response["model"].as_str().unwrap_or_default(),

@@ -13,11 +13,10 @@ pub const INPUT: &str = "input_token";
 pub const OUTPUT: &str = "output_token";
 
 /// Items of a response that OpenAI bills per call, and their units.
-const BILLED_TOOLS: [(&str, &str); 4] = [
+const BILLED_TOOLS: [(&str, &str); 3] = [
     ("web_search_call", "web_search"),
     ("file_search_call", "file_search"),
     ("code_interpreter_call", "code_interpreter"),
-    ("image_generation_call", "image_generation"),
 ];
 
 /// Service tiers, speeds and regions that change the price of a token.
@@ -45,11 +44,22 @@ pub struct Usage {
     pub other_models: Vec<OtherModel>,
 }
 
-/// The usage of an advisor or a server-side fallback.
+/// The usage of an advisor, a server-side fallback or the image tool.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct OtherModel {
-    model: String,
-    tokens: BTreeMap<&'static str, u64>,
+    pub model: String,
+    pub tokens: BTreeMap<&'static str, u64>,
+    pub is_image_tool: bool,
+}
+
+impl OtherModel {
+    pub fn new(model: &str, usage: Usage) -> Self {
+        Self {
+            model: model.replace('\0', ""),
+            tokens: usage.units,
+            is_image_tool: false,
+        }
+    }
 }
 
 impl Usage {
@@ -108,6 +118,13 @@ impl Usage {
         }
     }
 
+    /// Adds audio in OpenAI's format to its own unit and to the total, `audio_token`. It is also
+    /// counted as input or output, so its price is a surcharge.
+    pub fn add_audio(&mut self, unit: &'static str, tokens: u64) {
+        self.add(unit, tokens);
+        self.add("audio_token", tokens);
+    }
+
     /// Adds usage in OpenAI's format, whose input count includes cache reads and writes.
     fn add_openai(&mut self, usage: &Value, input: &str, output: &str) {
         let [read, written] = [input, output].map(|it| &usage[format!("{it}_tokens_details")]);
@@ -125,9 +142,11 @@ impl Usage {
         // Some providers count reasoning only in the total.
         let rest = count(&usage["total_tokens"]).saturating_sub(input);
         self.add(OUTPUT, output.max(rest));
-        // Also counted as input or output: a price for this unit is a surcharge.
-        self.add("audio_token", count(&read["audio_tokens"]));
-        self.add("audio_token", count(&written["audio_tokens"]));
+        let audio = count(&read["audio_tokens"]);
+        let cached_audio = audio.saturating_sub(input - cached).min(cached);
+        self.add_audio("audio_input_token", audio - cached_audio);
+        self.add_audio("audio_cached_token", cached_audio);
+        self.add_audio("audio_output_token", count(&written["audio_tokens"]));
         self.reasoning_tokens = written["reasoning_tokens"].as_u64();
     }
 
@@ -148,10 +167,8 @@ impl Usage {
     fn add_other_model(&mut self, part: &Value) {
         let mut other = Self::default();
         other.add_anthropic_tokens(part);
-        self.other_models.push(OtherModel {
-            model: part["model"].as_str().unwrap_or_default().replace('\0', ""),
-            tokens: other.units,
-        });
+        let model = part["model"].as_str().unwrap_or_default();
+        self.other_models.push(OtherModel::new(model, other));
         self.units.entry(INPUT).or_default();
     }
 

@@ -65,8 +65,8 @@ set search_path = pg_catalog, pg_temp as $$
     having p_prices ->> 'input_mtok' is not null and (select count(*) from thresholds) <= 1
 $$;
 
--- The catalog's column media_prices for a Gemini model, or {} for another, whose usage has no such
--- units. Audio without a price of its own costs as much as text.
+-- The catalog's column media_prices, or {} if the model has none. Gemini's audio without a price of
+-- its own costs as much as text.
 create or replace function devart_private.genai_media_column(p_id text, p_prices jsonb)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -79,13 +79,15 @@ set search_path = pg_catalog, pg_temp as $$
             ('audio_cached_token', p.usd -> 'cache_audio_read_mtok', p.usd -> 'cache_read_mtok'),
             ('audio_output_token', p.usd -> 'output_audio_mtok', p.usd -> 'output_mtok'),
             ('image_input_token', p.usd -> 'input_image_mtok', p.usd -> 'input_mtok'),
+            ('image_cached_token', p.usd -> 'cache_image_read_mtok', p.usd -> 'cache_read_mtok'),
             ('image_output_token', p.usd -> 'output_image_mtok', p.usd -> 'output_mtok'),
             ('video_input_token', p.usd -> 'input_video_mtok', p.usd -> 'input_mtok'),
             ('video_output_token', p.usd -> 'output_video_mtok', p.usd -> 'output_mtok')) u)
-    select case when starts_with(p_id, 'gemini') then jsonb_build_object(
+    select case when count(*) > 0 then jsonb_build_object(
         'media_prices', jsonb_object_agg(u.unit, trim_scale(round(
             greatest(u.media::numeric - coalesce(u.text::numeric, 0), 0), 6)))) else '{}' end
-    from units u where u.media is not null or starts_with(u.unit, 'audio')
+    from units u
+    where u.media is not null or starts_with(p_id, 'gemini') and starts_with(u.unit, 'audio')
 $$;
 
 -- The clauses that give a model other names than its id, or null.

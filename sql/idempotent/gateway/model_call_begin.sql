@@ -350,6 +350,7 @@ begin
             -- Waiting for a healthy deployment is better than the last resort.
             exit when v_deployment.cooling_until > clock_timestamp() and v_test_of is null
                 and v_over_limit ->> 'code' = 'rate_limited';
+            v_call.cost_usd := null;
             v_call.deployment_id := v_deployment.id;
             if p_options -> 'other_models' <> '[]' then
                 v_reason := devart_private.other_model_refusal(
@@ -365,6 +366,8 @@ begin
                 into v_call.cost_usd
                 from jsonb_array_elements_text(p_options -> 'other_models') as n (name);
             end if;
+            v_call := devart_private.with_media_costs(
+                v_call, v_model, v_deployment.provider, p_options -> 'media');
             v_answer := devart_private.hold_affordable_call(
                 v_call, v_model, strpos(v_name, '*') > 0, p_options -> 'tiers', p_input_unit,
                 p_input_tokens, p_least_output, p_most_output, p_choices, p_may_wait,

@@ -8,8 +8,12 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     return (
         select coalesce((
-            select jsonb_object_agg(
-                l.unit, devart_private.price_json(l.usd, l.above_units, l.usd_above, true))
+            select jsonb_object_agg(l.unit, case
+                -- A free model has no surcharges.
+                when l.place > 6 and 2 = (
+                    select count(*) from devart_private.current_prices(m.id) f
+                    where f.unit in ('input_token', 'output_token') and f.usd_per_unit = 0) then '0'
+                else devart_private.price_json(l.usd, l.above_units, l.usd_above, true) end)
             from devart_private.listed_prices(
                 devart_private.catalog_entry(m.provider, p_upstream)) l
             where l.usd is not null and p_upstream <> m.upstream), '{}') || coalesce((
@@ -91,8 +95,18 @@ set search_path = pg_catalog, pg_temp as $$
     from coalesce(p_prices -> p_unit, p_prices -> 'input_token') as p (price)
 $$;
 
--- The highest surcharge that an output token of this call can have. Only Gemini's own API reports
--- the media of a response.
+-- The price of the first of these units that has one, or 0.
+create or replace function devart_private.first_price(p_prices jsonb, p_units text[])
+returns numeric language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce((
+        select devart_private.token_price(p_prices, u.unit, 0)
+        from unnest(p_units) with ordinality as u (unit, place)
+        where p_prices ? u.unit order by u.place limit 1), 0)
+$$;
+
+-- The highest surcharge that an output token can have on Gemini's own API, where a request need not
+-- ask for media.
 create or replace function devart_private.output_surcharge(p_route text, p_model devart.models)
 returns numeric language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -110,8 +124,8 @@ $$;
 
 -- Calls reserve_model_call at the call's own prices. That function knows only the service's prices,
 -- so the token counts are scaled to cost the same. The flex discount is ignored, since the provider
--- may not grant it. p_call.cost_usd is held in addition, for other models that the request names.
--- All output is held with its highest surcharge.
+-- may not grant it. p_call.cost_usd is held in addition, for other models and media. All output is
+-- held with its highest surcharge, or with that of audio if p_call.usage names it.
 create or replace function devart_private.hold_model_call(
     p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
     p_input_unit text, p_input_tokens bigint, p_least int, p_most int, p_choices int,
@@ -120,31 +134,44 @@ create or replace function devart_private.hold_model_call(
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_input_factor numeric := 1;
+    v_is_spoken constant boolean := p_call.usage ? 'audio_output_token';
+    v_input_usd numeric;
+    v_input bigint := p_input_tokens;
+    v_threshold numeric;
     v_output_factor numeric := 1;
-    v_surcharge constant numeric := devart_private.output_surcharge(p_call.route, p_model);
+    v_surcharge numeric := devart_private.output_surcharge(p_call.route, p_model);
     v_of_service jsonb;
     v_prices jsonb;
     v_in_tiers jsonb;
     v_answer jsonb;
     v_cap int;
 begin
-    if p_is_pattern or p_tiers <> '[]' or p_call.cost_usd > 0 or v_surcharge > 0 then
+    if p_is_pattern or p_tiers <> '[]' or p_call.cost_usd > 0 or v_surcharge > 0 or v_is_spoken
+    then
         v_of_service := devart_private.model_call_prices(p_model.id, null);
         v_prices := devart_private.model_call_prices(p_model.id, p_model.upstream);
         v_in_tiers := (devart_private.prices_in_tiers(p_model, p_tiers - 'flex', v_prices)).prices;
-        v_input_factor := coalesce(
-            (devart_private.token_price(v_in_tiers, p_input_unit, p_input_tokens)
-                + coalesce(p_call.cost_usd / greatest(p_input_tokens, 1), 0))
-            / nullif(devart_private.token_price(v_of_service, p_input_unit, p_input_tokens), 0), 1);
+        if v_is_spoken then
+            v_surcharge := greatest(v_surcharge,
+                devart_private.first_price(v_in_tiers, '{audio_token,audio_output_token}'));
+        end if;
+        v_input_usd := coalesce(p_call.cost_usd, 0)
+            + p_input_tokens * devart_private.token_price(v_in_tiers, p_input_unit, p_input_tokens);
+        v_input := coalesce(ceil(v_input_usd / nullif(
+            devart_private.token_price(v_of_service, p_input_unit, p_input_tokens), 0)), v_input);
+        -- Fewer tokens are needed if scaling has made the input long enough for a higher price.
+        v_threshold := v_of_service -> p_input_unit ->> 'above_units';
+        if p_input_tokens <= v_threshold and v_input > v_threshold then
+            v_input := greatest(floor(v_threshold) + 1, ceil(v_input_usd / nullif(
+                devart_private.token_price(v_of_service, p_input_unit, v_input), 0)));
+        end if;
         v_output_factor := greatest(1e-9, coalesce(
             (devart_private.token_price(v_in_tiers, 'output_token', p_input_tokens) + v_surcharge)
-            / nullif(devart_private.token_price(v_of_service, 'output_token', p_input_tokens), 0),
-            1));
+            / nullif(devart_private.token_price(v_of_service, 'output_token', v_input), 0), 1));
     end if;
     v_answer := devart_private.reserve_model_call(
         p_model.id, p_call.service_id, p_call.agent_id, p_call.task_id, p_call.attempt,
-        p_input_unit, ceil(p_input_tokens * v_input_factor)::bigint,
+        p_input_unit, v_input,
         least(ceil(p_least * v_output_factor), 2147483647)::int,
         least(ceil(p_most * v_output_factor), 2147483647)::int, p_choices, p_hold_seconds,
         p_call.key_id, p_call.tags);

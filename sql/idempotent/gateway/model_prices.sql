@@ -185,12 +185,12 @@ end
 $$;
 
 -- An entry's prices in US dollars per unit, null where it has none. quoted_per: how many units a
--- list price is quoted for. The surcharges for media come last, from the seventh place.
+-- list price is quoted for. The surcharges for media and Maps come last, from the seventh place.
 create or replace function devart_private.listed_prices(p_entry devart.model_catalog)
 returns table (
     place bigint, unit text, usd numeric, above_units numeric, usd_above numeric, quoted_per numeric
 )
-language plpgsql immutable rows 13
+language plpgsql immutable rows 15
 set search_path = pg_catalog, pg_temp as $$
 begin
     return query
@@ -206,12 +206,14 @@ begin
               p_entry.web_search_price * 1000],
         p_entry.tier_prices[:5]) with ordinality as u (unit, listed, tier, place)
     union all
-    select 6 + m.place, m.unit, round((p_entry.media_prices ->> m.unit)::numeric * 1e-6, 12),
-        null, null, 1e6
+    select 6 + m.place, m.unit, round((p_entry.media_prices ->> m.unit)::numeric / q.per, 12),
+        null, null, q.per
     from unnest(array[
         'audio_input_token', 'audio_cached_token', 'audio_output_token', 'image_input_token',
-        'image_output_token', 'video_input_token', 'video_output_token'
-    ]) with ordinality as m (unit, place);
+        'image_output_token', 'video_input_token', 'video_output_token', 'image_cached_token',
+        'maps_search'
+    ]) with ordinality as m (unit, place),
+        lateral (select case m.unit when 'maps_search' then 1e3 else 1e6 end) as q (per);
 end
 $$;
 

@@ -1,5 +1,5 @@
--- Models that a provider calls within a request to another: advisors and server-side fallbacks.
--- Requests and responses use the provider's names for them.
+-- Models that a provider calls within a request to another: advisors, server-side fallbacks and the
+-- model of the image tool. Requests and responses use the provider's names for them.
 
 -- The models that serve this provider's name p_name. A model with that exact name wins, as for a
 -- direct call. Otherwise the models that the project can use come first, then exact upstream names,
@@ -58,7 +58,8 @@ returns numeric language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_input constant bigint := (
-        select least(sum(u.value::numeric), 1e15) from jsonb_each(p_tokens - 'output_token') u);
+        select least(sum(u.value::numeric), 1e15) from jsonb_each(p_tokens - 'output_token') u
+        where not starts_with(u.key, 'image_'));
     v_entry devart.model_catalog := devart_private.catalog_entry(p_provider, p_name);
     v_prices jsonb;
 begin
@@ -75,30 +76,47 @@ begin
     end if;
     return (
         select sum(u.value::numeric * devart_private.token_price(v_prices, u.key, v_input))
-        from jsonb_each(p_tokens) u);
+        -- Image tokens are also counted as text, and may have no surcharge.
+        from jsonb_each(p_tokens) u where v_prices ? u.key or not starts_with(u.key, 'image_'));
 end
 $$;
 
+-- Whether an admin's prices for a model take the place of those of the image tool's model: a price
+-- per image, or a model that is free.
+create or replace function devart_private.prices_images_itself(p_prices jsonb)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select p_prices ? 'image_generation' or p_prices @> '{"input_token": 0, "output_token": 0}'
+$$;
+
 -- Adds other models to a call's usage: their cost as the unit other_models_usd, and their tokens as
--- other_model_token, which is free unless a price is missing. p_used: an array of model and tokens.
+-- other_model_token, which is free unless a price is missing. The unit image_generation becomes
+-- free if the tool's tokens are charged. p_used: an array of model, tokens and is_image_tool.
 create or replace function devart_private.add_other_models(
     p_call devart.model_calls, p_usage jsonb, p_used jsonb
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_prices constant jsonb := (select h.prices from devart.holds h where h.id = p_call.id);
     v_used record;
 begin
     select trim_scale(round(sum(c.usd), 12)) as usd, sum(t.count) as tokens,
-        bool_and(c.usd is not null or t.count is null) as is_priced
+        bool_and(c.usd is not null or t.count is null) as is_priced,
+        bool_or(u.is_image_tool) as has_images
     into v_used
-    from jsonb_to_recordset(p_used) as u (model text, tokens jsonb),
+    from jsonb_to_recordset(p_used) as u (model text, tokens jsonb, is_image_tool boolean),
         devart_private.other_model_cost(p_call.project_id, p_call.provider, u.model, u.tokens)
             as c (usd),
-        lateral (select sum(e.value::numeric) from jsonb_each(u.tokens) e) as t (count);
+        lateral (
+            select sum(e.value::numeric) from jsonb_each(u.tokens) e
+            where not starts_with(e.key, 'image_')) as t (count)
+    where u.is_image_tool is not true
+       or c.usd is not null and not devart_private.prices_images_itself(v_prices);
     update devart.holds h
     set prices = h.prices || jsonb_strip_nulls(jsonb_build_object(
-        'other_models_usd', 1, 'other_model_token', case when v_used.is_priced then 0 end))
+        'other_models_usd', 1, 'other_model_token', case when v_used.is_priced then 0 end,
+        'image_generation', case when v_used.has_images then 0 end))
     where h.id = p_call.id;
     return p_usage || jsonb_strip_nulls(jsonb_build_object(
         'other_models_usd', v_used.usd, 'other_model_token', v_used.tokens));

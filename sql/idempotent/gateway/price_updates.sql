@@ -56,6 +56,15 @@ begin
 end
 $$;
 
+-- Adds the media prices that p_columns lacks from p_earlier, since genai-prices has only some.
+create or replace function devart_private.keep_media_prices(p_columns jsonb, p_earlier jsonb)
+returns jsonb language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(jsonb_set(
+        p_columns, '{media_prices}', p_earlier || nullif(p_columns -> 'media_prices', 'null')
+    ), p_columns)
+$$;
+
 -- Applies the due price changes to the columns of their catalog entries. Returns the number of
 -- entries.
 create or replace function devart_private.advance_model_catalog()
@@ -74,7 +83,8 @@ begin
     loop
         for v_day in select jsonb_object_keys(v_entry.price_changes) order by 1 loop
             exit when v_day::date > (now() at time zone 'UTC')::date;
-            v_entry := jsonb_populate_record(v_entry, v_entry.price_changes -> v_day);
+            v_entry := jsonb_populate_record(v_entry, devart_private.keep_media_prices(
+                v_entry.price_changes -> v_day, v_entry.media_prices));
             v_entry.price_changes := v_entry.price_changes - v_day;
         end loop;
         delete from devart.model_catalog c
@@ -164,10 +174,12 @@ begin
     elsif not (p_catalog ? 'providers' or v_list @? '$[*].models') then
         return v_list;
     end if;
-    select jsonb_agg(e.entry) into v_entries
+    select jsonb_agg(devart_private.keep_media_prices(e.entry, o.media_prices)) into v_entries
     from devart_private.entries_of_genai_prices(v_list, (
         select jsonb_agg(jsonb_build_object('provider', c.provider, 'model', c.model))
-        from devart.model_catalog c)) as e (entry);
+        from devart.model_catalog c)) as e (entry)
+    left join devart.model_catalog o
+        on o.provider = e.entry ->> 'provider' and o.model = e.entry ->> 'model';
     if v_entries is null then
         perform devart_private.refuse_argument(
             'catalog', 'has no token prices of a provider that the gateway can call');

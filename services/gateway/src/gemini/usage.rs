@@ -7,6 +7,9 @@ use serde_json::Value;
 use crate::request::ModelRequest;
 use crate::usage::{INPUT, OUTPUT, Usage, count, items};
 
+const SEARCH: &str = "googlesearch";
+const MAPS: &str = "googlemaps";
+
 /// The usage that a response reports, or `None` if it reports no tokens.
 pub fn reported(request: &ModelRequest, response: &Value) -> Option<Usage> {
     let (reported, mut usage) = (&response["usageMetadata"], Usage::default());
@@ -26,19 +29,30 @@ pub fn reported(request: &ModelRequest, response: &Value) -> Option<Usage> {
         return None;
     }
     add_media(&mut usage, reported, !request.route.has_output());
-    add_grounding(&mut usage, response);
+    add_grounding(&mut usage, request, response);
     Some(usage)
 }
 
-/// Whether Google Search is the only built-in tool. Its results are free. With other tools, the
-/// usage does not say which one added the tokens.
-fn only_searches(request: &ModelRequest) -> bool {
+/// The names of a request's built-in tools, in lower case and without underscores.
+fn built_in_tools(request: &ModelRequest) -> Vec<String> {
     let tools = request.value("tools");
     let kinds = items(&tools).filter_map(Value::as_object).flatten();
     let kinds = kinds.filter(|(_, tool)| !tool.is_null());
     let kinds = kinds.map(|(name, _)| name.replace('_', "").to_lowercase());
-    let built_in = Vec::from_iter(kinds.filter(|it| it != "functiondeclarations"));
-    !built_in.is_empty() && built_in.iter().all(|it| it.starts_with("googlesearch"))
+    kinds.filter(|it| it != "functiondeclarations").collect()
+}
+
+/// Whether Google Search and Maps are the only built-in tools. Their results are free. With other
+/// tools, the usage does not say which one added the tokens.
+fn only_searches(request: &ModelRequest) -> bool {
+    let tools = built_in_tools(request);
+    !tools.is_empty() && tools.iter().all(|it| it.starts_with(SEARCH) || it == MAPS)
+}
+
+pub fn offers_maps(request: &ModelRequest) -> bool {
+    request.route.is_gemini()
+        && (request.contains("googleMaps") || request.contains("google_maps"))
+        && built_in_tools(request).iter().any(|it| it == MAPS)
 }
 
 /// Adds the media tokens. They are also counted as input or output, so their price is a surcharge.
@@ -67,21 +81,47 @@ fn add_media(usage: &mut Usage, reported: &Value, is_embedding: bool) {
 }
 
 /// Adds the searches. Gemini 3 and later bill each query, and earlier models each grounded prompt.
-fn add_grounding(usage: &mut Usage, response: &Value) {
-    let of_all = |list: &'static str| {
-        items(&response["candidates"]).flat_map(move |it| items(&it["groundingMetadata"][list]))
+fn add_grounding(usage: &mut Usage, request: &ModelRequest, response: &Value) {
+    let candidates = || items(&response["candidates"]);
+    let of_all =
+        |list: &'static str| candidates().flat_map(move |it| items(&it["groundingMetadata"][list]));
+    let cites = |kind: &str| of_all("groundingChunks").any(|it| it[kind].is_object());
+    let parts = candidates().flat_map(|it| items(&it["content"]["parts"]));
+    let calls = parts.filter(|it| it["toolCall"]["toolType"] == "GOOGLE_MAPS");
+    let mut maps = distinct(calls.flat_map(|it| items(&it["toolCall"]["args"]["queries"])));
+    // Vertex AI lists the queries of Maps as retrievals, and the Gemini API as web searches.
+    if maps.is_empty() && cites("maps") && !cites("retrievedContext") {
+        maps = distinct(of_all("retrievalQueries"));
+    }
+    let mut web = &distinct(of_all("webSearchQueries")) - &maps;
+    let offers_search = || {
+        built_in_tools(request)
+            .iter()
+            .any(|it| it.starts_with(SEARCH))
     };
-    let queries = of_all("webSearchQueries").chain(of_all("imageSearchQueries"));
-    let mut queries: BTreeSet<&str> = queries.filter_map(Value::as_str).collect();
-    queries.remove("");
+    let is_only_maps =
+        (cites("maps") && !cites("web")) || (offers_maps(request) && !offers_search());
+    if maps.is_empty() && is_only_maps {
+        maps = std::mem::take(&mut web);
+    }
+    web.extend(distinct(of_all("imageSearchQueries")));
     let model = response["modelVersion"].as_str().unwrap_or_default();
     let most = match model.contains("gemini-1.") || model.contains("gemini-2.") {
         true => 1,
         false => usize::MAX,
     };
-    usage.add("web_search", queries.len().min(most) as u64);
-    let uses_maps = of_all("groundingChunks").any(|it| it["maps"].is_object());
-    usage.add("maps_search", uses_maps.into());
+    usage.add("web_search", web.len().min(most) as u64);
+    usage.add(
+        "maps_search",
+        maps.len().clamp(cites("maps").into(), most) as u64,
+    );
+}
+
+fn distinct<'a>(queries: impl Iterator<Item = &'a Value>) -> BTreeSet<&'a str> {
+    queries
+        .filter_map(Value::as_str)
+        .filter(|it| !it.is_empty())
+        .collect()
 }
 
 /// The service tier of a response. Vertex AI reports it as a type of traffic.

@@ -202,6 +202,7 @@ impl Store {
         let request = &call.request;
         let mut options = json!({
             "request": null,
+            "media": crate::media::expected(request),
             "tiers": request.tiers(), "is_retry": call.is_retry, "test_of": call.test_of,
             "tags": call.tags, "conversation": conversation, "ticket": ticket,
             "objects": call.objects, "other_models": call.other_models,

@@ -14,7 +14,7 @@ use crate::usage::items;
 #[derive(Default)]
 pub struct Response {
     latest: Object,
-    /// The finished items, used if the stream is cut off before its last event.
+    /// The finished items and begun images, used if the stream is cut off before its last event.
     done_items: Vec<Value>,
 }
 
@@ -49,7 +49,17 @@ impl Assembler for Response {
         match kind.as_str().unwrap_or_default() {
             "response.completed" | "response.incomplete" => return Event::End,
             "response.failed" => return Event::Error,
-            "response.output_item.done" => self.done_items.extend(event.remove("item")),
+            "response.output_item.added" => {
+                self.done_items
+                    .extend(event.remove("item").filter(is_image));
+            }
+            "response.output_item.done" => {
+                if let Some(item) = event.remove("item") {
+                    self.done_items
+                        .retain(|it| !is_image(it) || it["id"] != item["id"]);
+                    self.done_items.push(item);
+                }
+            }
             _ => (),
         }
         Event::Other
@@ -62,6 +72,10 @@ impl Assembler for Response {
         }
         response.to_string()
     }
+}
+
+fn is_image(item: &Value) -> bool {
+    item["type"] == "image_generation_call"
 }
 
 /// Numbers and writes events.
