@@ -36,7 +36,8 @@ export function usageOf({ usage }: Pick<ModelCall, "usage">): [unit: string, qua
 
 /** All input tokens, cached or not, or all output tokens. Null if no usage was recorded. */
 export function tokensOf(call: Pick<ModelCall, "usage">, side: "input" | "output"): number | null {
-  const tokens = usageOf(call).filter(([unit]) => unit.endsWith("_token"));
+  // Media tokens are already part of the input and output.
+  const tokens = usageOf(call).filter(([unit]) => unit.endsWith("_token") && !/^(audio|image|video)_/.test(unit));
   const ofSide = tokens.filter(([unit]) => unit.includes("output") === (side === "output"));
   return tokens.length === 0 ? null : ofSide.reduce((sum, [, quantity]) => sum + quantity, 0);
 }
