@@ -4,10 +4,10 @@ use super::*;
 use crate::support::api::Api;
 use crate::support::http;
 
-const GENERATE: &str = "/v1beta/models/smart:generateContent";
-const STREAM: &str = "/v1beta/models/smart:streamGenerateContent?alt=sse";
+pub const GENERATE: &str = "/v1beta/models/smart:generateContent";
+pub const STREAM: &str = "/v1beta/models/smart:streamGenerateContent?alt=sse";
 
-fn contents(text: &str) -> Value {
+pub fn contents(text: &str) -> Value {
     json!({"contents": [{"role": "user", "parts": [{"text": text}]}]})
 }
 

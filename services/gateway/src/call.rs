@@ -19,7 +19,7 @@ use crate::settlement::Held;
 use crate::state::Gateway;
 use crate::store::{Replay, Verdict};
 use crate::unsent::Ticket;
-use crate::{observe, tags, wire};
+use crate::{input_count, observe, tags, wire};
 
 /// The pause between two requests for admission. It doubles from the first value to the longest.
 const FIRST_PAUSE: Duration = Duration::from_millis(20);
@@ -27,7 +27,7 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(500);
 
 impl Call {
     /// Responds to the client, and returns when the call is settled.
-    pub async fn run(self, gateway: Arc<Gateway>, mut client: Client) {
+    pub async fn run(mut self, gateway: Arc<Gateway>, mut client: Client) {
         let identity = self.caller.task_id.map(|_| self.request.identity());
         let identity = identity.as_ref();
         let is_urgent = self.is_urgent(&gateway).await;
@@ -41,6 +41,16 @@ impl Call {
                 Ok(Verdict::Admitted(admission)) => admission,
                 Ok(Verdict::Replay(replay)) => break self.replay(replay),
                 Ok(Verdict::WaitForHolds | Verdict::WaitForResponse) => return,
+                Ok(Verdict::CountInput(counter)) => {
+                    let counted = input_count::of(&gateway, &self, &counter).await;
+                    if client.is_closed() {
+                        return;
+                    }
+                    if let Some(named) = &mut self.named_input {
+                        (named.counted, named.can_count) = (counted, false);
+                    }
+                    continue;
+                }
                 Ok(Verdict::Refused(refusal)) => {
                     break match failure {
                         Some(failure) => failure,
@@ -62,7 +72,7 @@ impl Call {
             // A test calls each deployment, and ends at the first that fails.
             let is_test = self.test_of.is_some();
             let tests_another = is_test && admission.has_alternative;
-            let held = Held::new(&gateway, &self.request, admission, is_urgent);
+            let held = Held::new(&gateway, &self, admission, is_urgent);
             match relay::relay(&self, held, &mut client).await {
                 Relayed::Whole(response) if tests_another && response.status().is_success() => (),
                 Relayed::Whole(response) => break response,

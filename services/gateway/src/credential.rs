@@ -10,6 +10,7 @@ use crate::error::GatewayError;
 const GATEWAY_KEY: &str = "dvk_";
 
 /// A well-formed key, as `devart_private.gateway_caller` takes it.
+#[derive(Clone)]
 pub struct Credential {
     pub task_id: Option<Uuid>,
     pub key_id: Option<String>,

@@ -8,6 +8,7 @@ use uuid::Uuid;
 
 use crate::endpoint::Endpoint;
 use crate::refusal::Refusal;
+use crate::sse;
 
 const OVER_BUDGET: &str = "over_budget";
 
@@ -204,6 +205,19 @@ impl GatewayError {
         Self::new(StatusCode::PAYMENT_REQUIRED, OVER_BUDGET, message).with_wait_of(refusal)
     }
 
+    /// The error in place of a task's reply that a budget's cap has cut.
+    pub fn cut_reply(refusal: &Refusal, task_id: Uuid) -> Self {
+        if refusal.code == "unauthenticated" {
+            return Self::lease_ended(task_id);
+        }
+        let next = match refusal.approval_id {
+            Some(_) => "The task waits for approval in the inbox.",
+            None => "Raise the budget or wait until it resets.",
+        };
+        let message = format!("Over budget: {}. {next}", refusal.reason);
+        Self::new(StatusCode::PAYMENT_REQUIRED, OVER_BUDGET, message).with_wait_of(refusal)
+    }
+
     fn attempt_differs(refusal: &Refusal) -> Self {
         let message = "The model was not called: this attempt differs from the task's record. The \
                        task waits in the inbox until a user says whether it is the same work.";
@@ -272,6 +286,25 @@ impl GatewayError {
             (code, _) => ("invalid_request_error", code),
         };
         json!({"error": {"message": message, "type": kind, "param": null, "code": code}})
+    }
+
+    /// The last event of a stream that has already begun.
+    pub fn event(&self, route: Endpoint) -> String {
+        metrics::counter!("devart_gateway_errors_total", "code" => self.code).increment(1);
+        let (mut body, mut event) = (self.body(route), String::new());
+        if route.is_gemini() {
+            // Google's clients expect an error as plain JSON.
+            return format!("{body}\n");
+        }
+        if route.is_responses() {
+            // Clients differ in whether they read the nested form.
+            body = json!({
+                "type": "error", "sequence_number": 0, "code": body["error"]["code"],
+                "message": self.message, "param": null, "error": body["error"],
+            });
+        }
+        sse::write(&mut event, &body);
+        event
     }
 
     /// The response, in the route's format.

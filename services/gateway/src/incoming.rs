@@ -9,10 +9,12 @@ use tokio::sync::oneshot;
 use uuid::Uuid;
 
 use crate::credential::Credential;
+use crate::named_input::NamedInput;
 use crate::request::ModelRequest;
 use crate::tags::Tags;
 
 /// A request, and the parts of its head that are passed on.
+#[derive(Clone)]
 pub struct Call {
     pub caller: Credential,
     pub request: Arc<ModelRequest>,
@@ -23,6 +25,7 @@ pub struct Call {
     pub other_models: BTreeSet<String>,
     /// The stored objects that it refers to.
     pub objects: Vec<Uuid>,
+    pub named_input: Option<NamedInput>,
     pub is_codex: bool,
     /// The client says that it has sent this request before.
     pub is_retry: bool,

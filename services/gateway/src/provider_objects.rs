@@ -17,6 +17,7 @@ struct Item {
     #[serde(default)]
     container_id: Value,
     encrypted_content: Option<IgnoredAny>,
+    content: Option<IgnoredAny>,
     role: Option<IgnoredAny>,
     r#type: Option<String>,
 }
@@ -55,6 +56,20 @@ pub fn in_request(request: &ModelRequest) -> Vec<Uuid> {
         }
     }
     ids.into_iter().flatten().collect()
+}
+
+/// The stored output items that a request has only by their ids.
+pub fn items_without_content(request: &ModelRequest) -> Vec<Uuid> {
+    let is_bare = |item: &Item| {
+        matches!(
+            item.r#type.as_deref(),
+            None | Some("item_reference" | "reasoning")
+        ) && item.is_reference()
+            && item.content.is_none()
+    };
+    let items = request.messages().into_iter();
+    let items = items.filter_map(|it| crate::request::read::<Item>(it.get()));
+    items.filter(is_bare).filter_map(|it| id(&it.id)).collect()
 }
 
 /// The objects that a response has created or added to.

@@ -127,6 +127,7 @@ async fn call(gateway: &Arc<Gateway>, test: &ModelTest) -> Result<Response, Gate
     let call = Call {
         other_models: [].into(),
         objects: Vec::new(),
+        named_input: None,
         is_codex: false,
         caller: Credential {
             task_id: None,

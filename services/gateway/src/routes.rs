@@ -17,6 +17,7 @@ use crate::endpoint::Endpoint;
 use crate::error::GatewayError;
 use crate::gemini::Target;
 use crate::incoming::Call;
+use crate::named_input::NamedInput;
 use crate::request::{self, ModelRequest};
 use crate::state::Gateway;
 use crate::{model_list, other_models, provider_objects, tags, unmetered};
@@ -123,10 +124,12 @@ async fn serve(
     let (tags, other_models, request) = request?;
     // OpenAI's and Anthropic's libraries send this.
     let retries = head.headers.get("x-stainless-retry-count");
+    let objects = provider_objects::in_request(&request);
     let call = Call {
         caller,
         other_models,
-        objects: provider_objects::in_request(&request),
+        named_input: NamedInput::of(&request, !objects.is_empty()),
+        objects,
         is_codex: head
             .headers
             .get("originator")

@@ -6,11 +6,14 @@ use std::time::{Duration, Instant};
 use devart_kit::db;
 use rust_decimal::Decimal;
 use serde_json::Value;
+use uuid::Uuid;
 
 use crate::batches::SharedError;
 use crate::ending::{Ending, SUCCEEDED};
 use crate::endpoint::Endpoint;
+use crate::error::GatewayError;
 use crate::in_flight::Flight;
+use crate::incoming::Call;
 use crate::media::{audio, images};
 use crate::request::ModelRequest;
 use crate::state::Gateway;
@@ -35,6 +38,11 @@ pub struct Held {
     pub flight: Flight,
     /// The gateway added the option to drop thinking blocks.
     pub dropped_thinking: bool,
+    /// The call was sent without the cap of its admission.
+    pub dropped_cap: bool,
+    task_id: Option<Uuid>,
+    /// The input tokens, if the provider has counted them in advance.
+    counted_input: Option<u32>,
     /// Whether a customer is waiting for the call.
     is_urgent: bool,
     started: Instant,
@@ -42,18 +50,16 @@ pub struct Held {
 }
 
 impl Held {
-    pub fn new(
-        gateway: &Arc<Gateway>,
-        request: &Arc<ModelRequest>,
-        admission: Admission,
-        is_urgent: bool,
-    ) -> Self {
+    pub fn new(gateway: &Arc<Gateway>, call: &Call, admission: Admission, is_urgent: bool) -> Self {
         Self {
             flight: gateway.in_flight.add(admission.call_id),
             gateway: Arc::clone(gateway),
-            request: Arc::clone(request),
+            request: Arc::clone(&call.request),
+            task_id: call.caller.task_id,
+            counted_input: call.named_input.as_ref().and_then(|it| it.counted),
             admission,
             dropped_thinking: false,
+            dropped_cap: false,
             is_urgent,
             started: Instant::now(),
             first_byte: None,
@@ -79,14 +85,18 @@ impl Held {
         let estimated = reported.is_none() || outcome != SUCCEEDED;
         let (prompt_prefix, prefixes) = match reported {
             Some(_) => (prefixes::of(request).pop(), Vec::new()),
+            None if self.counted_input.is_some() => (None, Vec::new()),
             None => (None, prefixes::of(request)),
         };
-        let continues =
-            conversation::digest(&request.previous_response()).filter(|_| reported.is_none());
+        let continues = conversation::digest(&request.previous_response())
+            .filter(|_| reported.is_none() && self.counted_input.is_none());
         let mut output_tokens = output_tokens;
         let mut usage = reported.unwrap_or_else(|| {
             let mut usage = Usage::default();
-            usage.add(INPUT, request.input_tokens);
+            usage.add(
+                INPUT,
+                self.counted_input.map_or(request.input_tokens, u64::from),
+            );
             output_tokens = audio::add_estimate(&mut usage, request, response, output_tokens);
             usage
         });
@@ -122,9 +132,31 @@ impl Held {
             reply: Some(reply),
             tiers: usage::tiers(response),
             billed_usd: usage::billed_usd(&response["usage"]),
-            cut_by_cap: sent_cap != request.cap && wire::reached_cap(response),
+            cut_by_cap: sent_cap != request.cap && !self.dropped_cap && wire::reached_cap(response),
             ..Ending::default()
         }
+    }
+
+    /// Like [`Held::finish`]. Also returns the error that replaces a reply which a budget has cut.
+    pub async fn finish_reply(self, ending: Ending) -> (Option<Decimal>, Option<GatewayError>) {
+        let is_cut =
+            self.admission.has_budget_cap && ending.cut_by_cap && ending.outcome == SUCCEEDED;
+        let cut_task = self.task_id.filter(|_| is_cut);
+        let (gateway, call_id) = (Arc::clone(&self.gateway), self.admission.call_id);
+        let cost = self.finish(ending).await;
+        let Some(task_id) = cut_task else {
+            return (cost, None);
+        };
+        let error = match gateway.store.withhold(call_id).await {
+            Ok(refusal) => refusal.map(|it| GatewayError::cut_reply(&it, task_id)),
+            Err(cause) => {
+                let mut error = GatewayError::database(&cause);
+                error.message =
+                    "The budget cut the reply, and devart's database is unavailable.".into();
+                Some(error)
+            }
+        };
+        (cost, error)
     }
 
     /// Settles and records the call, and returns its cost. If the database is unavailable, returns

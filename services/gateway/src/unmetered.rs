@@ -28,11 +28,22 @@ async fn count_tokens(gateway: &Gateway, call: &Call) -> Result<Whole, GatewayEr
     let provider = gateway.providers.get(&model.provider);
     let provider =
         provider.ok_or_else(|| GatewayError::unknown_provider(&model.name, &model.provider))?;
+    count_at(gateway, call, provider, &model.upstream).await
+}
+
+/// Sends a request to count tokens to this deployment.
+pub async fn count_at(
+    gateway: &Gateway,
+    call: &Call,
+    provider: &Provider,
+    upstream: &str,
+) -> Result<Whole, GatewayError> {
+    let request = &call.request;
     let body = match request.route.is_gemini() {
-        true => gemini::body(request, &model.upstream, None),
-        false => request.edited(&[("model", json!(model.upstream))], &[]),
+        true => gemini::body(request, upstream, None),
+        false => request.edited(&[("model", json!(upstream))], &[]),
     };
-    send(gateway, call, provider, &model.upstream, body).await
+    send(gateway, call, provider, upstream, body).await
 }
 
 /// Creates a conversation. The request names no model, so the caller needs access to at least one

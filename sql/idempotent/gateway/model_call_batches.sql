@@ -120,7 +120,7 @@ begin
             task_id uuid, key_id text, secret bytea, model text, route text, streamed boolean,
             digest uuid, input_unit text, input_tokens bigint, least_output int, most_output int,
             choices int, tiers jsonb, tags jsonb, conversation jsonb, turn jsonb, offered jsonb,
-            ticket uuid, objects jsonb, named_customer jsonb
+            ticket uuid, objects jsonb, named_customer jsonb, named_input jsonb
         )) with ordinality r
         order by r.model, r.task_id, r.key_id, r.secret, r.ordinality
     loop
@@ -165,6 +165,12 @@ begin
 
         continue when v_call.route = 'generate_content'
             and devart_private.output_surcharge(v_call.route, v_model) > 0;
+        if v_request.named_input is not null then
+            v_request.input_tokens :=
+                v_request.input_tokens + devart_private.recorded_context(v_request.named_input);
+            continue when v_request.input_tokens is null
+                or v_request.named_input @> '{"has_other": true}';
+        end if;
         -- calls_left does not include the calls planned in this batch.
         continue when v_limits_calls and v_call.task_id is not null
             and devart_private.calls_left(v_call) <= cardinality(v_plans);

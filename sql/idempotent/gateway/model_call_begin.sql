@@ -24,6 +24,15 @@ set search_path = pg_catalog, pg_temp as $$
                 - case when l.window_end > clock_timestamp() then l.spent_usd else l.raised_usd end)
 $$;
 
+-- Whether the limit that refused a call has a hold for input of unknown size.
+create or replace function devart_private.is_behind_margin(p_refusal jsonb)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (select from devart_private.margins_on((p_refusal ->> 'scope_id')::uuid));
+end
+$$;
+
 -- The models to try after this one: its fallbacks, then the one that an approver chose for the task
 -- instead.
 create or replace function devart_private.fallbacks_of(p_service_id uuid, p_task_id uuid)
@@ -160,7 +169,8 @@ end
 $$;
 
 -- Holds money for a call to p_call.deployment_id, with the highest output cap that is affordable.
--- Returns the result of hold_within_limits, or the verdict wait_for_holds.
+-- Returns the result of hold_within_limits, with budget_cap if a budget has set the cap, or a
+-- verdict to wait.
 create or replace function devart_private.hold_affordable_call(
     p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
     p_input_unit text, p_input_tokens bigint, p_least_output int, p_most_output int, p_choices int,
@@ -174,29 +184,37 @@ declare
     v_most int := devart_private.first_output_cap(
         p_model, p_call.route, p_call.deployment_id, p_input_tokens, p_least_output, p_most_output,
         p_choices);
-    v_least int := greatest(p_least_output, case when p_may_wait then v_ample_output end);
-    v_answer jsonb;
+    v_full constant int := coalesce(v_most, devart_private.longest_reply(p_model));
+    v_may_wait boolean := p_may_wait;
+    v_least int;
+    v_budget_cap jsonb;
+    v_answer jsonb := devart_private.hold_within_limits(
+        p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, v_full, v_full,
+        p_choices, p_hold_seconds, p_most_output);
 begin
-    if v_most is null then
+    if (v_answer ->> 'admitted')::boolean or v_answer ? 'rate_limit' then
         -- No cap is needed if the budget affords the longest reply.
-        v_answer := devart_private.hold_within_limits(
-            p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens,
-            devart_private.longest_reply(p_model), devart_private.longest_reply(p_model),
-            p_choices, p_hold_seconds, null);
-        if (v_answer ->> 'admitted')::boolean or v_answer ? 'rate_limit' then
-            return v_answer - 'output_cap';
-        end if;
-        v_most := devart_private.modest_output_cap(p_model, p_least_output);
+        return case when v_most is null then v_answer - 'output_cap' else v_answer end;
     end if;
+    v_budget_cap := jsonb_build_object('budget_cap', jsonb_build_object(
+        'scope', v_answer -> 'scope', 'scope_id', v_answer -> 'scope_id',
+        'needed_usd', v_answer -> 'needed_usd'));
+    v_may_wait := v_may_wait or devart_private.is_behind_margin(v_answer);
+    v_least := greatest(p_least_output, case when v_may_wait then v_ample_output end);
+    v_most := coalesce(v_most, devart_private.modest_output_cap(p_model, p_least_output));
     loop
         v_answer := devart_private.hold_within_limits(
             p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, v_least, v_most,
             p_choices, p_hold_seconds, p_most_output);
-        if (v_answer ->> 'admitted')::boolean or v_answer ? 'rate_limit' then
+        if (v_answer ->> 'output_cap')::int < v_full then
+            return v_answer || v_budget_cap;
+        elsif (v_answer ->> 'admitted')::boolean or v_answer ? 'rate_limit' then
             return v_answer;
-        elsif p_may_wait and (v_least = p_least_output or v_answer ->> 'code' = 'budget_exceeded')
+        elsif (v_may_wait or devart_private.is_behind_margin(v_answer))
+            and (v_least = p_least_output or v_answer ->> 'code' = 'budget_exceeded')
             and devart_private.only_holds_refuse(p_call, p_model.id, v_answer) then
-            return '{"verdict": "wait_for_holds"}';
+            return case when devart_private.is_behind_margin(v_answer)
+                then '{"verdict": "wait_for_response"}' else '{"verdict": "wait_for_holds"}' end;
         elsif v_least = p_least_output then
             return v_answer;
         end if;
@@ -228,7 +246,7 @@ begin
               and c.deployment_id = p_deployment.id and c.model_asked = p_call.model_asked);
     end if;
     return jsonb_build_object(
-        'drops_thinking', v_drops_thinking,
+        'drops_thinking', v_drops_thinking, 'has_budget_cap', p_call.budget_cap is not null,
         'verdict', 'admitted', 'call_id', p_call.id, 'output_cap', p_call.output_cap,
         'service_id', p_model.id, 'model', p_call.model_used, 'deployment_id', p_deployment.id,
         'has_alternative', p_has_alternative, 'pin', p_pin, 'provider', p_deployment.provider,
@@ -247,16 +265,19 @@ $$;
 -- - p_options: tiers (the requested service tiers), tags, is_retry, conversation, turn, offered,
 --   ticket (for release_unsent_calls), objects and other_models (that the request names), test_of
 --   (the model under test; a test needs no key and has no fallback), and request (its text after
---   the verdict send_request, and otherwise null).
+--   the verdict send_request, and otherwise null). Also named_input, and withholds_cut_replies
+--   (the gateway calls withhold_cut_reply).
 --
 -- Returns an object whose `verdict` is one of:
 -- - admitted: money is held. It has call_id, service_id, model, provider, upstream, output_cap
 --   (null: leave the request as it is), deployment_id, has_alternative (another deployment could
---   take over), pin (for finish_model_call) and drops_thinking (the task or the turn before it
---   needed the option to drop thinking blocks).
+--   take over), pin (for finish_model_call), drops_thinking (the task or the turn before it
+--   needed the option to drop thinking blocks) and has_budget_cap.
 -- - replay: it has call_id, model, response and stream.
--- - wait_for_holds: retry soon. Only if p_may_wait, or after a lost race for a rate limit.
--- - wait_for_response: retry soon. An identical call is still running, or a user is deciding.
+-- - wait_for_holds: retry soon. Only if p_may_wait, or after a lost race.
+-- - wait_for_response: retry soon. An identical call or one with a margin is still running, or a
+--   user is deciding.
+-- - count_input: retry after asking its provider and upstream to count the input.
 -- - send_request: retry with the request's text, which differs from the recorded one.
 -- - refused: it has code, and for budgets the fields that reserve_charge and dispatch_task return.
 drop function if exists devart_private.begin_model_call(
@@ -274,6 +295,11 @@ set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 a
 declare
     v_is_retry constant boolean := p_options @> '{"is_retry": true}';
     v_test_of constant uuid := p_options ->> 'test_of';
+    v_named constant jsonb := nullif(p_options -> 'named_input', 'null');
+    v_context bigint;
+    v_is_size_unknown boolean := false;
+    v_repeats_cut_call boolean;
+    v_least_output int;
     v_routing record;
     v_deployment devart.model_deployments;
     v_left int;
@@ -338,8 +364,20 @@ begin
         return devart_private.refuse_over_call_limit(v_call);
     end if;
 
+    if v_named ->> 'counted' is not null then
+        p_input_tokens := greatest(p_input_tokens, (v_named ->> 'counted')::bigint);
+    elsif v_named is not null then
+        v_context := devart_private.recorded_context(v_named);
+        v_is_size_unknown := v_context is null or v_named @> '{"has_other": true}';
+        p_input_tokens := p_input_tokens + coalesce(v_context, 0);
+    end if;
+    v_repeats_cut_call := p_task_id is not null and devart_private.repeats_cut_call(v_call);
+
     <<models>>
     loop
+        v_least_output := case when v_repeats_cut_call
+            then coalesce(p_most_output, devart_private.longest_reply(v_model))
+            else p_least_output end;
         v_routing := devart_private.deployments_to_try(
             v_call, v_model, p_kinds, v_kind, p_failed, p_options -> 'conversation');
         v_has_unusable_fallback := v_has_unusable_fallback or not v_routing.is_usable;
@@ -368,10 +406,21 @@ begin
             end if;
             v_call := devart_private.with_media_costs(
                 v_call, v_model, v_deployment.provider, p_options -> 'media');
-            v_answer := devart_private.hold_affordable_call(
-                v_call, v_model, strpos(v_name, '*') > 0, p_options -> 'tiers', p_input_unit,
-                p_input_tokens, p_least_output, p_most_output, p_choices, p_may_wait,
-                p_hold_seconds);
+            if not v_is_size_unknown then
+                v_answer := devart_private.hold_affordable_call(
+                    v_call, v_model, strpos(v_name, '*') > 0, p_options -> 'tiers', p_input_unit,
+                    p_input_tokens, v_least_output, p_most_output, p_choices, p_may_wait,
+                    p_hold_seconds);
+            else
+                v_answer := devart_private.hold_unsized_call(
+                    v_call, v_model, strpos(v_name, '*') > 0, p_options -> 'tiers', p_input_unit,
+                    p_input_tokens, v_least_output, p_most_output, p_choices, p_may_wait,
+                    p_hold_seconds, v_named @> '{"can_count": true}');
+                if v_answer ->> 'verdict' = 'count_input' then
+                    return devart_private.admission(v_call, v_model, v_deployment, false, null)
+                        || v_answer;
+                end if;
+            end if;
             exit models when (v_answer ->> 'admitted')::boolean;
             if v_answer ? 'verdict' then
                 return v_answer;
@@ -402,6 +451,10 @@ begin
                 or v_over_limit is not null and v_refusal is null then
                 return devart_private.refuse_over_limit(v_call, v_over_limit, p_may_wait);
             end if;
+            if v_repeats_cut_call
+                and v_refusal ->> 'code' in ('budget_exceeded', 'service_suspended') then
+                v_refusal := v_refusal || devart_private.cut_reply_refusal();
+            end if;
             return case when p_failed = '{}'
                 then devart_private.refuse_model_call(v_call, v_refusal, v_has_unusable_fallback)
                 else '{"verdict": "refused", "code": "no_fallback"}' end;
@@ -413,6 +466,9 @@ begin
     v_call.id := v_answer ->> 'call_id';
     v_call.output_cap := v_answer ->> 'output_cap';
     v_call.service_id := v_model.id;
+    if p_task_id is not null and p_options @> '{"withholds_cut_replies": true}' then
+        v_call.budget_cap := v_answer -> 'budget_cap';
+    end if;
     v_call.model_used := v_name;
     v_call.provider := v_deployment.provider;
     perform devart_private.record_admitted_calls(array[v_call]);

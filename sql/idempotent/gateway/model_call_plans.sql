@@ -61,10 +61,10 @@ begin
     insert into devart.model_calls (
         id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
         streamed, request_digest, output_cap, project_id, key_id, user_id, tags, deployment_id,
-        provider, turn, customer, ticket)
+        provider, turn, customer, ticket, budget_cap)
     select c.id, c.task_id, c.attempt, c.retry_count, c.agent_id, c.service_id, c.model_asked,
         c.model_used, c.route, c.streamed, c.request_digest, c.output_cap, c.project_id, c.key_id,
-        c.user_id, c.tags, c.deployment_id, c.provider, c.turn, c.customer, c.ticket
+        c.user_id, c.tags, c.deployment_id, c.provider, c.turn, c.customer, c.ticket, c.budget_cap
     from unnest(p_calls) c;
 end
 $$;

@@ -72,7 +72,7 @@ $$;
 -- crashed after its call has still spent the money. The caller has locked the holds, which are
 -- HELD. The bound is the held amount, or most_usd if that is higher. The difference is first
 -- recorded as held, without a budget check, since the provider has already served the call. A late
--- settlement adjusts the cost. Returns the number of holds.
+-- settlement adjusts the cost. A margin for unknown input is released. Returns the number of holds.
 create or replace function devart_private.presume_holds(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -80,6 +80,8 @@ declare
     v_count int;
 begin
     perform devart_private.lock_scopes_of_holds(p_ids);
+    perform devart_private.resize_hold(h.id, -h.margin_usd)
+    from devart.holds h where h.id = any (p_ids) and h.margin_usd > 0;
     -- A presumed cost must not block other projects (excess_reports.sql).
     update devart.holds h set most_usd = h.amount_usd + nullif(greatest(r.usd, 0), 0)
     from (

@@ -465,6 +465,7 @@ revoke all on schema devart, devart_private from devart_gateway;
 grant usage on schema devart_private to devart_gateway;
 grant execute on function
     devart_private.report_gateway, devart_private.finish_model_test,
+    devart_private.withhold_cut_reply,
     devart_private.record_refused_call, devart_private.note_client_left,
     devart_private.release_unsent_calls, devart_private.use_provider_objects,
     devart_private.begin_model_calls, devart_private.finish_model_calls,

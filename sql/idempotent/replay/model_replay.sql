@@ -67,7 +67,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     return exists (
         select from devart.model_calls c left join devart_private.model_bodies b on b.call_id = c.id
-        where c.id = p_id
+        where c.id = p_id and (c.budget_cap is null or not devart_private.is_withheld(c))
           and (c.outcome = 'running' or c.outcome = 'succeeded'
               and (b.response is not null or b.deflated_response is not null))
     ) and not exists (
@@ -342,6 +342,7 @@ begin
     v_response := devart_private.read_response(v_body);
     -- Also wait if the original has failed since it was chosen. The next request chooses again.
     if v_original.outcome <> 'succeeded' or v_response is null
+       or devart_private.is_withheld(v_original)
        or v_original.request_digest <> p_call.request_digest
           and not v_offered @> (v_original.turn -> 'calls') then
         return '{"verdict": "wait_for_response"}';

@@ -60,6 +60,8 @@ set search_path = pg_catalog, pg_temp as $$
         order by a.attempt desc, a.n, e.attempt desc limit 5
     ), explained as materialized (
         select m.attempt, m.id, coalesce(k.number, m.n) as n, case
+            when o.cut_by_cap and o.budget_cap is not null
+                then 'the budget had cut the earlier response short.'
             when m.request_digest <> o.request_digest
                 then devart_private.first_difference(o.id, m.id)
             when not exists (select from devart_private.model_bodies b where b.call_id = o.id)

@@ -536,7 +536,7 @@ pub const CALLS: &[(&str, &str)] = &[
     ("service_role", "select devart.cancel_task(t.id) from devart.tasks t where t.title = 'calls a model'"),
     ("authenticated", "select devart.test_model(m.id), devart.update_model_prices() from devart.models m"),
     ("devart_owner", "select devart_private.report_gateway(m.id, '{}'), devart_private.note_client_left(m.id),
-            devart_private.model_price_warning(m.id),
+            devart_private.model_price_warning(m.id), devart_private.withhold_cut_reply(m.id),
             devart_private.model_retirement(m.id), devart_private.is_customers_task(m.id),
             devart_private.finish_model_test(m.id, null, null),
             devart_private.use_provider_objects(null, k.key_id, k.key_sha256, '[]', m.id),

@@ -713,6 +713,7 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "save_tool_grant",
         "take_tool_authorizations",
         "use_provider_objects",
+        "withhold_cut_reply",
         "withdraw_server_call",
     ];
     let realtime = ["is_ready", "readiness", "realtime_view", "refuse_title"];

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::reply::{Format, Reply};
 use super::script::Script;
-use super::{Received, Shared, count};
+use super::{Received, Shared, count, named};
 use crate::server::lock;
 
 /// The start of a signature. Its bytes differ between the two alphabets of base64.
@@ -19,7 +19,7 @@ const SIGNED: &str = "+/+/bW9jayBzaWduYXR1cmUg";
 
 pub fn respond(log: &Shared, received: Received) -> Response {
     let request: Value = serde_json::from_slice(&received.body).unwrap_or_default();
-    let input_tokens = received.body.len().div_ceil(4) as u64;
+    let input_tokens = received.body.len().div_ceil(4) as u64 + named::tokens(&request);
     let path = received.uri.path().to_owned();
     let target = path
         .split_once("/models/")

@@ -4,6 +4,7 @@
 mod deepseek;
 mod gemini;
 mod gpt;
+mod named;
 mod quota;
 mod reasoning;
 mod reply;
@@ -164,7 +165,7 @@ async fn respond(State(log): State<Shared>, uri: Uri, headers: HeaderMap, body: 
     if let Some(refusal) = lock(&log).threads.restore(&mut request) {
         return refusal;
     }
-    let input_tokens = body.len().div_ceil(4) as u64;
+    let input_tokens = body.len().div_ceil(4) as u64 + named::tokens(&request);
     let (path, script) = (uri.path().to_owned(), Script::of(&request));
     let failure = script.status.map(|status| failure(status, &headers));
     let is_strict = script.is_strict || lock(&log).is_strict;
@@ -208,8 +209,8 @@ async fn respond(State(log): State<Shared>, uri: Uri, headers: HeaderMap, body: 
             count(&log, 1, input_tokens, 0);
             return Json(reply::embeddings(&request, input_tokens)).into_response();
         }
-        "/v1/messages/count_tokens" => {
-            return Json(json!({"input_tokens": input_tokens})).into_response();
+        "/v1/messages/count_tokens" | "/v1/responses/input_tokens" => {
+            return named::count(&request, input_tokens);
         }
         _ => return StatusCode::NOT_FOUND.into_response(),
     };

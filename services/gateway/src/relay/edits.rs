@@ -92,6 +92,11 @@ impl<'a> Edits<'a> {
         self.thinking.is_some()
     }
 
+    /// Whether the body has an output cap.
+    pub fn has_cap(&self) -> bool {
+        self.cap.or(self.request.cap).is_some()
+    }
+
     /// The body for the provider.
     pub fn body(&self) -> Vec<u8> {
         if self.request.route.is_gemini() {

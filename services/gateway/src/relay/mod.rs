@@ -118,7 +118,10 @@ pub async fn relay(call: &Call, mut held: Held, client: &mut Client) -> Relayed 
             (ending, error.respond(route), held.admission.has_alternative)
         }
     };
-    let cost = held.finish(ending).await;
+    let (cost, error) = held.finish_reply(ending).await;
+    if let Some(error) = error {
+        response = error.respond(route);
+    }
     label(response.headers_mut(), call_id, &model, cost);
     match try_fallback {
         true => Relayed::TryFallback(response),
@@ -161,6 +164,7 @@ async fn receive(call: &Call, held: &mut Held, provider: &Provider) -> Received 
     let mut edits = Edits::new(&call.request, &admission, provider, is_task);
     loop {
         held.dropped_thinking = edits.drops_thinking();
+        held.dropped_cap = !edits.has_cap();
         let received = send(call, held, provider, edits.body()).await;
         match &received {
             Received::Whole(whole)

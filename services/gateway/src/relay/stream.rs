@@ -120,6 +120,8 @@ pub struct Stream {
     peeked: Option<Bytes>,
     /// The events for the next write to the client.
     unsent: Vec<u8>,
+    /// The events from the one that reports a budget's cap. A client would take them for the end.
+    withheld: Vec<u8>,
     pace: Pace,
     /// The events so far, if the call can be replayed.
     events: Option<Vec<u8>>,
@@ -138,6 +140,7 @@ impl Stream {
             reply: Reply::new(held.request.route),
             peeked: Some(opened.read.into()),
             unsent: Vec::new(),
+            withheld: Vec::new(),
             pace: Pace::default(),
             events: unwanted.as_ref().map(|_| Vec::new()),
             held,
@@ -164,7 +167,7 @@ impl Stream {
         }
         let (tokens, response) = (self.reply.output.tokens(), self.reply.finish());
         let billed = |outcome| held.billed(outcome, &wire::parse(&response), tokens);
-        let (mut ending, last) = match end {
+        let (mut ending, mut last) = match end {
             End::Complete(event) => {
                 let mut ending = billed(SUCCEEDED);
                 ending.deflated = self.events.and_then(|it| Deflated::of(&response, &it));
@@ -198,7 +201,12 @@ impl Stream {
         if ending.deflated.is_none() {
             ending.response.get_or_insert(response);
         }
-        held.finish(ending).await;
+        let (route, is_complete) = (held.request.route, ending.outcome == SUCCEEDED);
+        if let (_, Some(error)) = held.finish_reply(ending).await {
+            last = Some(Ok(error.event(route).into()));
+        } else if is_complete && !self.withheld.is_empty() {
+            let _ = client.send(Ok(self.withheld.into())).await;
+        }
         if let Some(last) = last {
             let _ = client.send(last).await;
         }
@@ -262,6 +270,7 @@ impl Stream {
                     // Only the gateway asked for usage. Clients that did not ask expect a choice in
                     // each chunk.
                     Event::OnlyUsage if !self.held.request.wants_usage => (),
+                    _ if self.must_withhold(&event) => self.withheld.extend_from_slice(&event),
                     Event::OnlyUsage | Event::Other => self.unsent.extend_from_slice(&event),
                 }
             }
@@ -277,6 +286,11 @@ impl Stream {
                 }
             }
         }
+    }
+
+    fn must_withhold(&self, event: &[u8]) -> bool {
+        self.held.admission.has_budget_cap
+            && (!self.withheld.is_empty() || wire::reports_cap(&sse::data(event)))
     }
 
     fn keep(&mut self, event: &[u8]) {

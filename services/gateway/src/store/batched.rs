@@ -46,7 +46,7 @@ impl Begin {
             "input_tokens": request.held_input_tokens(), "least_output": request.least_output,
             "most_output": request.cap, "choices": request.choices, "tiers": request.tiers(),
             "tags": call.tags, "conversation": conversation, "ticket": ticket,
-            "objects": call.objects,
+            "objects": call.objects, "named_input": call.named_input,
             "named_customer": crate::tags::named_customer(request, &call.tags),
             "turn": identity.map(|it| &it.turn), "offered": identity.map(|it| &it.turn.offered),
         })

@@ -37,6 +37,7 @@ const MODELS: &str = "select devart_private.gateway_models($1, $2, $3, $4)";
 const USE_OBJECTS: &str = "select devart_private.use_provider_objects($1, $2, $3, $4, $5)";
 const REFUSED: &str = "select devart_private.record_refused_call($1, $2, $3, $4, $5, $6, $7, $8)";
 const CLIENT_LEFT: &str = "select devart_private.note_client_left($1)";
+const WITHHOLD: &str = "select devart_private.withhold_cut_reply($1)";
 const IS_FOR_CUSTOMER: &str = "select devart_private.is_customers_task($1)";
 const REPORT: &str = "select devart_private.report_gateway($1, $2, $3)";
 const FINISH_TEST: &str = "select devart_private.finish_model_test($1, $2, $3)";
@@ -61,6 +62,7 @@ pub enum Verdict {
     Replay(Replay),
     WaitForHolds,
     WaitForResponse,
+    CountInput(Counter),
     Refused(Refusal),
 }
 
@@ -71,6 +73,7 @@ impl Verdict {
             Some("replay") => Replay::deserialize(answer).map(Verdict::Replay),
             Some("wait_for_holds") => Ok(Verdict::WaitForHolds),
             Some("wait_for_response") => Ok(Verdict::WaitForResponse),
+            Some("count_input") => Counter::deserialize(answer).map(Verdict::CountInput),
             _ => Refusal::deserialize(answer).map(Verdict::Refused),
         };
         verdict.map_err(|error| sqlx::Error::Decode(error.into()))
@@ -93,6 +96,16 @@ pub struct Admission {
     /// The task or the turn before it needed the option to drop thinking blocks.
     #[serde(default)]
     pub drops_thinking: bool,
+    /// The call is a task's, and a budget has set its cap.
+    #[serde(default)]
+    pub has_budget_cap: bool,
+}
+
+/// The deployment that must count a call's input before it is admitted.
+#[derive(Debug, Deserialize)]
+pub struct Counter {
+    pub provider: String,
+    pub upstream: String,
 }
 
 /// The stored response of an earlier call.
@@ -201,7 +214,7 @@ impl Store {
     ) -> sqlx::Result<Verdict> {
         let request = &call.request;
         let mut options = json!({
-            "request": null,
+            "request": null, "named_input": call.named_input, "withholds_cut_replies": true,
             "media": crate::media::expected(request),
             "tiers": request.tiers(), "is_retry": call.is_retry, "test_of": call.test_of,
             "tags": call.tags, "conversation": conversation, "ticket": ticket,
@@ -289,6 +302,15 @@ impl Store {
             .bind(digests)
             .bind(spans);
         query.fetch_one(OneTrip::Alone(&self.pool)).await
+    }
+
+    /// Suspends the task of a call that its budget's cap has cut. `None`: the client gets the reply.
+    pub async fn withhold(&self, call_id: Uuid) -> sqlx::Result<Option<Refusal>> {
+        let refusal: Option<Json<Refusal>> = sqlx::query_scalar(WITHHOLD)
+            .bind(call_id)
+            .fetch_one(OneTrip::Alone(&self.pool))
+            .await?;
+        Ok(refusal.map(|Json(refusal)| refusal))
     }
 
     /// Extends the holds of running calls. Returns those whose response is no longer needed.

@@ -186,6 +186,15 @@ pub fn reached_cap(response: &Value) -> bool {
         || response["incomplete_details"]["reason"] == "max_output_tokens"
 }
 
+/// Whether an event before the last of its stream says that the reply has reached its cap.
+pub fn reports_cap(data: &str) -> bool {
+    let reasons = ["\"length\"", "\"max_tokens\"", "\"MAX_TOKENS\""];
+    reasons.iter().any(|it| data.contains(it)) && {
+        let event = parse(data);
+        reached_cap(&event) || reached_cap(&event["delta"])
+    }
+}
+
 /// What cut a response off, by its name in Chat Completions.
 pub fn cut_off_by(response: &Value) -> Option<&'static str> {
     const GEMINI_FILTERS: [&str; 6] = [

@@ -1,0 +1,154 @@
+//! Money is held for input that a request only names.
+
+use futures::future::try_join_all;
+
+use super::gemini::{GENERATE, contents};
+use super::*;
+use crate::support::budget::{self, usd};
+
+/// It costs $0.30.
+const ID: &str = "id-mock-tokens-300000";
+const URL: &str = "https://example.org/mock-tokens-300000";
+
+fn with_part(route: &str, text: &str, part: Value) -> Value {
+    let messages = json!([{"role": "user", "content": [part, {"type": "text", "text": text}]}]);
+    match route {
+        GENERATE => json!({"contents": [{"parts": [part, {"text": text}]}]}),
+        RESPONSES => json!({"model": "smart", "input": messages, "max_output_tokens": 2000}),
+        _ => json!({"model": "smart", "messages": messages, "max_tokens": 2000}),
+    }
+}
+
+fn chat_with_file(text: &str) -> Value {
+    with_part(CHAT, text, json!({"type": "file", "file": {"file_id": ID}}))
+}
+
+/// Makes a call. Returns the input of its hold in units of 100,000 tokens, and if it had a margin.
+async fn held(world: &World, route: &str, body: &Value) -> Result<(i32, bool)> {
+    let answer = world.client.post(route, body.clone()).await?;
+    assert_eq!(answer.status, 200, "{}", answer.said());
+    let hold = "select (c.usage -> 'input_token')::int / 100000, h.margin_usd is not null
+                from devart.holds h join devart.charges c on c.id = h.id where h.id = $1::uuid";
+    let hold = sqlx::query_as(hold).bind(answer.header("x-devart-call-id"));
+    Ok(hold.fetch_one(&world.db.owner).await?)
+}
+
+#[tokio::test]
+async fn named_input_is_held_by_its_record_its_count_or_a_margin() -> Result<()> {
+    let world = World::start().await?;
+    let (sized, margin, plain) = ((3, false), (0, true), (0, false));
+    assert_eq!(
+        held(&world, CHAT, &chat_with_file("No budget")).await?,
+        plain
+    );
+    world.model("smart", json!({"budget_usd": 100})).await?;
+    let document = |source: Value| json!({"type": "document", "source": source});
+    for (route, part, expected) in [
+        (
+            RESPONSES,
+            json!({"type": "input_file", "file_id": ID}),
+            sized,
+        ),
+        (
+            RESPONSES,
+            json!({"type": "input_file", "file_url": URL}),
+            sized,
+        ),
+        (GENERATE, json!({"fileData": {"fileUri": URL}}), sized),
+        (GENERATE, json!({"file_data": {"file_uri": URL}}), sized),
+        (
+            MESSAGES,
+            document(json!({"type": "url", "url": URL})),
+            sized,
+        ),
+        (
+            MESSAGES,
+            document(json!({"type": "file", "file_id": ID})),
+            margin,
+        ),
+        (CHAT, json!({"file": {"file_id": ID}}), margin),
+        (CHAT, json!({"video_url": {"url": URL}}), margin),
+        (CHAT, json!({"image_url": {"url": URL}}), plain),
+        (
+            CHAT,
+            json!({"file": {"file_data": "data:text/plain;base64,SGk="}}),
+            plain,
+        ),
+        (
+            MESSAGES,
+            json!({"type": "tool_use", "input": {"file_id": ID}}),
+            plain,
+        ),
+    ] {
+        let body = with_part(route, "Hi", part);
+        assert_eq!(held(&world, route, &body).await?, expected, "{body}");
+    }
+    let cached = with(contents("Hi"), json!({"cachedContent": ID}));
+    assert_eq!(held(&world, GENERATE, &cached).await?, sized);
+
+    let usage = json!({"input_tokens": 200_000, "output_tokens": 100_000});
+    let stored = json!({"id": "resp_1", "output": [{"id": "a"}, {"id": "b"}], "usage": usage});
+    world.provider.respond_once(stored.to_string());
+    let items = json!([{"type": "reasoning", "id": "a"}, {"type": "item_reference", "id": "b"}]);
+    for (members, expected) in [
+        (json!({"previous_response_id": null}), plain),
+        (json!({"previous_response_id": "resp_1"}), sized),
+        (json!({"input": items}), (1, false)),
+        (json!({"previous_response_id": ID}), sized),
+        (json!({"conversation": ID}), sized),
+        (json!({"prompt": {"id": ID}}), margin),
+    ] {
+        let body = with(request(RESPONSES, "Hi"), members);
+        assert_eq!(held(&world, RESPONSES, &body).await?, expected, "{body}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn of_twenty_calls_at_once_at_most_one_exceeds_the_budget() -> Result<()> {
+    let slow = "mock:tokens=10 mock:delay=10";
+    let counted = with_part(
+        RESPONSES,
+        slow,
+        json!({"type": "input_file", "file_id": ID}),
+    );
+    for (route, body, calls) in [(RESPONSES, counted, 4), (CHAT, chat_with_file(slow), 5)] {
+        let world = World::start().await?;
+        budget::budget(&world.db.owner, "total", Uuid::now_v7(), "1.4").await?;
+        try_join_all((0..20).map(|_| world.client.post(route, body.clone()))).await?;
+        assert_eq!(world.provider.served().calls, calls, "{route}");
+        assert_eq!(world.spent().await?, world.served_usd());
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn calls_wait_behind_a_margin_and_a_dead_gateway_is_charged_the_estimate() -> Result<()> {
+    let mut world = World::start().await?;
+    world.model("smart", json!({"budget_usd": 1})).await?;
+    budget::budget(&world.db.owner, "total", Uuid::now_v7(), "2").await?;
+    let endless = with(
+        chat_with_file("mock:tokens=2000 mock:delay=500"),
+        json!({"stream": true}),
+    );
+    let endless = world.client.request(Method::POST, CHAT).json(&endless);
+    let _endless = endless.send().await?.error_for_status()?;
+    let impatient = "select devart_private.hold_affordable_call(
+            c, m, false, '[]', 'input_token', 100, 1024, null, 1, false, 60) ->> 'verdict'
+        from devart.model_calls c, devart.models m";
+    let verdict: String = sqlx::query_scalar(impatient)
+        .fetch_one(&world.db.owner)
+        .await?;
+    assert_eq!(verdict, "wait_for_response");
+
+    world.gateway.kill();
+    world
+        .sql("update devart.holds set expires_at = now()")
+        .await?;
+    world.db.maintain().await?;
+    let spent = world.spent().await?;
+    assert!(usd("0.008") < spent && spent < usd("0.009"), "{spent}");
+    let problems = sqlx::query("select from devart_private.audit_budgets()");
+    assert!(problems.fetch_all(&world.db.owner).await?.is_empty());
+    Ok(())
+}
