@@ -17,7 +17,9 @@ async fn listed() -> Result<World> {
     let add =
         "select devart.add_model('gpt-audio', 'openai'), devart.add_model('gpt-4o-*', 'openai'),
         devart.add_model('gpt-audio-m*', 'openai', null, 0, 0),
-        devart.add_model('gemini-pro-latest', 'gemini'), devart.add_model('gemini-2*', 'gemini')";
+        devart.add_model('unlisted', 'openai', null, 1, 4),
+        devart.add_model('gemini-pro-latest', 'gemini'),
+        devart.add_model('gemini-2*', 'gemini', null, 1.5, 6)";
     world.sql(add).await?;
     Ok(World { provider, ..world })
 }
@@ -60,7 +62,9 @@ async fn the_image_tool_costs_the_tokens_of_its_model() -> Result<()> {
     let image =
         json!({"id": "i", "type": "image_generation_call", "quality": "high", "size": "1024x1024"});
     let bare = json!({"output": [image], "usage": {"input_tokens": 500, "output_tokens": 100}});
-    let used = json!({"input_tokens": 300, "input_tokens_details": {"image_tokens": 200}, "output_tokens": 7024});
+    let used = json!({
+        "input_tokens": 300, "input_tokens_details": {"image_tokens": 200}, "output_tokens": 7024,
+    });
     let whole = with(bare.clone(), json!({"tool_usage": {"image_gen": used}}));
     let completed = events(&[json!({"type": "response.completed", "response": whole})]);
     let by = |response: &Value, model: &str| {
@@ -116,7 +120,7 @@ async fn the_image_tool_costs_the_tokens_of_its_model() -> Result<()> {
         .client
         .post(RESPONSES, poor.clone())
         .await?
-        .expect(402);
+        .expect(429);
     let low = json!({"tools": [{"type": "image_generation", "quality": "low"}]});
     for cheaper in [low, json!({"tool_choice": "none"})] {
         world
@@ -157,7 +161,7 @@ async fn audio_input_and_output_have_their_own_prices() -> Result<()> {
             0.002,
         );
     }
-    let unlisted = with(ask.clone(), json!({"model": "smart"}));
+    let unlisted = with(ask.clone(), json!({"model": "unlisted"}));
     let call = charged(&world, CHAT, &unlisted, whole.clone(), 0.00412).await?;
     assert_eq!(call["partly_priced"], true);
 
@@ -203,7 +207,7 @@ async fn maps_costs_each_query_and_no_tokens() -> Result<()> {
     for (model, queries, usd) in [
         ("gemini-pro-latest", "webSearchQueries", 0.0422),
         ("gemini-pro-latest", "retrievalQueries", 0.0422),
-        ("gemini-2.5-pro", "webSearchQueries", 0.025125),
+        ("gemini-2.5-pro", "webSearchQueries", 0.02515),
     ] {
         let response = response(model, queries);
         for (method, body) in [
@@ -226,7 +230,8 @@ async fn maps_costs_each_query_and_no_tokens() -> Result<()> {
 
     // The update has it, even with data of genai-prices, which lacks it.
     let update = r#"select devart.update_model_prices(jsonb_set(
-        '[{"id": "google", "models": [{"prices": {"input_mtok": 2, "output_mtok": 12}}]}]',
+        '[{"id": "google", "models": [{"match": {"equals": "gemini-pro-latest"},
+            "prices": {"input_mtok": 2, "output_mtok": 12}}]}]',
         '{0,models,0,id}',
         to_jsonb((devart_private.catalog_entry('gemini', 'gemini-pro-latest')).model)))"#;
     world.sql(update).await?;
