@@ -2,11 +2,12 @@
 
 set local role devart_owner;
 
+-- The constraint comes last, so that the table is not rewritten.
+create domain devart.hold_margin_usd as numeric(18, 6);
 alter table devart.holds
-    add column margin_usd numeric(18, 6)
-        constraint holds_margin_usd_check check (margin_usd >= 0 and margin_usd < 'infinity'),
-    add column unheld_usd numeric(18, 6)
-        constraint holds_unheld_usd_check check (unheld_usd >= 0 and unheld_usd < 'infinity');
+    add column margin_usd devart.hold_margin_usd, add column unheld_usd devart.hold_margin_usd;
+alter domain devart.hold_margin_usd add constraint holds_margin_usd_check
+    check (value >= 0 and value < 'Infinity') not valid;
 comment on column devart.holds.margin_usd is
     'The amount added for model input of unknown size. It is never presumed spent.';
 comment on column devart.holds.unheld_usd is

@@ -713,8 +713,8 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "save_tool_grant",
         "take_tool_authorizations",
         "use_provider_objects",
-        "withhold_cut_reply",
         "withdraw_server_call",
+        "withhold_cut_reply",
     ];
     let realtime = ["is_ready", "readiness", "realtime_view", "refuse_title"];
     let login = |role: &str, names: &[&str]| -> Vec<String> {
