@@ -16,6 +16,8 @@ export interface Reading {
   read?: (object: object) => Members;
 }
 
+// It is new in each attempt, as the time is.
+const GATEWAY_KEY = /dvg_[0-9a-f]{32}_[0-9a-f]+/g;
 // An instance with one of these methods is a client, a pool, an emitter or a promise.
 const LIBRARY_METHODS = ["fetch", "request", "query", "connect", "$connect", "on", "then"];
 
@@ -48,7 +50,7 @@ export function textsOf(root: unknown, reading: Reading): Texts | undefined {
   }
   if (parts.length === 0) return undefined;
   const text = parts.join("\0");
-  return [text, reading.present.masked(text)];
+  return [text, reading.present.masked(text.replace(GATEWAY_KEY, "<key>"))];
 }
 
 function ownForm(value: object, classes: readonly Class[] = []): unknown {

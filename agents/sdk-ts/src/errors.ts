@@ -104,11 +104,14 @@ export function isSuspension(error: unknown): boolean {
   return error instanceof ApiError && /\bA?WAITING/.test(error.message);
 }
 
+/** For a replayed error with fields that throw, a copy without them. */
+export const storedParts = new WeakMap<object, Error>();
+
 /** Returns an error and the errors that it wraps, outermost first. */
 export function causes(error: unknown): object[] {
   const found = new Set<object>();
   const add = (value: unknown): void => {
-    if (typeof value === "object" && value !== null && found.size < 50) found.add(value);
+    if (typeof value === "object" && value !== null && found.size < 50) found.add(storedParts.get(value) ?? value);
   };
   add(error);
   for (const item of found) {

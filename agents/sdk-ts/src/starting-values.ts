@@ -19,6 +19,9 @@ type Item = [path: Path, length: number, members: Record<string, string>];
 
 const MAX_MEMBERS = 20;
 
+/** A context differs from the one that a change was made to. */
+export class OtherStart extends TypeError {}
+
 /** @param sources the paths of the context's objects that the changes refer to. */
 export function describeStart(
   snapshot: Snapshot,
@@ -64,7 +67,7 @@ export function dueChanges(root: object, paths: Path[], start: Start, present: P
     const found = checksums(memberOf(objectAt(root, path.slice(0, -1)), path.at(-1)), { present });
     const [isDue = false, isMade = false] = start.values[at]?.map((it) => fit(it, found)) ?? [];
     if (isDue || isMade) return { isDue, isMade };
-    throw new TypeError(`it changed ${show(path)}, which now starts from another value`);
+    throw new OtherStart(`it changed ${show(path)}, which now starts from another value`);
   });
   const isSaved = states.every((it) => it.isMade) && states.some((it) => !it.isDue);
   if (!isSaved) for (const item of start.sources) checkItem(root, item, present);
@@ -87,7 +90,7 @@ function checkItem(root: object, [path, length, members]: Item, present: Present
     own.some((key) => key === "id" || key === "_id") ||
     list.length !== length ||
     list.some((it) => differences(it).length < own.length);
-  if (hasMoved) throw new TypeError(`it used ${show(path)}, which is now another item of its list`);
+  if (hasMoved) throw new OtherStart(`it used ${show(path)}, which is now another item of its list`);
 }
 
 /** Returns the scalar members of an item, and then those of the objects directly inside it. */

@@ -1,4 +1,5 @@
 // A tool call's arguments and outcome, in the form that the API stores.
+import { type ErrorFields, recordFields, restoreFields } from "./error-fields.js";
 import { NoEffect, ToolRejected } from "./errors.js";
 import { encode, storable } from "./json.js";
 import type { Patch } from "./tool-contexts.js";
@@ -11,6 +12,7 @@ export interface ToolRecord {
   /** What a replay needs beside the JSON form of the result. */
   extra: {
     types?: Packed["types"];
+    errorFields?: ErrorFields;
     steps?: string[];
     patches?: Patch[];
     files?: FileEvent[];
@@ -38,9 +40,10 @@ export function recordProblem(error: unknown): ToolRecord {
   return { result: "null", extra: { problem: asError(error).message } };
 }
 
-export function recordError({ name, message }: Error): ToolRecord {
+export function recordError(thrown: Error, classes: readonly Class[]): ToolRecord {
+  const [{ name, message }, errorFields] = [thrown, recordFields(thrown, classes)];
   const error = storable(storable(message).slice(0, MAX_ERROR_CHARACTERS - 5));
-  return { error, result: encode({ name }), extra: {} };
+  return { error, result: encode({ name }), extra: Object.keys(errorFields).length > 0 ? { errorFields } : {} };
 }
 
 /** Throws if the record does not have the result. */
@@ -50,10 +53,11 @@ export function restoreResult({ result, extra }: ToolRecord, classes: readonly C
   return extra.types ? unpack({ json, types: extra.types }, classes) : json;
 }
 
-export function restoreError({ result, error }: ToolRecord): Error {
+export function restoreError({ result, error, extra }: ToolRecord, classes: readonly Class[]): Error {
   const name = (JSON.parse(result ?? "null") as { name?: string } | null)?.name ?? "Error";
   const rebuilt = new (ERROR_CLASSES.find((type) => type.name === name) ?? Error)(error ?? "");
   if (rebuilt.name !== name) rebuilt.name = name;
+  restoreFields(rebuilt, extra.errorFields ?? {}, classes);
   return rebuilt;
 }
 

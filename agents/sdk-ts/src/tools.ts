@@ -17,6 +17,7 @@ import {
   type ToolRequest,
   yieldCall,
 } from "./tool-api.js";
+import { OtherStart } from "./starting-values.js";
 import { contextIn } from "./tool-contexts.js";
 import {
   argumentsText,
@@ -253,7 +254,7 @@ export class ToolCall {
     }
     if (record.extra.files) await this.#replayFiles(record.extra.files);
     else if (this.#work.turn) await this.#replayUnrecorded();
-    if (typeof record.error === "string") throw restoreError(record);
+    if (typeof record.error === "string") throw restoreError(record, this.#classes);
     return value;
   }
 
@@ -283,11 +284,13 @@ export class ToolCall {
   }
 
   #cannotReplay(cause: unknown): Error {
-    return new StepRefused(
-      `tool ${this.#request.tool} cannot be replayed: ${asError(cause).message}. If the tool only ` +
-        "reads or sets state, give it replay: false. Otherwise move its side effect into a " +
-        "tool that returns plain data",
-    );
+    const remedy =
+      cause instanceof OtherStart
+        ? "Create the context inside the handler, so that each attempt starts from the same values. " +
+          "If it already is, make this change in a tool with replay: false"
+        : "If the tool only reads or sets state, give it replay: false. Otherwise move its side " +
+          "effect into a tool that returns plain data";
+    return new StepRefused(`tool ${this.#request.tool} cannot be replayed: ${asError(cause).message}. ${remedy}`);
   }
 
   async #execute(work: () => unknown): Promise<unknown> {
@@ -305,7 +308,7 @@ export class ToolCall {
     }
     const patches = unlessEmpty(stop?.() ?? []);
     if (this.#work.interruption) throw this.#work.interruption;
-    const record = error ? recordError(error) : recordResult(value, this.#classes);
+    const record = error ? recordError(error, this.#classes) : recordResult(value, this.#classes);
     record.extra.patches = patches;
     record.extra.files = this.#work.turn && files;
     record.extra.steps = unlessEmpty(this.#work.steps ?? []);
@@ -318,7 +321,7 @@ export class ToolCall {
       // The tool's own error says more than a failure to record it.
       await this.#noteFailure(files).catch(() => undefined);
       await this.#finish(record, newest).catch(() => undefined);
-      throw record.error === error.message ? error : restoreError(record);
+      throw record.error === error.message ? error : restoreError(record, this.#classes);
     }
     await this.#finish(record, newest);
     const isReplayed = this.#request.replay && record.extra.problem === undefined;

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { execSync } from "node:child_process";
 import { randomBytes, randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -337,6 +338,23 @@ describe("replayed values", SUITE, () => {
     });
   }
 
+  it("restores an error's fields, and throws for one that was not stored", async () => {
+    const fail = () => {
+      try {
+        execSync("echo out; exit 3");
+      } catch (error) {
+        throw Object.assign(error, { counter: new Counter(), headers: new Headers() });
+      }
+    };
+    const { seen } = await twice((agent) => agent.tool("fail", fail)().catch((it) => it));
+    assert.deepEqual([seen[1].status, seen[1].stdout], [3, Buffer.from("out\n")]);
+    assert.throws(() => seen[1].counter, /its field counter could not be stored/);
+    const { create, run } = await register();
+    const id = await create();
+    await run(() => Promise.reject(seen[1]));
+    assert.match((await admin("GET", `/tasks/${id}`)).last_error, /Command failed/);
+  });
+
   it("runs a tool with replay: false in every attempt", async () => {
     const { seen, warnings } = await twice(async (agent, task) => {
       return (await agent.tool("open", () => () => task.attempt, { replay: false })())();
@@ -485,6 +503,20 @@ describe("a context that differs", SUITE, () => {
     await again();
     await assertTask(id, { status: "DONE", retry_count: 0 });
     assert.deepEqual([paid, warnings], [[1], []]);
+  });
+
+  it("does not ask about the gateway's key", async () => {
+    const { id } = await twice(async (agent, task) => agent.tool("read", String)({}, await task.gateway()));
+    await assertTask(id, { status: "DONE" });
+  });
+
+  it("says to create a context that outlives its attempt in the handler", async () => {
+    const context = { calls: 0 };
+    const count = async (agent) => {
+      for (const n of [1, 2]) await agent.tool("count", (_, it) => ++it.calls)({ n }, context);
+    };
+    const { id } = await twice(count, { volatile: ["calls"] });
+    assert.match((await admin("GET", `/tasks/${id}`)).last_error, /Create the context inside the handler/);
   });
 
   it("does not ask about a volatile field", async () => {
