@@ -1,4 +1,4 @@
-//! Agents with tools in nine frameworks, and the examples of the frameworks guide.
+//! Agents with tools in ten frameworks, and the examples of the frameworks guide.
 
 use anyhow::Result;
 
@@ -17,6 +17,11 @@ async fn pydantic_ai_pays_once_and_acts_once() -> Result<()> {
 #[tokio::test]
 async fn langchain_and_langgraph_pay_once_and_act_once() -> Result<()> {
     passes("langchain").await
+}
+
+#[tokio::test]
+async fn langgraph_and_deepagents_rewind_to_a_calm_run() -> Result<()> {
+    passes("langgraph").await
 }
 
 #[tokio::test]

@@ -21,9 +21,11 @@ from typing import Annotated, Any
 
 import httpx
 import pytest
+from admin import Admin, Agent
+from attempts import Attempts
 from pydantic import BaseModel, HttpUrl
 
-from devart import StepRefused, Task, TaskThreads
+from devart import Client, StepRefused, Task, TaskThreads
 from devart._tools.fields import Fields
 from devart.testing import Rehearsal
 
@@ -145,6 +147,26 @@ def test_a_change_that_cannot_be_replayed_fails_the_task(
 ) -> None:
     with pytest.raises(StepRefused, match=f"tool edit cannot be replayed: .*{cause}.*replay=False"):
         replayed(change, [State(calls=5), State()].pop)
+
+
+def test_a_context_that_outlives_its_attempt_is_named_as_the_cause() -> None:
+    state = State()
+
+    def kept() -> State:
+        state.calls += 1
+        return state
+
+    with pytest.raises(StepRefused, match=r"another value\. Create the context inside the handler"):
+        replayed(lambda it: setattr(it, "calls", it.calls + 1), kept)
+
+
+def test_the_gateways_key_is_not_compared(admin: Admin, agent: Agent, client: Client) -> None:
+    @client.tool(approval=True)
+    def send(state: InjectedToolArg) -> str:
+        return "Sent"
+
+    attempts = Attempts(admin, agent, client)
+    assert attempts.result(lambda task: send(State(client.gateway(task)))) == "Sent"
 
 
 @pytest.mark.parametrize("later", [[2, 1], [2], [3, 2]])

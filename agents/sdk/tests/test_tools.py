@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 import inspect
 import re
+import subprocess
 import threading
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
@@ -108,6 +109,34 @@ def test_an_exception_is_raised_again(client: Client, twice: Twice, error: Excep
     first, second = twice(client.tool(look_up))
     assert isinstance(second, type(error))
     assert (str(first), repr(first)) == (str(second), repr(second))
+
+
+def test_a_failed_command_keeps_its_output(client: Client, twice: Twice) -> None:
+    def build() -> None:
+        subprocess.run(
+            ["sh", "-c", "echo $$; echo no >&2; exit 3"], capture_output=True, check=True
+        )
+
+    first, second = twice(client.tool(build))
+    assert (second.returncode, second.stdout, second.stderr) == (3, first.stdout, b"no\n")
+
+
+def test_an_errors_data_is_restored_or_refused(client: Client, twice: Twice) -> None:
+    error, order = CodedError(code=7), Order(price=Decimal("1.50"), placed=datetime(2026, 1, 2))
+    vars(error).update(order=order, nothing=None, connection=object(), page="x" * 2**23)
+
+    def look_up() -> None:
+        raise error
+
+    _, replayed = twice(client.tool(look_up))
+    assert (isinstance(replayed, CodedError), replayed.order, replayed.nothing) == (
+        True,
+        order,
+        None,
+    )
+    for name in ("connection", "page"):
+        with pytest.raises(AttributeError, match=f"'{name}' could not be stored"):
+            getattr(replayed, name)
 
 
 @pytest.mark.parametrize(

@@ -102,3 +102,13 @@ def shop(shop_agent: Agent) -> Iterator[Shop]:
     shop = Shop(shop_agent)
     yield shop
     sys.stdout.write("\n".join([*shop.decisions, shop_agent.log.read_text()[-3000:]]))
+
+
+@pytest.fixture(params=["invoke", "ainvoke"])
+def runs(world: World, request: pytest.FixtureRequest) -> Iterator[object]:
+    """Return an agent in this process that runs graphs."""
+    from graph_runs import Runs  # noqa: PLC0415 - only one environment has LangGraph
+
+    runs = Runs(is_async=request.param == "ainvoke")
+    with runs.sdk:
+        yield runs

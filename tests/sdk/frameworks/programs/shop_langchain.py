@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from back_end import memory_file
-from checkpoint_recipe import run_or_resume  # from the guide
+from checkpoint_recipe import run_or_resume
 from langchain.agents import AgentState, create_agent
 from langchain.agents.middleware import ToolRetryMiddleware
 from langchain.messages import ToolMessage

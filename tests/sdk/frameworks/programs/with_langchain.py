@@ -7,7 +7,7 @@ import base64
 from typing import Any
 
 from back_end import PNG, Context, Customer, instructions, look_up, memory_file, prompt, send_email
-from checkpoint_recipe import run_or_resume  # from the guide
+from checkpoint_recipe import run_or_resume
 from langchain.agents import AgentState, create_agent
 from langchain.agents.middleware import ToolRetryMiddleware
 from langchain.messages import ToolMessage

@@ -15,6 +15,7 @@ from typing import Any
 from devart._core.errors import TaskFailed
 from devart._core.models import Task, TaskRecord
 from devart._core.present import TIME, Present
+from devart._core.reruns import recall
 
 _TEXTS = ("title", "description", "payload")
 
@@ -26,7 +27,8 @@ def derived_key(parent: Task[Any], content: Mapping[str, Any]) -> str:
     others = _text({name: it for name, it in content.items() if name not in _TEXTS})
     digest = hashlib.sha256((texts + others).encode()).digest()
     enclosing = attempt.enclosing()
-    number = (enclosing[-1] if enclosing else attempt).next_occurrence(digest)
+    owner = enclosing[-1] if enclosing else attempt
+    number = recall(("child", digest), lambda: owner.next_occurrence(digest))
     place = json.dumps([[work.key for work in enclosing], number]).encode()
     name = hashlib.sha256(digest + place).hexdigest()[:32]
     # The database drops the last part, which keeps the API from returning a stored response.

@@ -37,7 +37,7 @@ class StepNames:
 
     def follow(self) -> None:
         """Note that the caller is about to run the handler."""
-        self._handler = _caller()
+        self._handler = caller_line()
 
     def next(self, key: str) -> str | None:
         """Return the name of the next step with this key.
@@ -46,7 +46,7 @@ class StepNames:
         """
         if key in self._unsure:
             return self._unsure[key][0]
-        caller = _caller()
+        caller = caller_line()
         self._handler = self._handler or caller
         mine = [caller == self._handler]
         count = self._counts.get(key, 1)
@@ -59,7 +59,7 @@ class StepNames:
 
     def skip(self, name: str) -> None:
         """Use up the name of a step inside a replayed tool call."""
-        self._taken.setdefault(name, [_caller() == self._handler])
+        self._taken.setdefault(name, [caller_line() == self._handler])
 
     def note_unsure(self, name: str, error: str | None) -> None:
         """Note that nobody knows whether this step for once has happened.
@@ -89,16 +89,17 @@ class StepNames:
 
 
 @contextlib.contextmanager
-def awaited_by_caller() -> Iterator[None]:
-    """Let what is copied of the context in this block count as the caller, in any thread."""
-    token = _awaited_by.set(_caller())
+def awaited_by_caller(line: _Line | None = None) -> Iterator[None]:
+    """Let what is copied of the context in this block count as the caller, or as `line`."""
+    token = _awaited_by.set(line or caller_line())
     try:
         yield
     finally:
         _awaited_by.reset(token)
 
 
-def _caller() -> _Line:
+def caller_line() -> _Line:
+    """Return who calls."""
     if (awaiting := _awaited_by.get()) is not None:
         return awaiting
     try:

@@ -18,6 +18,7 @@ from devart._core.errors import Conflict, StepRefused, TaskWaits, Unavailable
 from devart._core.json_form import marked
 from devart._core.logs import get_logger
 from devart._core.models import Child, Event, Settlement, StepPermit, Task, Units
+from devart._core.reruns import recall
 from devart._core.task_in_hand import given_or_in_hand, task_in_hand
 from devart._core.usd import exact_usd
 from devart._money.usage import Usage, at_known_prices
@@ -84,7 +85,10 @@ class Durable(Calls):
         if read is not None:
             arguments.function("read", read)
         task = given_or_in_hand(task)
-        return Step(self, task, _next_key(task, key), effect, self._in_thread, read)
+        return recall(
+            ("step", arguments.identifier("key", key)),
+            lambda: Step(self, task, _next_key(task, key), effect, self._in_thread, read),
+        )
 
     def wait_for_event(
         self,
@@ -279,10 +283,14 @@ def _next_key(task: Task[Any], key: str) -> str:
 
 
 def _wait_key(task: Task[Any], key: str) -> str:
+    return recall(("wait", arguments.identifier("key", key)), lambda: _new_wait_key(task, key))
+
+
+def _new_wait_key(task: Task[Any], key: str) -> str:
     """Name a wait. In a tool it belongs to the call, since other calls may be replayed."""
     if not (calls := task.attempt_state.enclosing_calls()):
         return _next_key(task, key)
-    name = _shortened(f"{arguments.identifier('key', key)} in {calls[-1].key}")
+    name = _shortened(f"{key} in {calls[-1].key}")
     return f"{name}#{task.attempt_state.next_occurrence(name.encode())}"
 
 

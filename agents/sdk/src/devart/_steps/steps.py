@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import copy
 import inspect
 from collections.abc import Awaitable, Callable, Coroutine
 from decimal import Decimal
@@ -26,6 +27,7 @@ from devart._core.errors import (
 )
 from devart._core.logs import get_logger
 from devart._core.models import Settlement, StepPermit, Task
+from devart._core.reruns import pauses, reruns
 from devart._core.text import text_of
 from devart._core.threads import InThread
 from devart._money.provider_errors import gateway_refusal
@@ -100,6 +102,7 @@ class Step:
         self._work = Work(task.attempt_state, key, is_once=effect == "once")
         self._files = WorkFiles(task, self._work, f"step {key}")
         self._permit: StepPermit | None = None
+        self._for_reruns: list[Any] = []
         task.attempt_state.note_step(key)
 
     def __enter__(self) -> Step:
@@ -109,6 +112,9 @@ class Step:
             return when_idle(self._task, self._start)
 
     def _start(self) -> Step:
+        if self._for_reruns:
+            self._note_result(self._for_reruns[0])
+            return self
         try:
             self._files.take()
             self._work.start()
@@ -149,6 +155,9 @@ class Step:
                 with contextlib.suppress(Exception):  # It ends the attempt by itself.
                     self._files.save_step(self.tries)
                 self._fail(error)
+                if pauses(error, self._work):
+                    problem = f"interrupt() cannot wait inside step {self.key}: call it before it"
+                    raise self._task.attempt_state.interrupt(StepRefused(problem))
         finally:
             self._work.finish()
 
@@ -333,6 +342,8 @@ class Step:
         self._note_done()
 
     def _note_result(self, stored: Any) -> None:
+        if reruns.get():
+            self._for_reruns = [copy.deepcopy(stored)]
         if isinstance(stored, dict) and stored.keys() == {_AWAITED}:
             self._is_awaited, stored = True, stored[_AWAITED]
         self.result = stored if self._read is None else self._read(stored)

@@ -31,6 +31,7 @@ from devart._core.threads import InThread
 from devart._money.provider_errors import gateway_refusal
 from devart._steps.parallel import Busy, when_idle, when_idle_async
 from devart._tools import exceptions
+from devart._tools.changes import OtherStart
 from devart._tools.context import Contexts
 from devart._tools.fields import Fields
 from devart._tools.injected import Injected
@@ -212,6 +213,12 @@ class ToolCall:
             elif not self._permit.replay:
                 remedy = "Pass replay=False to the other tools that change it too"
             reason = text_of(error) if type(error) in (TypeError, ValueError) else repr(error)
+            if isinstance(error, OtherStart):
+                reason = text_of(error)
+                remedy = (
+                    "Create the context inside the handler, so that each attempt starts from the "
+                    f"same values. If it already is, {remedy[0].lower()}{remedy[1:]}"
+                )
             refusal = StepRefused(f"tool {self._name} cannot be replayed: {reason}. {remedy}")
             self._attempt.interrupt(refusal, spare=self._work)
             raise refusal from error
@@ -224,7 +231,8 @@ class ToolCall:
         # The call has run, so its outcome is recorded before the error ends the attempt.
         with contextlib.suppress(StepRefused), self._exactly():
             if changed := self._contexts.finish():
-                self._extra["contexts"] = changed
+                for name, entries in changed.items():
+                    self._extra.setdefault("contexts", {}).setdefault(name, []).extend(entries)
                 if self._permit.replay:
                     fields = self._fields.digests().items() - self._permit.context.items()
                     self._changed_fields = dict(fields)
@@ -255,7 +263,7 @@ class ToolCall:
             raise ToolRejected(error)
         _log.info("replayed tool %s of task %s", self._name, self._task.id)
         if error is not None:
-            raise exceptions.rebuild(error, result)
+            raise exceptions.rebuild(error, result, self._values.home)
         with self._exactly():
             return self._values.read(result or "null", self._extra, self._injected)
 
@@ -298,14 +306,14 @@ class ToolCall:
             self._attempt.interrupt(error)
             self._abandon()
         else:
-            text, description = exceptions.record(error)
+            text, description = exceptions.record(error, self._values.home)
             with contextlib.suppress(DevartError):  # The tool's own error says more.
                 had_no_effect = self._permit.is_once and exceptions.had_no_effect(
                     error, self._no_effect_errors
                 )
                 self._finish({"error": text, "result": description}, had_no_effect=had_no_effect)
             if text != text_of(error) and self._permit.replay:
-                raise exceptions.rebuild(text, description) from error
+                raise exceptions.rebuild(text, description, self._values.home) from error
 
     def _abandon(self) -> None:
         """Record no outcome, so that the next attempt treats the call as it would after a crash."""

@@ -22,6 +22,10 @@ _DICTS = (dict, UserDict)
 _LISTS = (list, deque, UserList)
 
 
+class OtherStart(ValueError):
+    """A context differs from the one that a change was made to."""
+
+
 @dataclass
 class Change:
     """One change, as it is stored.
@@ -164,7 +168,7 @@ def make(change: Change, operands: list[Any], *, raced: bool) -> None:
         if found == change.after and not raced and _is_made(change, current, value):
             return  # The context outlives the attempt.
         if not (change.action == "extend" if raced else _is_time(current)):
-            raise ValueError(f"it changed {change.place}, which now starts from another value")
+            raise OtherStart(f"it changed {change.place}, which now starts from another value")
     if change.action == "update":
         target.difference_update(key)
         target.update(value)
@@ -187,7 +191,7 @@ def check_items(items: list[list[Any]], root: object, home: str) -> None:
     for place, path, length, members in items:
         *outer, index = Decoder(home, lambda _: None).decode(path)
         if list_items.has_moved(list(_follow(root, outer)), index, length, members):
-            raise ValueError(f"it changed {place}, which is now another item of its list")
+            raise OtherStart(f"it changed {place}, which is now another item of its list")
 
 
 def _follow(value: Any, path: Iterable[Any]) -> Any:

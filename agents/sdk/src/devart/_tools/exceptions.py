@@ -8,11 +8,12 @@ from __future__ import annotations
 import contextlib
 import json
 import sys
-from typing import Any, cast
+from typing import Any
 
 from devart._core.errors import NoEffect, ToolError
 from devart._core.text import storable, text_of
 from devart._money.provider_errors import causes
+from devart._tools import error_attributes
 from devart._tools.objects import package_of
 
 _MAX_CHARACTERS = 10_000
@@ -37,13 +38,14 @@ def had_no_effect(error: Exception, listed: tuple[type[Exception], ...]) -> bool
     )
 
 
-def record(error: Exception) -> tuple[str, str]:
+def record(error: Exception, home: str) -> tuple[str, str]:
     """Return an exception's text, and a description of it as JSON."""
     text = storable(text_of(error))[:_MAX_CHARACTERS]
     description: dict[str, Any] = {
         "classes": [[cls.__module__, cls.__name__] for cls in type(error).__mro__[:-2]],
         "repr": repr(error)[:_MAX_CHARACTERS],
         "args": [text],
+        "attributes": error_attributes.write(error, home),
     }
     with contextlib.suppress(TypeError, ValueError):
         args = error.__reduce__()[1]
@@ -63,25 +65,27 @@ def describe_rejection() -> str:
     return json.dumps({"classes": _REJECTION_CLASSES})
 
 
-def rebuild(text: str, described: str | None) -> Exception:
+def rebuild(text: str, described: str | None, home: str) -> Exception:
     """Return an exception like the recorded one. This never imports a module."""
     description = json.loads(described or "null")
     if not (isinstance(description, dict) and "classes" in description):
         return ToolError(text)
     name, shown = description["classes"][0][1], description["repr"]
+    values, missing = error_attributes.read(description.get("attributes", {}), home)
     for module, class_name in description["classes"]:
         cls = getattr(sys.modules.get(module), class_name, None)
         if not (isinstance(cls, type) and issubclass(cls, Exception)):
             continue
         with contextlib.suppress(Exception):
-            error: Exception = cls(*description["args"])
-            if (cls.__name__, str(error), repr(error)) == (name, text, shown):
+            error = error_attributes.restore(cls(*description["args"]), values)
+            if not missing and (cls.__name__, str(error), repr(error)) == (name, text, shown):
                 return error
         with contextlib.suppress(Exception):  # Some classes cannot be subclassed.
             members = {
+                **missing,
                 "__init__": Exception.__init__,
                 "__str__": lambda _: text,
                 "__repr__": lambda _: shown,
             }
-            return cast(Exception, type(name, (cls,), members)(text))
+            return error_attributes.restore(type(name, (cls,), members)(text), values)
     return ToolError(text)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import re
 from collections import UserList, deque
 from collections.abc import Iterator, Mapping
 from decimal import Decimal
@@ -17,6 +18,8 @@ from devart._tools.typed_json import is_scalar
 _MAIN_ROOTS = ("context", "deps")
 # What LangGraph keeps in its state beside the application's fields.
 _FRAMEWORK_STATE = frozenset({"messages", "remaining_steps", "is_last_step", "jump_to"})
+# It is new in each attempt, as the time is.
+_GATEWAY_KEY = re.compile(r"dvg_[0-9a-f]{32}_[0-9a-f]+")
 # Anything larger or deeper is one field.
 _MAX_MEMBERS = 100
 _MAX_NESTED_MEMBERS = 20
@@ -127,7 +130,7 @@ def _scalar(value: object, present: Present) -> tuple[str, str]:
     text = format(value.normalize(), "f") if isinstance(value, Decimal) else str(value)
     # A number is the same whichever type a database driver gave it.
     text = text.removesuffix(".0") if isinstance(value, float) else text
-    return text, present.masked(text)
+    return text, present.masked(_GATEWAY_KEY.sub("<key>", text))
 
 
 def _digest(texts: Iterator[str]) -> str:

@@ -11,14 +11,17 @@ from typing import Any, TypeVar, overload
 
 from devart._core import arguments
 from devart._core.models import Task
+from devart._core.reruns import recall, reruns
 from devart._core.task_in_hand import task_in_hand
 from devart._logs.append import TaskLogs
 from devart._steps.durable import _EFFECTS
 from devart._tools.call import ToolCall
 from devart._tools.permit import Permit
+from devart._tools.rerun_call import RerunCall
 from devart._tools.values import Values
 
 _F = TypeVar("_F", bound=Callable[..., Any])
+_MARK = "_devart_tool"
 
 
 class Tools:
@@ -230,7 +233,9 @@ class _Tool:
             call = self._prepare(args, kwargs)
             return await (work() if call is None else call.run_async(work, self._client._in_thread))
 
-        return functools.wraps(self._function)(awaited if _is_async(self._function) else plain)
+        wrapper = functools.wraps(self._function)(awaited if _is_async(self._function) else plain)
+        vars(wrapper)[_MARK] = True
+        return wrapper
 
     def _prepare(self, args: tuple[Any, ...], kwargs: Mapping[str, Any]) -> ToolCall | None:
         """Return the call to record, or None outside a task."""
@@ -251,13 +256,17 @@ class _Tool:
                 request["question"] = arguments.text("the tool's question", question)
             if self._untrusted:
                 request["untrusted"] = True
-            return ToolCall(
-                self._permit(task, request),
-                self._values,
-                injected,
-                on_reject=self._on_reject,
-                volatile=self._client._volatile,
-                no_effect_errors=self._no_effect_errors + self._client._no_effect_errors,
+            kind = RerunCall if reruns.get() else ToolCall
+            return recall(
+                ("tool", self._name, texts["arguments"]),
+                lambda: kind(
+                    self._permit(task, request),
+                    self._values,
+                    injected,
+                    on_reject=self._on_reject,
+                    volatile=self._client._volatile,
+                    no_effect_errors=self._no_effect_errors + self._client._no_effect_errors,
+                ),
             )
         if self._client._is_consuming():
             raise RuntimeError(
@@ -285,6 +294,11 @@ class _Tool:
         if any(parameter.kind is parameter.VAR_KEYWORD for parameter in wanted.values()):
             return function(**named)
         return function(**{name: named[name] for name in wanted if name in named})
+
+
+def is_wrapped(function: object) -> bool:
+    """Return whether a function is the result of `tool`, or a decorator's wrapper of one."""
+    return hasattr(function, _MARK)
 
 
 def _is_async(function: object) -> bool:

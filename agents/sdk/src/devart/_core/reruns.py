@@ -1,0 +1,39 @@
+"""Code that a framework pauses with an exception, and runs again from its top in the same attempt.
+
+Its calls, steps and waits are then the earlier ones, and must not get new numbers.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Hashable
+from contextvars import ContextVar
+from typing import Protocol, TypeVar
+
+from devart._core.attempt import Work
+
+_T = TypeVar("_T")
+
+
+class Reruns(Protocol):
+    """A framework's side of this."""
+
+    def recall(self, key: Hashable, make: Callable[[], _T]) -> _T:
+        """Return what the calling code got here in its earlier run, or else make it."""
+
+    def pauses(self, error: BaseException, work: Work) -> bool:
+        """Return whether an error that leaves a tool or step only pauses it, and note that."""
+
+
+reruns: ContextVar[Reruns | None] = ContextVar("devart_reruns", default=None)
+
+
+def recall(key: Hashable, make: Callable[[], _T]) -> _T:
+    """`Reruns.recall`, for code that may not be in such a framework."""
+    current = reruns.get()
+    return make() if current is None else current.recall(key, make)
+
+
+def pauses(error: BaseException, work: Work) -> bool:
+    """`Reruns.pauses`, for code that may not be in such a framework."""
+    current = reruns.get()
+    return current is not None and current.pauses(error, work)

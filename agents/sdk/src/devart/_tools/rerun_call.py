@@ -1,0 +1,92 @@
+"""A tool call in code that can run again within its attempt."""
+
+from __future__ import annotations
+
+import contextlib
+import copy
+from collections.abc import Awaitable, Callable, Iterator
+from typing import Any
+
+from devart._core.errors import StepRefused
+from devart._core.reruns import pauses
+from devart._core.threads import InThread
+from devart._tools.call import ToolCall
+
+
+class RerunCall(ToolCall):
+    """A later run gets the call's outcome again, or continues the call if it was paused."""
+
+    _is_paused = False
+    _outcome: tuple[Any, Exception | None] | None = None
+
+    def run(self, function: Callable[[], Any]) -> Any:
+        """Run a plain function, unless the call has an outcome."""
+        if self._outcome:
+            return _again(*self._outcome)
+        with self._keeping_error():
+            return self._keep(super().run(function))
+
+    async def run_async(self, function: Callable[[], Awaitable[Any]], in_thread: InThread) -> Any:
+        """Run an async function, unless the call has an outcome."""
+        if self._outcome:
+            return _again(*self._outcome)
+        with self._keeping_error():
+            return self._keep(await super().run_async(function, in_thread))
+
+    def _keep(self, result: Any) -> Any:
+        self._outcome = _copied(result), None
+        return result
+
+    @contextlib.contextmanager
+    def _keeping_error(self) -> Iterator[None]:
+        try:
+            yield
+        except Exception as error:
+            if not self._is_paused:
+                self._outcome = None, error
+            raise
+
+    def _decide(self) -> bool:
+        if not self._is_paused:
+            return super()._decide()
+        self._permit.check_attempt()
+        self._files.take()
+        self._is_paused, self._work.is_open = False, True
+        self._files.start()
+        return True
+
+    def _fail(self, error: BaseException) -> None:
+        if self._attempt.waits or not pauses(error, self._work):
+            super()._fail(error)
+            return
+        try:
+            self._pause()
+        except Exception as failure:
+            raise self._attempt.interrupt(failure) from None
+        finally:
+            self._work.finish()
+
+    def _pause(self) -> None:
+        if self._permit.is_once:
+            raise StepRefused(
+                f'interrupt() cannot wait inside tool {self._name}, which has approval or effect="'
+                'once" and would have to run twice: move the effect into an inner tool'
+            )
+        self._note_changes()
+        self._save_files()
+        if self._work in self._attempt.running:
+            self._work.send_yield()
+        self._is_paused = True
+
+
+def _again(result: Any, error: Exception | None) -> Any:
+    if error is not None:
+        raise error
+    return _copied(result)
+
+
+def _copied(result: Any) -> Any:
+    """Keep a result from its caller's changes."""
+    with contextlib.suppress(Exception):  # such as an open file
+        return copy.deepcopy(result)
+    return result

@@ -1,0 +1,135 @@
+"""The middleware that wraps each of an agent's tools with `sdk.tool`."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import importlib
+import sys
+from collections.abc import Awaitable, Callable, Iterator, Mapping
+from contextvars import ContextVar
+from typing import Any
+
+from langchain.agents.middleware import AgentMiddleware, ToolCallRequest
+from langchain_core.callbacks import BaseCallbackHandler
+from langchain_core.tools import BaseTool, StructuredTool, Tool
+from langchain_core.tracers.context import register_configure_hook
+
+from devart._tools.tools import Tools, is_wrapped
+from devart.langchain._wrappers import around, refusal
+
+_guard: ContextVar[Any] = ContextVar("devart_guard", default=None)
+register_configure_hook(_guard, inheritable=True)
+
+
+class RecordTools(AgentMiddleware[Any, Any]):
+    """Records and replays every tool of an agent, as `sdk.tool` does. List it last.
+
+    ::
+
+        record = RecordTools(sdk, {"send_email": {"approval": True}})
+        agent = create_agent(model, tools, middleware=[record])
+
+    A sub-agent needs it too, or its first tool call fails the task.
+
+    Args:
+        sdk: the agent's client.
+        tools: the options of `sdk.tool`, by a tool's name. Other tools get the defaults, or keep
+            their own `sdk.tool`. None leaves a tool unwrapped, such as one of a tool server.
+    """
+
+    def __init__(
+        self, sdk: Tools, tools: Mapping[str, Mapping[str, Any] | None] | None = None
+    ) -> None:
+        self._sdk = sdk
+        self._options = dict(tools or {})
+        for options in self._options.values():
+            sdk.tool(**options or {})  # Checks them.
+
+    def create_deep_agent(self, *args: Any, **options: Any) -> Any:
+        """Call deepagents' `create_deep_agent`, with this middleware in it and its sub-agents."""
+        return _deep_agents().create(self, *args, **options)
+
+    def wrap_tool_call(
+        self, request: ToolCallRequest, handler: Callable[[ToolCallRequest], Any]
+    ) -> Any:
+        """Run or replay a call."""
+        with self._recording(request) as recorded:
+            return handler(recorded)
+
+    async def awrap_tool_call(
+        self, request: ToolCallRequest, handler: Callable[[ToolCallRequest], Awaitable[Any]]
+    ) -> Any:
+        """Async `wrap_tool_call`."""
+        with self._recording(request) as recorded:
+            return await handler(recorded)
+
+    @contextlib.contextmanager
+    def _recording(self, request: ToolCallRequest) -> Iterator[ToolCallRequest]:
+        outer = _guard.get()
+        if request.tool is None or (outer and outer.tool is request.tool and outer.owner is self):
+            yield request
+            return
+        functions = {
+            it: self._wrap(request.tool, it, request.state) for it in _members(request.tool)
+        }
+        tool = request.tool.model_copy(update=functions)
+        token = _guard.set(_Guard(self, tool, request.tool_call["id"]))
+        try:
+            yield request.override(tool=tool)
+        finally:
+            _guard.reset(token)
+
+    def _wrap(self, tool: BaseTool, member: str, state: object) -> Any:
+        function = getattr(tool, member)
+        if (options := self._options.get(tool.name, {})) is None:
+            return function
+        may_be_deep = "deepagents" in sys.modules and isinstance(state, Mapping)
+        if is_wrapped(function):
+            if tool.name in self._options:
+                raise refusal(f"tool {tool.name} has sdk.tool and options in RecordTools: keep one")
+            return _deep_agents().read_only(function, tool.name, state) if may_be_deep else function
+        options = {"name": tool.name, **options}
+        record = functools.partial(self._sdk.tool, **options)
+        if may_be_deep:
+            recorded = _deep_agents().with_files(function, record, state)
+        else:
+            recorded = record(function)
+        if tool.response_format == "content_and_artifact":
+            return around(recorded, after=_as_pair)
+        return recorded
+
+
+class _Guard(BaseCallbackHandler):
+    """Refuses a model's tool call that begins inside a recorded one, without the middleware."""
+
+    run_inline = raise_error = True
+
+    def __init__(self, owner: RecordTools, tool: BaseTool, call_id: str | None) -> None:
+        self.owner = owner
+        self.tool = tool
+        self._call = tool.name, call_id
+
+    def on_tool_start(self, serialized: dict[str, Any], *_: Any, **details: Any) -> None:
+        name, call_id = serialized["name"], details.get("tool_call_id")
+        if _guard.get() is self and call_id is not None and (name, call_id) != self._call:
+            raise refusal(
+                f"tool {name} would run inside {self.tool.name} without RecordTools: add that to "
+                "the sub-agent's middleware, or use RecordTools.create_deep_agent"
+            )
+
+
+def _members(tool: BaseTool) -> list[str]:
+    """Return the names of a tool's functions. A subclass of `BaseTool` defines them as methods."""
+    if isinstance(tool, (StructuredTool, Tool)) and (tool.func or tool.coroutine):
+        return [name for name in ("func", "coroutine") if getattr(tool, name)]
+    return ["_run"] if type(tool)._arun is BaseTool._arun else ["_run", "_arun"]
+
+
+def _as_pair(result: object) -> object:
+    """Give a rejection or a confirmation the form of content and artifact."""
+    return (result, None) if isinstance(result, str) else result
+
+
+def _deep_agents() -> Any:
+    return importlib.import_module("devart.langchain._deep_agents")  # deepagents is optional.

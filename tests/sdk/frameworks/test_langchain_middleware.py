@@ -1,0 +1,154 @@
+"""`RecordTools` records each kind of tool, in LangChain's agents and in deepagents."""
+
+import uuid
+from pathlib import Path
+from typing import Any
+
+import pytest
+from deepagents import create_deep_agent
+from deepagents.backends import FilesystemBackend, StateBackend
+from driver import api
+from graph_runs import Runs, Script
+from langchain.agents import create_agent
+from langchain.tools import BaseTool, tool
+from langgraph.checkpoint.memory import InMemorySaver
+from langgraph.types import interrupt
+from world import World
+
+from devart.langchain import RecordTools
+
+WRITE = "write_file", {"file_path": "/a/notes", "content": "one"}
+EDIT = "edit_file", {"file_path": "/a/notes", "old_string": "one", "new_string": "one two"}
+READ = "read_file", {"file_path": "/a/notes"}
+CONFIRM = "confirm", {}
+
+
+def confirm() -> str:
+    """Ask the customer."""
+    return interrupt("Go?")
+
+
+def delegate(script: Script) -> Any:
+    return "task", {"description": script.id, "subagent_type": "general-purpose"}
+
+
+def agent(runs: Runs, tools: list[Any], options: Any = None, create: Any = create_agent) -> Any:
+    shared = {"middleware": [RecordTools(runs.sdk, options)], "checkpointer": InMemorySaver()}
+    return lambda task: create(runs.model(task), tools, **shared)
+
+
+@pytest.mark.parametrize("place", ["state", "disk", "workspace"])
+@pytest.mark.parametrize("in_sub_agent", [False, True])
+def test_a_file_is_edited_once(
+    runs: Runs, world: World, tmp_path: Path, place: str, in_sub_agent: bool
+) -> None:
+    edits = [[EDIT], [CONFIRM]]
+    edits = [[delegate(Script(world, *edits))]] if in_sub_agent else edits
+    script, saver = Script(world, [WRITE], *edits, [CONFIRM], [READ]), InMemorySaver()
+
+    def build(task: Any) -> Any:
+        root = runs.sdk.workspace() if place == "workspace" else tmp_path
+        backend = StateBackend() if place == "state" else FilesystemBackend(root, virtual_mode=True)
+        return RecordTools(runs.sdk).create_deep_agent(
+            runs.model(task), [confirm], backend=backend, checkpointer=saver
+        )
+
+    result = runs.finish(build, script.input, {"Go?": ["first", "second"]})
+    assert "| first | second |" in result
+    assert result.endswith("one two")
+    assert (runs.asked, len(script.requests)) == (["Go?"] * 2, len(script.turns) + 1)
+
+
+def test_a_second_task_has_the_threads_files_and_messages_once(runs: Runs, world: World) -> None:
+    script, build = (
+        Script(world, [WRITE], [CONFIRM]),
+        agent(runs, [confirm], create=create_deep_agent),
+    )
+    runs.finish(build, script.input, {"Go?": "yes"})
+    script.turns += [[], [EDIT], [CONFIRM], [READ]]
+    assert runs.finish(build, script.input, {"Go?": "yes"}).endswith("one two")
+    roles = [it["role"] for it in script.requests[-1]["messages"]]
+    assert (roles.count("user"), len(script.requests), runs.asked) == (2, 7, ["Go?"] * 2)
+
+
+def test_a_tool_with_its_own_wrapper_cannot_lose_files(runs: Runs, world: World) -> None:
+    def save() -> None:
+        """Save a file."""
+        StateBackend().write("/a/notes", "one")
+
+    script = Script(world, [("save", {})], [CONFIRM], [READ])
+    build = agent(runs, [runs.sdk.tool(save)], create=create_deep_agent)
+    assert "give the options to RecordTools" in runs.finish(build, script.input)
+    for options in ({}, None):
+        build = agent(runs, [save, confirm], {"save": options}, create_deep_agent)
+        assert runs.finish(build, script.input, {"Go?": "yes"}).endswith("one")
+
+
+def test_parallel_sub_agents_get_their_own_answers(runs: Runs, world: World) -> None:
+    def pay(name: str) -> str:
+        """Pay."""
+        runs.paid.append(name)
+        return name
+
+    inner = [Script(world, *([("pay", {"name": it})] for it in names)) for names in ("a", "bc")]
+    script = Script(world, [delegate(it) for it in inner])
+    options = {"checkpointer": InMemorySaver(), "interrupt_on": {"pay": True}}
+    answers = {f'Allow pay {{"name": "{it}"}}?': it != "b" for it in "abc"}
+    create = RecordTools(runs.sdk).create_deep_agent
+    result = runs.finish(lambda it: create(runs.model(it), [pay], **options), script.input, answers)
+    assert result.startswith("a | User rejected")
+    assert (runs.paid, sorted(runs.asked)) == (["a", "c"], list(answers))
+    assert [len(it.requests) for it in (script, *inner)] == [2, 2, 3]
+
+
+def test_a_sub_agent_without_the_middleware_runs_no_tool(runs: Runs, world: World) -> None:
+    script = Script(world, [delegate(Script(world, [WRITE]))])
+    result = runs.finish(agent(runs, [], create=create_deep_agent), script.input)
+    assert "tool write_file would run inside task without RecordTools" in result
+
+
+def test_each_kind_of_tool_is_recorded_once(runs: Runs, world: World) -> None:
+    class Search(BaseTool):
+        name: str = "search"
+        description: str = "Search."
+
+        def _run(self, text: str) -> str:
+            runs.paid.append(text)
+            return "Found"
+
+    @runs.sdk.tool(effect="once")
+    def mail() -> str:
+        """Send an email."""
+        runs.paid.append("mail")
+        return "Sent"
+
+    @tool(response_format="content_and_artifact")
+    def book(seats: int = 2) -> Any:
+        """Book seats."""
+        raise AssertionError
+
+    script = Script(world, [("search", {"text": "x"})], [("mail", {})], [("book", {})])
+    build = agent(runs, [Search(), mail, book], {"book": {"approval": lambda seats: seats > 1}})
+    assert runs.finish(build, script.input, decision="reject").startswith("Found | Sent | Error:")
+    assert (runs.paid, runs.asked) == (["x", "mail"], ['book {"seats":2}'])
+    build = agent(runs, [Search(), mail], {"mail": {"approval": True}})
+    assert "has sdk.tool and options" in runs.finish(build, script.input)
+
+
+def test_a_policy_reads_a_result_from_before_a_question(runs: Runs, world: World) -> None:
+    def order() -> dict[str, int]:
+        """Look up the order."""
+        return {"total": 50}
+
+    @tool(name := f"refund_{uuid.uuid4().hex}")
+    def refund(dollars: int) -> None:
+        """Refund the order."""
+        runs.paid.append(f"${dollars}")
+
+    require = "args.dollars <= (results.order | last).total"
+    api("PUT", f"/policies/{name}", {"tools": [name], "require": require, "else": "deny"})
+    script = Script(world, [("order", {})], [CONFIRM], [(name, {"dollars": it}) for it in (50, 51)])
+    result = runs.finish(agent(runs, [order, confirm, refund]), script.input, {"Go?": "yes"})
+    api("DELETE", f"/policies/{name}")
+    assert "a policy denies" in result
+    assert runs.paid == ["$50"]
