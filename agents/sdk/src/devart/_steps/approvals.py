@@ -18,10 +18,10 @@ from devart._core.errors import Conflict
 from devart._core.models import Task, parse_time
 from devart._core.task_in_hand import given_or_in_hand
 from devart._core.usd import exact_usd
+from devart._steps.approved_files import approved_files, check_files, files_precondition
 from devart._steps.durable import _between_steps, _leave, _wait_key
 from devart._steps.parallel import suspending
 from devart._transport.calls import Calls
-from devart._workspaces.approved_files import approved_files, check_files, files_precondition
 from devart._workspaces.guard import with_warning
 
 _KINDS = frozenset({"sandbox", "publish", "command"})

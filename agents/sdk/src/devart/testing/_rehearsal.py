@@ -17,12 +17,12 @@ from devart._core import exact_json
 from devart._core.errors import TaskWaits, error_from_problem
 from devart._core.models import Task
 from devart._core.task_in_hand import in_hand
+from devart._steps.approved_files import approved_files
 from devart._streams.sender import Output
 from devart._transport.transfers import Download, Upload
 from devart._transport.transport import Patience
 from devart._turns.turns import Turn
 from devart._worker.handler import HandlerRunner
-from devart._workspaces.approved_files import approved_files
 from devart.agent import AgentSDK
 from devart.async_agent import AsyncAgentSDK
 from devart.testing._in_lines import in_lines
