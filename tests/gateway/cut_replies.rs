@@ -182,3 +182,31 @@ async fn an_agent_gets_the_whole_reply_without_using_a_retry() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn a_cut_reply_suspends_a_task_whose_other_request_was_sent_back() -> Result<()> {
+    let world = World::start().await?;
+    let (_, client) = tight_task(&world).await?;
+    chat(&client, &"word ".repeat(5000)).await?.expect(402);
+    assert_eq!(decide(&world, "revise").await?, 1);
+    let cut = chat(&world.claim().await?.1, LONG).await?;
+    assert_eq!(cut.header("x-devart-task-status"), "AWAITING_APPROVAL");
+    Ok(())
+}
+
+#[tokio::test]
+async fn one_approval_covers_a_cut_call_and_a_parallel_one() -> Result<()> {
+    let world = World::start().await?;
+    let (_, client) = tight_task(&world).await?;
+    chat(&client, "mock:tokens=1000").await?.expect(200);
+    // The state between the settlement of a cut call and the suspension of its task.
+    world
+        .sql("update devart.model_calls set cut_by_cap = true")
+        .await?;
+    chat(&client, "Hi").await?.expect(402);
+    assert_eq!(decide(&world, "approve").await?, 1);
+    let (_, client) = world.claim().await?;
+    chat(&client, LONG).await?.expect(200);
+    chat(&client, "mock:tokens=1000").await?.expect(200);
+    Ok(())
+}

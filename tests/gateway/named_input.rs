@@ -152,3 +152,45 @@ async fn calls_wait_behind_a_margin_and_a_dead_gateway_is_charged_the_estimate()
     assert!(problems.fetch_all(&world.db.owner).await?.is_empty());
     Ok(())
 }
+
+#[tokio::test]
+async fn a_token_limit_admits_named_input_that_exceeds_it() -> Result<()> {
+    let world = World::start().await?;
+    let usage = json!({"input_tokens": 200_000, "output_tokens": 1});
+    let stored = json!({"id": "resp_1", "output": [], "usage": usage});
+    world.provider.respond_once(stored.to_string());
+    let first = request(RESPONSES, "Hi");
+    held(&world, RESPONSES, &first).await?;
+    world
+        .sql("select devart.set_rate_limit('agent', id, null, 50000, null) from devart.agents")
+        .await?;
+    let next = with(first, json!({"previous_response_id": "resp_1"}));
+    assert_eq!(held(&world, RESPONSES, &next).await?, (2, false));
+    Ok(())
+}
+
+#[tokio::test]
+async fn model_and_tool_calls_wait_behind_a_margin_that_fills_their_agents_share() -> Result<()> {
+    let world = World::start().await?;
+    world.model("smart", json!({"budget_usd": 100})).await?;
+    world.db.set("max_held_usd_per_agent", json!(1)).await?;
+    let server = budget::service(&world.db.owner, "search", "100").await?;
+    let price = sqlx::query("select devart.set_service_price($1, 'call', 0.01)").bind(server);
+    price.execute(&world.db.owner).await?;
+    let endless = with(
+        chat_with_file("mock:tokens=2000 mock:delay=500"),
+        json!({"stream": true}),
+    );
+    let endless = world.client.request(Method::POST, CHAT).json(&endless);
+    let _endless = endless.send().await?.error_for_status()?;
+    let impatient = "select array[
+            devart_private.hold_affordable_call(
+                c, m, false, '[]', 'input_token', 100, 1024, null, 1, false, 60) ->> 'verdict',
+            devart_private.pay_for_tool_call(t, '{}', '[]', $1, 60, false) ->> 'verdict']
+        from devart.model_calls c, devart.models m, jsonb_populate_record(
+            null::devart.tool_calls, jsonb_build_object('agent_id', c.agent_id)) t";
+    let verdicts = sqlx::query_scalar(impatient).bind(server);
+    let verdicts: Vec<String> = verdicts.fetch_one(&world.db.owner).await?;
+    assert_eq!(verdicts, ["wait_for_response", "wait_for_limit"]);
+    Ok(())
+}

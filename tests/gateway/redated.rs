@@ -30,10 +30,14 @@ async fn started(world: &World, route: &str) -> Result<(Claim, Http)> {
     Ok((claim, client))
 }
 
+async fn call_without_budget(client: &Http) -> Result<Answer> {
+    let body = with(request(CHAT, "Hi"), json!({"model": "empty"}));
+    client.post(CHAT, body).await
+}
+
 async fn after_budget_wait(world: &World, route: &str) -> Result<(Claim, Http)> {
     world.model("empty", json!({"budget_usd": 0})).await?;
-    let body = with(request(CHAT, "Hi"), json!({"model": "empty"}));
-    let refused = started(world, route).await?.1.post(CHAT, body).await?;
+    let refused = call_without_budget(&started(world, route).await?.1).await?;
     let mut admin = world.db.session_as(world.db.person("admin").await?).await?;
     sqlx::query("select devart.decide_approval($1::uuid, 'approve')")
         .bind(refused.header("x-devart-approval-id"))
@@ -74,5 +78,25 @@ async fn a_new_date_is_a_new_request_without_a_budget_wait_or_after_a_failure() 
         }
         assert!(!ask(&world.claim().await?.1, CHAT, 0, "tea").await?);
     }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_loop_over_days_does_not_get_the_response_of_a_skipped_day() -> Result<()> {
+    let world = World::start().await?;
+    let (_, client) = after_budget_wait(&world, CHAT).await?;
+    let step_around_tea = "insert into devart.task_steps (
+            task_id, key, effect, status, attempt, started_at, finished_at)
+        select task_id, 'tea', 'pure', 'DONE', 1, created_at - interval '1 second',
+            created_at + (duration_ms + 0.001) * interval '1 millisecond'
+        from devart.model_calls order by created_at limit 1";
+    world.sql(step_around_tea).await?;
+    assert!(!ask(&client, CHAT, 0, "tea").await?);
+    assert!(ask(&client, CHAT, 0, "rice").await?);
+
+    // This handler keeps its own progress, and continues at the refused call.
+    let (_, client) = after_budget_wait(&world, CHAT).await?;
+    call_without_budget(&client).await?.expect(200);
+    assert!(!ask(&client, CHAT, 0, "tea").await?);
     Ok(())
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::ops::Range;
 
+use devart_core::replay::misses::NOT_IDENTIFYING;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -23,18 +24,6 @@ const LEAST_OUTPUT: u32 = 1024;
 
 /// The maximum length of a service's name.
 const LONGEST_MODEL: usize = 200;
-
-/// Members in which two requests may differ and still be identical for a replay.
-const NOT_IDENTIFYING: [&str; 8] = [
-    "stream",
-    "stream_options",
-    "metadata",
-    "user",
-    "prompt_cache_key",
-    "prompt_cache_retention",
-    "cache_control",
-    "safety_identifier",
-];
 
 /// Members that are large and rarely change between the calls of a conversation.
 const STABLE: [&str; 4] = ["tools", "system", "instructions", "systemInstruction"];

@@ -41,16 +41,15 @@ begin
 end
 $$;
 
--- Whether a request's earlier reply was withheld, so that a lowered cap would only waste money.
-create or replace function devart_private.repeats_cut_call(p_call devart.model_calls)
-returns boolean language plpgsql stable
+-- The highest cap at which a reply to this request was withheld, or null.
+create or replace function devart_private.cap_of_cut_reply(p_call devart.model_calls)
+returns int language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
-    return exists (
-        select from devart.model_calls c
+    return (
+        select max(c.output_cap) from devart.model_calls c
         where c.task_id = p_call.task_id and c.request_digest = p_call.request_digest
-          and devart_private.is_withheld(c)
-    ) and not devart_private.accepts_cut_replies(p_call.task_id);
+          and devart_private.is_withheld(c) and not devart_private.accepts_cut_replies(c.task_id));
 end
 $$;
 
@@ -59,8 +58,8 @@ create or replace function devart_private.cut_reply_refusal()
 returns jsonb language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object('code', 'budget_exceeded', 'cut_reply', true, 'reason',
-        'the budget cut a reply short; approve to repeat the call in full, or send the request '
-        'back to accept cut replies')
+        'the budget cut a reply short; approve to repeat the call in full, or request changes '
+        '(devart revise) to accept cut replies')
 $$;
 
 -- Suspends the task of a call whose reply reached its budget's cap. Returns the refusal for the

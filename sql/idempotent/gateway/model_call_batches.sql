@@ -212,6 +212,8 @@ begin
         if v_has_limits then
             v_plan :=
                 devart_private.with_limits(v_plan, v_model.id, v_request.most_output is not null);
+            -- A plan has one size of input, but rate limits do not count named input.
+            continue when v_request.named_input is not null and v_plan.limit_ids <> '{}';
         end if;
         v_plan.verdict := devart_private.admission(
             v_call, v_model, v_deployment, cardinality(v_routing.deployments) > 1, v_routing.pin);

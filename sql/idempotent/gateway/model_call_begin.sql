@@ -85,6 +85,7 @@ returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_answer jsonb := p_refusal || '{"verdict": "refused"}';
+    v_cut_id uuid;
 begin
     if v_answer ->> 'code' = 'service_deferred' then
         v_answer := v_answer || (
@@ -119,6 +120,14 @@ begin
     perform devart_private.record_unsent_call(p_call, 'refused', v_answer ->> 'reason');
     if p_call.task_id is null then
         return v_answer;
+    end if;
+    -- A parallel call that was just cut needs more, so its request is the one to make.
+    select c.id into v_cut_id from devart.model_calls c
+    where c.task_id = p_call.task_id and c.attempt = p_call.attempt and c.budget_cap is not null
+      and devart_private.is_withheld(c)
+    limit 1;
+    if found then
+        return v_answer || coalesce(devart_private.withhold_cut_reply(v_cut_id), '{}');
     end if;
     v_answer := v_answer || devart_private.wait_for_budget(
         p_call.task_id, p_call.agent_id, p_call.service_id, null,
@@ -298,7 +307,8 @@ declare
     v_named constant jsonb := nullif(p_options -> 'named_input', 'null');
     v_context bigint;
     v_is_size_unknown boolean := false;
-    v_repeats_cut_call boolean;
+    v_cut_at bigint;
+    v_full_output int;
     v_least_output int;
     v_routing record;
     v_deployment devart.model_deployments;
@@ -365,19 +375,23 @@ begin
     end if;
 
     if v_named ->> 'counted' is not null then
-        p_input_tokens := greatest(p_input_tokens, (v_named ->> 'counted')::bigint);
+        v_context := greatest(0, (v_named ->> 'counted')::bigint - p_input_tokens);
     elsif v_named is not null then
         v_context := devart_private.recorded_context(v_named);
         v_is_size_unknown := v_context is null or v_named @> '{"has_other": true}';
-        p_input_tokens := p_input_tokens + coalesce(v_context, 0);
     end if;
-    v_repeats_cut_call := p_task_id is not null and devart_private.repeats_cut_call(v_call);
+    -- Only money is held for it. A token limit would refuse a long conversation forever.
+    v_context := coalesce(v_context, 0);
+    v_call.usage := jsonb_build_object('named_input_token', v_context);
+    v_cut_at := case when p_task_id is not null then devart_private.cap_of_cut_reply(v_call) end;
 
     <<models>>
     loop
-        v_least_output := case when v_repeats_cut_call
-            then coalesce(p_most_output, devart_private.longest_reply(v_model))
-            else p_least_output end;
+        -- Repeating a cut call with a similar cap would waste money. It cannot require the full
+        -- cap, since parallel calls may have spent some of the approved amount.
+        v_full_output := coalesce(p_most_output, devart_private.longest_reply(v_model));
+        v_least_output := case when v_cut_at is null then p_least_output
+            else least(v_full_output, greatest(2 * v_cut_at, v_full_output / 2)) end;
         v_routing := devart_private.deployments_to_try(
             v_call, v_model, p_kinds, v_kind, p_failed, p_options -> 'conversation');
         v_has_unusable_fallback := v_has_unusable_fallback or not v_routing.is_usable;
@@ -400,7 +414,8 @@ begin
                 end if;
                 select max(devart_private.other_model_cost(
                     v_call.project_id, v_deployment.provider, n.name,
-                    jsonb_build_object('input_token', p_input_tokens, 'output_token', 4096)))
+                    jsonb_build_object(
+                        'input_token', p_input_tokens + v_context, 'output_token', 4096)))
                 into v_call.cost_usd
                 from jsonb_array_elements_text(p_options -> 'other_models') as n (name);
             end if;
@@ -451,7 +466,7 @@ begin
                 or v_over_limit is not null and v_refusal is null then
                 return devart_private.refuse_over_limit(v_call, v_over_limit, p_may_wait);
             end if;
-            if v_repeats_cut_call
+            if v_cut_at is not null
                 and v_refusal ->> 'code' in ('budget_exceeded', 'service_suspended') then
                 v_refusal := v_refusal || devart_private.cut_reply_refusal();
             end if;

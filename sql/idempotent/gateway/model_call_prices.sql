@@ -125,7 +125,8 @@ $$;
 -- Calls reserve_model_call at the call's own prices. That function knows only the service's prices,
 -- so the token counts are scaled to cost the same. The flex discount is ignored, since the provider
 -- may not grant it. p_call.cost_usd is held in addition, for other models and media. All output is
--- held with its highest surcharge, or with that of audio if p_call.usage names it.
+-- held with its highest surcharge, or with that of audio if p_call.usage names it. Its
+-- named_input_token is added to the input.
 create or replace function devart_private.hold_model_call(
     p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
     p_input_unit text, p_input_tokens bigint, p_least int, p_most int, p_choices int,
@@ -136,7 +137,7 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_is_spoken constant boolean := p_call.usage ? 'audio_output_token';
     v_input_usd numeric;
-    v_input bigint := p_input_tokens;
+    v_input bigint;
     v_threshold numeric;
     v_output_factor numeric := 1;
     v_surcharge numeric := devart_private.output_surcharge(p_call.route, p_model);
@@ -146,6 +147,8 @@ declare
     v_answer jsonb;
     v_cap int;
 begin
+    p_input_tokens := p_input_tokens + coalesce((p_call.usage -> 'named_input_token')::bigint, 0);
+    v_input := p_input_tokens;
     if p_is_pattern or p_tiers <> '[]' or p_call.cost_usd > 0 or v_surcharge > 0 or v_is_spoken
     then
         v_of_service := devart_private.model_call_prices(p_model.id, null);

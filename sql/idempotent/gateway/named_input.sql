@@ -44,13 +44,13 @@ set search_path = pg_catalog, pg_temp as $$
     where l.room_usd < 'infinity'
 $$;
 
--- The open holds with a margin on a service or a budgets row.
+-- The open holds with a margin on a service, a budgets row or an agent's share.
 create or replace function devart_private.margins_on(p_limit_id uuid)
 returns setof devart.holds language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select h.* from devart.holds h
     where h.status = 'HELD' and h.margin_usd is not null
-      and p_limit_id = any (h.service_id || h.budget_ids)
+      and p_limit_id = any (h.service_id || h.budget_ids || h.agent_id)
 $$;
 
 -- Adds to an open hold, or releases a part of it if p_usd is negative. It checks no limit. The

@@ -17,7 +17,8 @@ begin
     end if;
     v_note := devart_private.note_on_call(
         p_task_id, p_service_id, (p_refusal ->> 'needed_usd')::numeric);
-    if v_note is not null then
+    -- Whether to accept a cut reply is a new question.
+    if v_note is not null and not p_refusal ? 'cut_reply' then
         return p_refusal || jsonb_build_object('reason', format(
             '%s; an approver sent it back: %s', p_refusal ->> 'reason', v_note));
     end if;

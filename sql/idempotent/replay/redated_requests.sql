@@ -1,6 +1,41 @@
 -- Requests that state the current date or time. A budget wait commits no calls, but may last until
 -- the next day (pg_devart/core/src/replay/redated.rs).
 
+-- Whether this attempt may have skipped a recorded call. A request with a later date is then new
+-- work, as in a loop over days. The signs are a finished step or tool call around the call, and
+-- that the request at which the budget stopped the task has been repeated unchanged.
+create or replace function devart_private.may_be_past(
+    p_call devart.model_calls, p_old devart.model_calls
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_ended_at constant timestamptz :=
+        p_old.created_at + coalesce(p_old.duration_ms, 0) * interval '1 millisecond';
+begin
+    return exists (
+        select from devart.task_steps s
+        where s.task_id = p_old.task_id and s.status = 'DONE' and s.attempt = p_old.attempt
+          and s.started_at < p_old.created_at and s.finished_at > v_ended_at
+    ) or exists (
+        select from devart.tool_calls t
+        where t.task_id = p_old.task_id and t.attempt = p_old.attempt
+          and t.created_at < p_old.created_at and t.finished_at > v_ended_at
+          and t.id in (
+              select r.replay_of from devart.tool_calls r
+              where r.task_id = p_call.task_id and r.attempt = p_call.attempt)
+    ) or exists (
+        select from devart.model_calls stop
+        join devart.model_calls again using (task_id, request_digest)
+        where stop.task_id = p_old.task_id and stop.attempt = p_old.attempt
+          and (stop.outcome = 'refused' or stop.cut_by_cap and stop.budget_cap is not null)
+          and again.attempt > stop.attempt and not exists (
+              select from devart.model_calls r
+              where r.task_id = again.task_id and r.attempt = again.attempt
+                and r.replay_of = coalesce(p_old.replay_of, p_old.id)));
+end
+$$;
+
 -- The recorded calls that a request may repeat with a later time, likeliest first. There are none
 -- unless the task has waited for a budget since its last reported failure or manual retry.
 create or replace function devart_private.calls_to_redate(p_call devart.model_calls)
@@ -59,10 +94,15 @@ begin
         select c.* from devart.model_calls c where c.id = any (p_ids)
         order by array_position(p_ids, c.id)
     loop
-        if devart_private.differs_only_in_time(
+        continue when devart_private.differs_only_in_time(
             devart_private.request_text(v_old), p_request, jsonb_build_object(
                 'old', devart_private.period_of(v_old, v_old.created_at),
-                'new', devart_private.period_of(p_call, now()))) then
+                'new', devart_private.period_of(p_call, now()))) is not true;
+        -- The id of the tool call that a request answers already identifies its conversation.
+        if p_call.turn ? 'answers' or (
+            select not bool_or(devart_private.may_be_past(p_call, c)) from devart.model_calls c
+            where c.task_id = p_call.task_id and v_old.id in (c.id, c.replay_of)
+        ) then
             return v_old.id;
         end if;
     end loop;

@@ -23,6 +23,12 @@ begin
         end if;
         return devart_private.refuse_server_call(
             p_call, format('%s. Retry in %s s.', v_hold ->> 'reason', v_hold ->> 'retry_after'));
+    elsif devart_private.is_behind_margin(v_hold) and devart_private.only_holds_refuse(
+        jsonb_populate_record(null::devart.model_calls, jsonb_build_object(
+            'task_id', p_call.task_id, 'agent_id', p_call.agent_id, 'key_id', p_call.key_id)),
+        p_service_id, v_hold
+    ) then
+        return '{"verdict": "wait_for_limit"}';
     end if;
     if p_call.task_id is not null
        and v_hold ->> 'code' in ('budget_exceeded', 'service_suspended', 'too_much_held') then

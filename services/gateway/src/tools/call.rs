@@ -119,7 +119,7 @@ impl Call {
                 Verdict::WaitForLimit => {
                     tokio::time::sleep(LIMIT_POLL_INTERVAL).await;
                     if self.abandoned.is_cancelled() {
-                        break format!("The tool {tool} did not run: its server is rate-limited.");
+                        break format!("The tool {tool} did not run: it was waiting for a limit.");
                     }
                 }
                 Verdict::Running { call_id } => {
