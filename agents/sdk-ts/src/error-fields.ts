@@ -6,6 +6,9 @@ import { type Class, pack, type Packed, unpack } from "./values.js";
 export type ErrorFields = Record<string, Packed | null>;
 
 const MAX_CHARACTERS = 1024 * 1024;
+// The name of a field or a header in JSON: an object's key, or the first of a pair.
+const NAME = String.raw`"[\w-]*(authorization|cookies?|password|secret|token|(api|access|private|secret)[-_]?key)"`;
+const CREDENTIAL = new RegExp(String.raw`${NAME}:|\[${NAME},`, "i");
 // Loggers and frameworks read these on any error, so they must not throw.
 const PROBED = ["cause", "errors", "code", "toJSON"];
 
@@ -16,9 +19,9 @@ export function recordFields(error: Error, classes: readonly Class[]): ErrorFiel
     if (["name", "message", "stack"].includes(name)) continue;
     try {
       const packed = pack(Reflect.get(error, name), classes, new Map());
-      const { length } = JSON.stringify(packed);
-      fields[name] = length <= room ? packed : null;
-      if (length <= room) room -= length;
+      const text = JSON.stringify([name, packed]);
+      fields[name] = text.length <= room && !CREDENTIAL.test(text) ? packed : null;
+      if (fields[name]) room -= text.length;
     } catch {
       fields[name] = null;
     }

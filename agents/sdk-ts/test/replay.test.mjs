@@ -355,6 +355,15 @@ describe("replayed values", SUITE, () => {
     assert.match((await admin("GET", `/tasks/${id}`)).last_error, /Command failed/);
   });
 
+  it("stores no credentials of an error", async () => {
+    const secrets = { request: { headers: { Authorization: "k" } }, sent: new Map([["x-api-key", "k"]]), apiKey: "k" };
+    const data = { stdout: 'a\0\ud800 {"token": 1}', field: "password", usage: { tokens: 3 } };
+    const fail = () => Promise.reject(Object.assign(new Error("no"), secrets, data));
+    const { seen } = await twice((agent) => agent.tool("fail", fail)().catch((it) => it));
+    assert.deepEqual({ ...seen[1] }, data);
+    for (const name of Object.keys(secrets)) assert.throws(() => seen[1][name], /could not be stored/);
+  });
+
   it("runs a tool with replay: false in every attempt", async () => {
     const { seen, warnings } = await twice(async (agent, task) => {
       return (await agent.tool("open", () => () => task.attempt, { replay: false })())();

@@ -15,6 +15,7 @@ from decimal import Decimal
 from typing import Any
 from uuid import UUID, uuid4
 
+import httpx
 import pytest
 from admin import Admin, Agent
 from anthropic import Anthropic
@@ -24,6 +25,7 @@ from pydantic import BaseModel, Field
 from stand_in import StandIn, json_answer
 
 from devart import AgentSDK, AsyncAgentSDK, Client, StepRefused, Task, TaskStopped, ToolRejected
+from devart._tools import exceptions
 from devart.testing import Rehearsal
 
 Twice = Callable[[Callable[[], Any]], list[Any]]
@@ -137,6 +139,31 @@ def test_an_errors_data_is_restored_or_refused(client: Client, twice: Twice) -> 
     for name in ("connection", "page"):
         with pytest.raises(AttributeError, match=f"'{name}' could not be stored"):
             getattr(replayed, name)
+
+
+def test_an_errors_credentials_are_not_stored(
+    client: Client, twice: Twice, caplog: pytest.LogCaptureFixture
+) -> None:
+    headers, problems = {"Authorization": "Bearer hunter2"}, {"password": "too short"}
+    request = httpx.Request("GET", "http://127.0.0.1", headers=headers)
+    error, output = ValueError(problems), 'a\0\ud800 ["token", 1]'
+    vars(error).update(request=request, sent={"headers": headers}, pairs=[*headers.items()])
+    vars(error).update(api_key="hunter2", problems=problems, output=output)
+    assert "hunter2" not in exceptions.record(error, __name__)[1]
+
+    def look_up() -> None:
+        raise error
+
+    _, replayed = twice(client.tool(look_up))
+    assert (replayed.problems, replayed.args, replayed.output) == (problems, (problems,), output)
+    assert getattr(replayed, "sent", None) is None
+    assert "'sent' could not be stored" in caplog.text
+
+
+def test_an_error_that_0_8_0_recorded_is_rebuilt() -> None:
+    described = '{"classes": [["builtins", "KeyError"]], "repr": "KeyError(7)", "args": [7]}'
+    error = exceptions.rebuild("7", described, __name__)
+    assert (type(error), error.args) == (KeyError, (7,))
 
 
 @pytest.mark.parametrize(
