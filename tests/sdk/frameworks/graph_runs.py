@@ -30,7 +30,7 @@ class Script(Case):
     def reply(self, request: Any) -> dict[str, Any]:
         """Count a model call and return the assistant's message."""
         message = super().reply({"tools": [], **request})
-        results = [it["content"] for it in request["messages"] if it["role"] == "tool"]
+        results = [str(it["content"]) for it in request["messages"] if it["role"] == "tool"]
         return message | {"content": " | ".join(results)} if message["content"] else message
 
 

@@ -7,15 +7,18 @@ from typing import Any
 import pytest
 from deepagents import create_deep_agent
 from deepagents.backends import FilesystemBackend, StateBackend
-from driver import api
+from driver import api, decide
+from fastmcp import Client
 from graph_runs import Runs, Script
 from langchain.agents import create_agent
+from langchain.mcp import MCPAdapter
 from langchain.tools import BaseTool, tool
 from langgraph.checkpoint.memory import InMemorySaver
+from langgraph.checkpoint.sqlite import SqliteSaver
 from langgraph.types import interrupt
 from world import World
 
-from devart.langchain import RecordTools
+from devart.langchain import RecordTools, ainvoke
 
 WRITE = "write_file", {"file_path": "/a/notes", "content": "one"}
 EDIT = "edit_file", {"file_path": "/a/notes", "old_string": "one", "new_string": "one two"}
@@ -152,3 +155,75 @@ def test_a_policy_reads_a_result_from_before_a_question(runs: Runs, world: World
     api("DELETE", f"/policies/{name}")
     assert "a policy denies" in result
     assert runs.paid == ["$50"]
+
+
+def test_options_need_a_tool_of_the_agent_or_a_sub_agent(runs: Runs, world: World) -> None:
+    def pay() -> None:
+        """Pay."""
+        runs.paid.append("Ada")
+
+    inner, ask = Script(world, [("pay", {})]), {"approval": True}
+    assert "options for 'pya'" in runs.finish(agent(runs, [pay], {"pya": ask}), inner.input)
+    clerk = {"name": "general-purpose", "description": "Pays.", "system_prompt": "", "tools": [pay]}
+
+    def finish(name: str) -> str:
+        create = RecordTools(runs.sdk, {name: ask, "confirm": ask, "ls": ask}).create_deep_agent
+        options = {"subagents": [clerk], "checkpointer": InMemorySaver()}
+        script = Script(world, [delegate(inner)])
+        return runs.finish(lambda it: create(runs.model(it), [confirm], **options), script.input)
+
+    assert ("options for 'pya'" in finish("pya"), runs.paid) == (True, [])
+    finish("pay")
+    assert (runs.paid, runs.asked) == (["Ada"], ["pay {}"])
+
+
+@pytest.mark.parametrize("runs", ["invoke"], indirect=True)
+@pytest.mark.parametrize("from_call", [1, 3])
+def test_a_fork_of_a_second_turn_replaces_it(
+    runs: Runs, world: World, tmp_path: Path, from_call: int
+) -> None:
+    script = Script(world, [WRITE], [], [EDIT], [CONFIRM], [READ])
+    create = RecordTools(runs.sdk).create_deep_agent
+
+    def finish(task_id: str) -> str:
+        with SqliteSaver.from_conn_string(str(tmp_path / "threads.db")) as saver:
+            return runs.finish(
+                lambda it: create(runs.model(it), [confirm], checkpointer=saver),
+                script.input,
+                {"Go?": "yes"},
+                task_id=task_id,
+            )
+
+    finish(runs.create())
+    result = finish(second := runs.create())
+    assert result.endswith("one two")
+    assert finish(api("POST", f"/tasks/{second}/fork", {"from_call": from_call})["id"]) == result
+    assert finish(runs.create()) == result
+    roles = [it["role"] for it in script.requests[-1]["messages"]]
+    assert (roles.count("user"), len(script.requests)) == (3, 12 - from_call)
+
+
+@pytest.mark.parametrize("runs", ["ainvoke"], indirect=True)
+@pytest.mark.parametrize("in_sub_agent", [False, True])
+def test_a_tool_server_asks_and_acts_once(runs: Runs, world: World, in_sub_agent: bool) -> None:
+    api("PUT", "/tool-rules", {"pattern": "mail/post", "action": "ask"})
+    script, task_id, options = Script(world), runs.create(), {}
+    script.turns += [[("post", {"case": script.id, "label": it, "text": ""})] for it in "ab"]
+    state = (Script(world, [delegate(script)]) if in_sub_agent else script).input
+
+    async def handle(task: Any) -> None:
+        server = runs.sdk.mcp_server("mail", task)
+        async with MCPAdapter(Client(server["url"], auth=server["auth"])) as adapter:
+            graph = RecordTools(runs.sdk, options).create_deep_agent(
+                runs.model(task), await adapter.list_tools(), checkpointer=InMemorySaver()
+            )
+            await ainvoke(runs.sdk, graph, state, runs.config)
+
+    for approvals in (1, 1, 0):
+        runs.sdk.run(handle, 1)
+        assert len(decide(task_id)) == approvals
+    assert api("GET", f"/tasks/{task_id}")["status"] == "DONE"
+    assert (script.runs, len(script.requests)) == ({"a": 1, "b": 1}, 3)
+    task_id, options = runs.create(), {"post": {"approval": True}}
+    runs.sdk.run(handle, 1)
+    assert "devart tool ask mail/post" in api("GET", f"/tasks/{task_id}")["last_error"]

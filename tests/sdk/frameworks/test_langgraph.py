@@ -6,9 +6,10 @@ from typing import Annotated, Any, TypedDict
 import pytest
 from driver import api
 from graph_runs import Runs, Script, limit_budget
+from langgraph import func
 from langgraph.checkpoint.memory import InMemorySaver
-from langgraph.graph import START, StateGraph
-from langgraph.types import Send, interrupt
+from langgraph.graph import END, START, StateGraph
+from langgraph.types import RetryPolicy, Send, interrupt
 from programs.checkpoint_recipe import run_or_resume
 from world import World
 
@@ -242,3 +243,63 @@ def test_a_workspace_has_each_change_once(runs: Runs) -> None:
     graph = chain(node, lambda: interrupt("Go?"), read)
     log = runs.finish(lambda _: runs.sdk.workspace() and graph, answers={"Inside?": "d", "Go?": 1})
     assert (log, runs.asked) == ([None, 1, "abcd"], ["Inside?", "Go?"])
+
+
+def test_a_loop_asks_the_same_question_each_time(runs: Runs) -> None:
+    def node(_: State) -> Any:
+        runs.pay("Ada")
+        while (answer := interrupt("More?")) == "what":
+            runs.pay("hint")
+        return {"log": [answer]}
+
+    builder = StateGraph(State).add_node(node).add_edge(START, "node")
+    builder.add_conditional_edges("node", lambda it: "node" if it["log"][-1] else END)
+    graph = builder.compile(checkpointer=InMemorySaver())
+    assert runs.finish(graph, answers={"More?": [1, "what", "what", 2, 0]}) == [1, 2, 0]
+    assert runs.paid == ["Ada", "Ada", "hint", "hint", "Ada"]
+
+
+def test_the_functional_api_is_rewound(runs: Runs) -> None:
+    @func.task
+    def pay(name: str) -> bool:
+        runs.pay(f"hold {name}")
+        return interrupt("Pay?")
+
+    @func.entrypoint(checkpointer=InMemorySaver())
+    def flow(_: Any) -> Any:
+        runs.pay("start")
+        return {"log": [pay("Ada").result(), pay("Bob").result(), interrupt("Pay?")]}
+
+    assert runs.finish(flow, answers={"Pay?": [1, 2, 3]}) == [1, 2, 3]
+    assert runs.paid == ["start", "hold Ada", "hold Bob"]
+
+
+@pytest.mark.parametrize("in_step", [False, True])
+def test_a_node_is_retried_only_before_its_effect(runs: Runs, in_step: bool) -> None:
+    failures, task_id = {"before", "after"}, runs.create()
+
+    def fail(when: str) -> None:
+        if when in failures:
+            failures.remove(when)
+            raise ConnectionError(when)
+
+    def node(_: State) -> Any:
+        runs.sdk.tool(fail)("before")
+        if in_step:
+            runs.sdk.step("pay", effect="once")(lambda: runs.paid.append("Ada"))
+        else:
+            runs.pay("Ada")
+        fail("after")
+        return {"log": ["paid"]}
+
+    builder = StateGraph(State).add_node(node, retry_policy=RetryPolicy(0, jitter=False))
+    graph = builder.add_edge(START, "node").compile(checkpointer=InMemorySaver())
+    assert "retried instead: ConnectionError('after')" in runs.finish(graph, task_id=task_id)
+    api("POST", f"/tasks/{task_id}/retry", {})
+    assert (runs.finish(graph, task_id=task_id), runs.paid) == (["paid"], ["Ada"])
+
+
+def test_a_turn_follows_one_that_failed(runs: Runs) -> None:
+    graph = chain(lambda: 1 // interrupt("Go?"), lambda: interrupt("Go?"))
+    assert "ZeroDivisionError" in runs.finish(graph, {"log": ["a"]}, {"Go?": 0})
+    assert runs.finish(graph, {"log": ["b"]}, {"Go?": [1, 2]}) == ["a", "b", 1, 2]

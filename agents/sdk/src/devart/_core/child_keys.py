@@ -15,7 +15,7 @@ from typing import Any
 from devart._core.errors import TaskFailed
 from devart._core.models import Task, TaskRecord
 from devart._core.present import TIME, Present
-from devart._core.reruns import recall
+from devart._core.reruns import note_effect, recall
 
 _TEXTS = ("title", "description", "payload")
 
@@ -29,6 +29,7 @@ def derived_key(parent: Task[Any], content: Mapping[str, Any]) -> str:
     enclosing = attempt.enclosing()
     owner = enclosing[-1] if enclosing else attempt
     number = recall(("child", digest), lambda: owner.next_occurrence(digest))
+    note_effect()
     place = json.dumps([[work.key for work in enclosing], number]).encode()
     name = hashlib.sha256(digest + place).hexdigest()[:32]
     # The database drops the last part, which keeps the API from returning a stored response.

@@ -23,6 +23,9 @@ class Reruns(Protocol):
     def pauses(self, error: BaseException, work: Work) -> bool:
         """Return whether an error that leaves a tool or step only pauses it, and note that."""
 
+    def note_effect(self) -> None:
+        """Note that the calling code has done what must not happen twice."""
+
 
 reruns: ContextVar[Reruns | None] = ContextVar("devart_reruns", default=None)
 
@@ -37,3 +40,9 @@ def pauses(error: BaseException, work: Work) -> bool:
     """`Reruns.pauses`, for code that may not be in such a framework."""
     current = reruns.get()
     return current is not None and current.pauses(error, work)
+
+
+def note_effect() -> None:
+    """`Reruns.note_effect`, for code that may not be in such a framework."""
+    if current := reruns.get():
+        current.note_effect()

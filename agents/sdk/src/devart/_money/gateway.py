@@ -21,6 +21,9 @@ from devart._transport.transport import Transport
 
 _log = get_logger("devart.gateway")
 
+# The names of the gateway's tool servers that this process uses.
+tool_servers: set[str] = set()
+
 
 class GatewayOptions(TypedDict):
     """Keyword arguments for `OpenAI(...)`, `Anthropic(...)` and their async variants."""
@@ -91,6 +94,7 @@ class Gateway(Calls):
             Unavailable: the API has no gateway configured (`no_gateway`).
         """
         path = quote(arguments.identifier("name", name), safe="")
+        tool_servers.add(name)
 
         def find(body: bytes) -> str:
             found = task or task_in_hand()

@@ -27,7 +27,7 @@ from devart._core.errors import (
 )
 from devart._core.logs import get_logger
 from devart._core.models import Settlement, StepPermit, Task
-from devart._core.reruns import pauses, reruns
+from devart._core.reruns import note_effect, pauses, reruns
 from devart._core.text import text_of
 from devart._core.threads import InThread
 from devart._money.provider_errors import gateway_refusal
@@ -344,6 +344,8 @@ class Step:
     def _note_result(self, stored: Any) -> None:
         if reruns.get():
             self._for_reruns = [copy.deepcopy(stored)]
+            if self._work.is_once:
+                note_effect()
         if isinstance(stored, dict) and stored.keys() == {_AWAITED}:
             self._is_awaited, stored = True, stored[_AWAITED]
         self.result = stored if self._read is None else self._read(stored)

@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable, Iterator
 from typing import Any
 
 from devart._core.errors import StepRefused
-from devart._core.reruns import pauses
+from devart._core.reruns import note_effect, pauses
 from devart._core.threads import InThread
 from devart._tools.call import ToolCall
 
@@ -35,6 +35,8 @@ class RerunCall(ToolCall):
 
     def _keep(self, result: Any) -> Any:
         self._outcome = _copied(result), None
+        if self._permit.is_once:
+            note_effect()
         return result
 
     @contextlib.contextmanager

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 import inspect
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 from deepagents import create_deep_agent
@@ -45,6 +45,16 @@ def create(record: AgentMiddleware[Any, Any], *args: Any, **options: Any) -> Any
     options["middleware"].insert(0, Inherited())
     options["subagents"] = [recorded(it) for it in options.get("subagents") or ()]
     return create_deep_agent(*args, **options)
+
+
+def tool_names(sub_agents: Iterable[Mapping[str, Any]]) -> set[str]:
+    """Return the names of the tools that sub-agents declare."""
+    tools: list[object] = []
+    for spec in sub_agents:
+        tools += spec.get("tools") or ()
+        for middleware in spec.get("middleware") or ():
+            tools += getattr(middleware, "tools", ())
+    return {getattr(it, "name", getattr(it, "__name__", "")) for it in tools} - {""}
 
 
 def _has_files(state: Mapping[str, Any]) -> bool:

@@ -15,6 +15,9 @@ from langchain_core.callbacks import BaseCallbackHandler
 from langchain_core.tools import BaseTool, StructuredTool, Tool
 from langchain_core.tracers.context import register_configure_hook
 
+from devart._core.task_in_hand import task_in_hand
+from devart._core.threads import in_thread
+from devart._money.gateway import tool_servers
 from devart._tools.tools import Tools, is_wrapped
 from devart.langchain._wrappers import around, refusal
 
@@ -35,7 +38,8 @@ class RecordTools(AgentMiddleware[Any, Any]):
     Args:
         sdk: the agent's client.
         tools: the options of `sdk.tool`, by a tool's name. Other tools get the defaults, or keep
-            their own `sdk.tool`. None leaves a tool unwrapped, such as one of a tool server.
+            their own `sdk.tool`. None leaves a tool unwrapped, as those of tool servers are.
+            Options for a tool that the agent lacks fail the task before any tool runs.
     """
 
     def __init__(
@@ -43,11 +47,13 @@ class RecordTools(AgentMiddleware[Any, Any]):
     ) -> None:
         self._sdk = sdk
         self._options = dict(tools or {})
+        self._sub_agent_tools: set[str] = set()
         for options in self._options.values():
             sdk.tool(**options or {})  # Checks them.
 
     def create_deep_agent(self, *args: Any, **options: Any) -> Any:
         """Call deepagents' `create_deep_agent`, with this middleware in it and its sub-agents."""
+        self._sub_agent_tools |= _deep_agents().tool_names(options.get("subagents") or ())
         return _deep_agents().create(self, *args, **options)
 
     def wrap_tool_call(
@@ -55,6 +61,8 @@ class RecordTools(AgentMiddleware[Any, Any]):
     ) -> Any:
         """Run or replay a call."""
         with self._recording(request) as recorded:
+            if self._is_unwrapped(request.tool):
+                _allow_suspension()
             return handler(recorded)
 
     async def awrap_tool_call(
@@ -62,6 +70,8 @@ class RecordTools(AgentMiddleware[Any, Any]):
     ) -> Any:
         """Async `wrap_tool_call`."""
         with self._recording(request) as recorded:
+            if self._is_unwrapped(request.tool):
+                await in_thread(_allow_suspension)
             return await handler(recorded)
 
     @contextlib.contextmanager
@@ -70,6 +80,8 @@ class RecordTools(AgentMiddleware[Any, Any]):
         if request.tool is None or (outer and outer.tool is request.tool and outer.owner is self):
             yield request
             return
+        if not (outer and outer.owner is self):  # A sub-agent need not have its parent's tools.
+            self._check_names({it.name for it in request.runtime.tools} | self._sub_agent_tools)
         functions = {
             it: self._wrap(request.tool, it, request.state) for it in _members(request.tool)
         }
@@ -80,16 +92,38 @@ class RecordTools(AgentMiddleware[Any, Any]):
         finally:
             _guard.reset(token)
 
+    def _check_names(self, known: set[str]) -> None:
+        for name, options in self._options.items():
+            if options and name not in known:
+                raise refusal(
+                    f"RecordTools has options for {name!r}, but the agent has no such tool: fix "
+                    "the name, or give the agent that has the tool a RecordTools of its own. The "
+                    f"tools are {', '.join(sorted(known))}"
+                )
+
+    def _is_unwrapped(self, tool: BaseTool | None) -> bool:
+        if tool is None:
+            return False
+        match tool.metadata:
+            case {"mcp": {"server": {"name": server}}} if server in tool_servers:
+                if self._options.get(tool.name):
+                    raise refusal(
+                        f"the gateway records tool {tool.name}: remove its options from "
+                        f"RecordTools, and set a rule, as in `devart tool ask {server}/{tool.name}`"
+                    )
+                return True
+        return self._options.get(tool.name, {}) is None
+
     def _wrap(self, tool: BaseTool, member: str, state: object) -> Any:
         function = getattr(tool, member)
-        if (options := self._options.get(tool.name, {})) is None:
+        if self._is_unwrapped(tool):
             return function
         may_be_deep = "deepagents" in sys.modules and isinstance(state, Mapping)
         if is_wrapped(function):
             if tool.name in self._options:
                 raise refusal(f"tool {tool.name} has sdk.tool and options in RecordTools: keep one")
             return _deep_agents().read_only(function, tool.name, state) if may_be_deep else function
-        options = {"name": tool.name, **options}
+        options = {"name": tool.name, **(self._options.get(tool.name) or {})}
         record = functools.partial(self._sdk.tool, **options)
         if may_be_deep:
             recorded = _deep_agents().with_files(function, record, state)
@@ -117,6 +151,12 @@ class _Guard(BaseCallbackHandler):
                 f"tool {name} would run inside {self.tool.name} without RecordTools: add that to "
                 "the sub-agent's middleware, or use RecordTools.create_deep_agent"
             )
+
+
+def _allow_suspension() -> None:
+    """Let the gateway ask for an approval while the call of a sub-agent is running."""
+    if task := task_in_hand():
+        task.attempt_state.yield_calls()
 
 
 def _members(tool: BaseTool) -> list[str]:

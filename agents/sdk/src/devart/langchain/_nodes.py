@@ -21,7 +21,7 @@ from langchain_core.tracers.context import register_configure_hook
 from langgraph.errors import GraphInterrupt
 
 from devart._core.attempt import Attempt, Work
-from devart._core.errors import StepRefused
+from devart._core.errors import StepRefused, TaskFailed
 from devart._core.reruns import reruns
 from devart._core.step_names import awaited_by_caller, caller_line
 
@@ -64,10 +64,13 @@ class Nodes(BaseCallbackHandler):
         self._last_use: dict[Hashable, _Place] = {}
         # The tools and steps of each node that contain an interrupt or a subgraph.
         self._containers: dict[_Place, set[Work]] = defaultdict(set)
+        self._have_acted: set[_Place] = set()
         self._start_pass()
 
     def _start_pass(self) -> None:
         self._runs: dict[UUID, _Place] = {}
+        self._node_runs: dict[_Place, UUID] = {}
+        self._failures: dict[_Place, BaseException] = {}
         self._uses: dict[Hashable, list[object]] = defaultdict(list)
         self._paused: set[Work] = set()
         self._interrupted: set[_Place] = set()
@@ -125,10 +128,23 @@ class Nodes(BaseCallbackHandler):
             self._note_interrupts(error, place, work.key)
         return True
 
+    def note_effect(self) -> None:
+        """See `Reruns`."""
+        with self._lock:
+            place = self._place(ensure_config()["metadata"])
+            self._have_acted.update(place[: depth + 1] for depth in range(len(place)))
+
     def on_chain_start(self, *_: Any, run_id: UUID, **details: Any) -> None:
         """Note the place of a node, or of a runnable inside it."""
         with self._lock:
-            self._runs[run_id] = self._place(details.get("metadata") or {})
+            place = self._runs[run_id] = self._place(metadata := details.get("metadata") or {})
+            self._node_runs.setdefault(place, run_id)
+            if (error := self._failures.get(place)) is not None and not self._attempt.waits:
+                problem = (
+                    f"node {metadata['langgraph_node']} failed after an effect that its "
+                    f"retry_policy would repeat, so the task must be retried instead: {error!r}"
+                )
+                raise self._attempt.interrupt(TaskFailed(problem, retryable=True)) from error
 
     def on_llm_start(self, *_: Any, **details: Any) -> None:
         """Note where a model is called."""
@@ -140,10 +156,15 @@ class Nodes(BaseCallbackHandler):
     on_chat_model_start = on_llm_start
 
     def on_chain_error(self, error: BaseException, *, run_id: UUID, **_: Any) -> None:
-        """Note where an interrupt comes from."""
-        if isinstance(error, GraphInterrupt):
-            with self._lock:
-                self._note_interrupts(error, self._runs[run_id], "")
+        """Note where an interrupt comes from, or that a node has failed after an effect."""
+        with self._lock:
+            place = self._runs.get(run_id, ())
+            if isinstance(error, GraphInterrupt):
+                self._note_interrupts(error, place, "")
+            elif self._node_runs.get(place) == run_id:
+                del self._node_runs[place]
+                if place in self._have_acted:
+                    self._failures[place] = error
 
     def _note_interrupts(self, error: GraphInterrupt, place: _Place, work_key: str) -> None:
         self._interrupted.add(place)
