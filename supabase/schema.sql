@@ -7854,6 +7854,46 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('0940_workspaces.sql', '5f29dccdb17a15b332c55d5233f26d2e45a1d75bd3259f9694cf01df857fdfcc');
 commit;
 
+-- ---- sql/incremental/0950_margins_and_budget_caps.sql ----
+
+begin;
+-- Money for model input of unknown size, and output caps that a budget has set.
+
+set local role devart_owner;
+
+-- The constraint comes last, so that the table is not rewritten.
+create domain devart.hold_margin_usd as numeric(18, 6);
+alter table devart.holds
+    add column margin_usd devart.hold_margin_usd, add column unheld_usd devart.hold_margin_usd;
+alter domain devart.hold_margin_usd add constraint holds_margin_usd_check
+    check (value >= 0 and value < 'Infinity') not valid;
+comment on column devart.holds.margin_usd is
+    'The amount added for model input of unknown size. It is never presumed spent.';
+comment on column devart.holds.unheld_usd is
+    'How much more than margin_usd that input can cost.';
+create index holds_margin_idx on devart.holds (id) where status = 'HELD' and margin_usd is not null;
+
+alter table devart.model_calls add column budget_cap jsonb;
+comment on column devart.model_calls.budget_cap is
+    'If a budget set the output cap of a task''s call: its scope and scope_id, and the needed_usd to lift the cap.';
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0950_margins_and_budget_caps.sql', '746ede3c4361a1c7271b37c2d2cd3b60d42010113ce3644c25d050bd99d9b533');
+commit;
+
+-- ---- sql/incremental/0960_maps_prices.sql ----
+
+begin;
+-- The catalog has the price of grounding with Maps.
+
+set local role devart_owner;
+
+comment on column devart.model_catalog.media_prices is
+    'Surcharges on the price of text, in US dollars per million tokens: '
+    '{"audio_input_token": 0.5}. maps_search is per thousand queries.';
+reset role;
+insert into devart_private.migrations (name, sha256) values ('0960_maps_prices.sql', '42385eec53ef150094272672965ecf4a0f58555e7696b6880147fae2e7165fe7');
+commit;
+
 -- ---- sql/idempotent/projects/current_project.sql ----
 
 begin;
@@ -20050,7 +20090,7 @@ $$;
 -- crashed after its call has still spent the money. The caller has locked the holds, which are
 -- HELD. The bound is the held amount, or most_usd if that is higher. The difference is first
 -- recorded as held, without a budget check, since the provider has already served the call. A late
--- settlement adjusts the cost. Returns the number of holds.
+-- settlement adjusts the cost. A margin for unknown input is released. Returns the number of holds.
 create or replace function devart_private.presume_holds(p_ids uuid[])
 returns int language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -20058,6 +20098,8 @@ declare
     v_count int;
 begin
     perform devart_private.lock_scopes_of_holds(p_ids);
+    perform devart_private.resize_hold(h.id, -h.margin_usd)
+    from devart.holds h where h.id = any (p_ids) and h.margin_usd > 0;
     -- A presumed cost must not block other projects (excess_reports.sql).
     update devart.holds h set most_usd = h.amount_usd + nullif(greatest(r.usd, 0), 0)
     from (
@@ -22175,7 +22217,8 @@ begin
     end if;
     v_note := devart_private.note_on_call(
         p_task_id, p_service_id, (p_refusal ->> 'needed_usd')::numeric);
-    if v_note is not null then
+    -- Whether to accept a cut reply is a new question.
+    if v_note is not null and not p_refusal ? 'cut_reply' then
         return p_refusal || jsonb_build_object('reason', format(
             '%s; an approver sent it back: %s', p_refusal ->> 'reason', v_note));
     end if;
@@ -22974,8 +23017,8 @@ set search_path = pg_catalog, pg_temp as $$
     having p_prices ->> 'input_mtok' is not null and (select count(*) from thresholds) <= 1
 $$;
 
--- The catalog's column media_prices for a Gemini model, or {} for another, whose usage has no such
--- units. Audio without a price of its own costs as much as text.
+-- The catalog's column media_prices, or {} if the model has none. Gemini's audio without a price of
+-- its own costs as much as text.
 create or replace function devart_private.genai_media_column(p_id text, p_prices jsonb)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -22988,13 +23031,15 @@ set search_path = pg_catalog, pg_temp as $$
             ('audio_cached_token', p.usd -> 'cache_audio_read_mtok', p.usd -> 'cache_read_mtok'),
             ('audio_output_token', p.usd -> 'output_audio_mtok', p.usd -> 'output_mtok'),
             ('image_input_token', p.usd -> 'input_image_mtok', p.usd -> 'input_mtok'),
+            ('image_cached_token', p.usd -> 'cache_image_read_mtok', p.usd -> 'cache_read_mtok'),
             ('image_output_token', p.usd -> 'output_image_mtok', p.usd -> 'output_mtok'),
             ('video_input_token', p.usd -> 'input_video_mtok', p.usd -> 'input_mtok'),
             ('video_output_token', p.usd -> 'output_video_mtok', p.usd -> 'output_mtok')) u)
-    select case when starts_with(p_id, 'gemini') then jsonb_build_object(
+    select case when count(*) > 0 then jsonb_build_object(
         'media_prices', jsonb_object_agg(u.unit, trim_scale(round(
             greatest(u.media::numeric - coalesce(u.text::numeric, 0), 0), 6)))) else '{}' end
-    from units u where u.media is not null or starts_with(u.unit, 'audio')
+    from units u
+    where u.media is not null or starts_with(p_id, 'gemini') and starts_with(u.unit, 'audio')
 $$;
 
 -- The clauses that give a model other names than its id, or null.
@@ -23573,8 +23618,8 @@ commit;
 -- ---- sql/idempotent/gateway/other_models.sql ----
 
 begin;
--- Models that a provider calls within a request to another: advisors and server-side fallbacks.
--- Requests and responses use the provider's names for them.
+-- Models that a provider calls within a request to another: advisors, server-side fallbacks and the
+-- model of the image tool. Requests and responses use the provider's names for them.
 
 -- The models that serve this provider's name p_name. A model with that exact name wins, as for a
 -- direct call. Otherwise the models that the project can use come first, then exact upstream names,
@@ -23633,7 +23678,8 @@ returns numeric language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_input constant bigint := (
-        select least(sum(u.value::numeric), 1e15) from jsonb_each(p_tokens - 'output_token') u);
+        select least(sum(u.value::numeric), 1e15) from jsonb_each(p_tokens - 'output_token') u
+        where not starts_with(u.key, 'image_'));
     v_entry devart.model_catalog := devart_private.catalog_entry(p_provider, p_name);
     v_prices jsonb;
 begin
@@ -23650,30 +23696,47 @@ begin
     end if;
     return (
         select sum(u.value::numeric * devart_private.token_price(v_prices, u.key, v_input))
-        from jsonb_each(p_tokens) u);
+        -- Image tokens are also counted as text, and may have no surcharge.
+        from jsonb_each(p_tokens) u where v_prices ? u.key or not starts_with(u.key, 'image_'));
 end
 $$;
 
+-- Whether an admin's prices for a model take the place of those of the image tool's model: a price
+-- per image, or a model that is free.
+create or replace function devart_private.prices_images_itself(p_prices jsonb)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select p_prices ? 'image_generation' or p_prices @> '{"input_token": 0, "output_token": 0}'
+$$;
+
 -- Adds other models to a call's usage: their cost as the unit other_models_usd, and their tokens as
--- other_model_token, which is free unless a price is missing. p_used: an array of model and tokens.
+-- other_model_token, which is free unless a price is missing. The unit image_generation becomes
+-- free if the tool's tokens are charged. p_used: an array of model, tokens and is_image_tool.
 create or replace function devart_private.add_other_models(
     p_call devart.model_calls, p_usage jsonb, p_used jsonb
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
+    v_prices constant jsonb := (select h.prices from devart.holds h where h.id = p_call.id);
     v_used record;
 begin
     select trim_scale(round(sum(c.usd), 12)) as usd, sum(t.count) as tokens,
-        bool_and(c.usd is not null or t.count is null) as is_priced
+        bool_and(c.usd is not null or t.count is null) as is_priced,
+        bool_or(u.is_image_tool) as has_images
     into v_used
-    from jsonb_to_recordset(p_used) as u (model text, tokens jsonb),
+    from jsonb_to_recordset(p_used) as u (model text, tokens jsonb, is_image_tool boolean),
         devart_private.other_model_cost(p_call.project_id, p_call.provider, u.model, u.tokens)
             as c (usd),
-        lateral (select sum(e.value::numeric) from jsonb_each(u.tokens) e) as t (count);
+        lateral (
+            select sum(e.value::numeric) from jsonb_each(u.tokens) e
+            where not starts_with(e.key, 'image_')) as t (count)
+    where u.is_image_tool is not true
+       or c.usd is not null and not devart_private.prices_images_itself(v_prices);
     update devart.holds h
     set prices = h.prices || jsonb_strip_nulls(jsonb_build_object(
-        'other_models_usd', 1, 'other_model_token', case when v_used.is_priced then 0 end))
+        'other_models_usd', 1, 'other_model_token', case when v_used.is_priced then 0 end,
+        'image_generation', case when v_used.has_images then 0 end))
     where h.id = p_call.id;
     return p_usage || jsonb_strip_nulls(jsonb_build_object(
         'other_models_usd', v_used.usd, 'other_model_token', v_used.tokens));
@@ -24144,12 +24207,12 @@ end
 $$;
 
 -- An entry's prices in US dollars per unit, null where it has none. quoted_per: how many units a
--- list price is quoted for. The surcharges for media come last, from the seventh place.
+-- list price is quoted for. The surcharges for media and Maps come last, from the seventh place.
 create or replace function devart_private.listed_prices(p_entry devart.model_catalog)
 returns table (
     place bigint, unit text, usd numeric, above_units numeric, usd_above numeric, quoted_per numeric
 )
-language plpgsql immutable rows 13
+language plpgsql immutable rows 15
 set search_path = pg_catalog, pg_temp as $$
 begin
     return query
@@ -24165,12 +24228,14 @@ begin
               p_entry.web_search_price * 1000],
         p_entry.tier_prices[:5]) with ordinality as u (unit, listed, tier, place)
     union all
-    select 6 + m.place, m.unit, round((p_entry.media_prices ->> m.unit)::numeric * 1e-6, 12),
-        null, null, 1e6
+    select 6 + m.place, m.unit, round((p_entry.media_prices ->> m.unit)::numeric / q.per, 12),
+        null, null, q.per
     from unnest(array[
         'audio_input_token', 'audio_cached_token', 'audio_output_token', 'image_input_token',
-        'image_output_token', 'video_input_token', 'video_output_token'
-    ]) with ordinality as m (unit, place);
+        'image_output_token', 'video_input_token', 'video_output_token', 'image_cached_token',
+        'maps_search'
+    ]) with ordinality as m (unit, place),
+        lateral (select case m.unit when 'maps_search' then 1e3 else 1e6 end) as q (per);
 end
 $$;
 
@@ -24539,6 +24604,15 @@ begin
 end
 $$;
 
+-- Adds the media prices that p_columns lacks from p_earlier, since genai-prices has only some.
+create or replace function devart_private.keep_media_prices(p_columns jsonb, p_earlier jsonb)
+returns jsonb language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(jsonb_set(
+        p_columns, '{media_prices}', p_earlier || nullif(p_columns -> 'media_prices', 'null')
+    ), p_columns)
+$$;
+
 -- Applies the due price changes to the columns of their catalog entries. Returns the number of
 -- entries.
 create or replace function devart_private.advance_model_catalog()
@@ -24557,7 +24631,8 @@ begin
     loop
         for v_day in select jsonb_object_keys(v_entry.price_changes) order by 1 loop
             exit when v_day::date > (now() at time zone 'UTC')::date;
-            v_entry := jsonb_populate_record(v_entry, v_entry.price_changes -> v_day);
+            v_entry := jsonb_populate_record(v_entry, devart_private.keep_media_prices(
+                v_entry.price_changes -> v_day, v_entry.media_prices));
             v_entry.price_changes := v_entry.price_changes - v_day;
         end loop;
         delete from devart.model_catalog c
@@ -24647,10 +24722,12 @@ begin
     elsif not (p_catalog ? 'providers' or v_list @? '$[*].models') then
         return v_list;
     end if;
-    select jsonb_agg(e.entry) into v_entries
+    select jsonb_agg(devart_private.keep_media_prices(e.entry, o.media_prices)) into v_entries
     from devart_private.entries_of_genai_prices(v_list, (
         select jsonb_agg(jsonb_build_object('provider', c.provider, 'model', c.model))
-        from devart.model_catalog c)) as e (entry);
+        from devart.model_catalog c)) as e (entry)
+    left join devart.model_catalog o
+        on o.provider = e.entry ->> 'provider' and o.model = e.entry ->> 'model';
     if v_entries is null then
         perform devart_private.refuse_argument(
             'catalog', 'has no token prices of a provider that the gateway can call');
@@ -24771,7 +24848,7 @@ begin;
 -- The price catalog. Generated by services/gateway/catalog/generate.py: do not edit.
 --
 -- Prices: genai-prices 0.4.2, https://github.com/pydantic/genai-prices, MIT license,
--- copyright Pydantic Services Inc. Output lengths, service tiers and retirement dates: LiteLLM
+-- copyright Pydantic Services Inc. Other prices, output lengths, tiers and retirements: LiteLLM
 -- 1.115.1, https://github.com/BerriAI/litellm, MIT license, copyright Berri AI.
 
 -- Newer entries, which update_model_prices has loaded, stay. They get the dates, aliases and media
@@ -24905,7 +24982,7 @@ from (values
 ('azure','phi-4-mini-instruct',null,0.075,0.3,null,null,null,null,null,null,null,null,null,null,
  null,null),
 ('azure','phi-4-multimodal-instruct',null,0.08,0.32,null,null,null,null,null,null,null,null,null,
- null,null,null),
+ null,null,'{"audio_input_token":3.92}'),
 ('azure','phi-4-reasoning-plus',null,0.125,0.5,null,null,null,null,null,null,null,null,null,null,
  null,null),
 ('azure','text-embedding-3-large',null,0.13,0,null,null,null,null,null,null,null,null,'2028-02-09',
@@ -25192,7 +25269,7 @@ from (values
 ('google','gemini-2.5-flash',65536,0.3,2.5,0.03,null,null,35,null,null,
  '{"flex":[0.5,0.5,1.0],"priority":[1.8,1.8,1.8]}',null,'2026-12-01',null,
  '[{"equals":"gemini-2.5-flash-latest"},{"equals":"gemini-2.5-flash-preview-09-2025"}]',
- '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0,"maps_search":25.0}'),
 ('google','gemini-2.5-flash-image',32768,0.3,2.5,null,null,null,null,null,null,
  '{"flex":[0.5,0.5,1],"priority":[1.8,1.8,1.8]}',null,'2027-03-15',true,
  '[{"equals":"gemini-2.5-flash-image-preview"}]','{"audio_input_token":0,"audio_cached_token":0,
@@ -25201,7 +25278,7 @@ from (values
  '{"flex":[0.5,0.5,1.0],"priority":[1.8,1.8,1.8]}',null,null,null,
  '[{"and":[{"starts_with":"gemini-2.5-flash-lite-preview"},
  {"regex":"^(?!.*-[tT][tT][sS](?:$|-))"}]}]',
- '{"audio_input_token":0.2,"audio_cached_token":0.02,"audio_output_token":0}'),
+ '{"audio_input_token":0.2,"audio_cached_token":0.02,"audio_output_token":0,"maps_search":25.0}'),
 ('google','gemini-2.5-flash-lite-preview-tts',null,0.5,10,null,null,null,null,null,null,null,null,
  null,null,null,'{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-2.5-flash-preview',null,0.15,0.6,null,null,null,35,null,null,null,null,null,true,
@@ -25218,14 +25295,14 @@ from (values
  "audio_cached_token":0,"audio_output_token":0},"output_price":7.5,"web_search_price":35,
  "cached_input_price":0.15}}','2026-12-01',null,
  '[{"and":[{"starts_with":"gemini-2.5-pro"},{"regex":"^(?!.*-[tT][tT][sS](?:$|-))"}]}]',
- '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0,"maps_search":25.0}'),
 ('google','gemini-2.5-pro-tts',null,1,20,null,null,null,null,null,null,null,null,null,null,
  '[{"equals":"gemini-2.5-pro-preview-tts"}]',
  '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-3-flash-preview',65536,0.5,3,0.05,null,null,14,null,null,
  '{"flex":[0.5,0.5,1.0],"priority":[1.8,1.8,1.8]}',null,null,null,
  '[{"starts_with":"gemini-3-flash-preview-"}]',
- '{"audio_input_token":0.5,"audio_cached_token":0.05,"audio_output_token":0}'),
+ '{"audio_input_token":0.5,"audio_cached_token":0.05,"audio_output_token":0,"maps_search":14.0}'),
 ('google','gemini-3-pro-image-preview',32768,2,12,null,null,null,14,null,null,
  '{"flex":[0.5,0.5,1],"priority":[1.8,1.8,1.8]}',null,'2026-06-25',null,
  '[{"equals":"gemini-3-pro-image"},{"starts_with":"gemini-3-pro-image-preview"}]',
@@ -25239,8 +25316,8 @@ from (values
  '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0,"image_output_token":57}'),
 ('google','gemini-3.1-flash-lite',65536,0.25,1.5,0.025,null,null,14,null,null,
  '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}',null,'2027-05-07',null,
- '[{"starts_with":"gemini-3.1-flash-lite-preview"}]',
- '{"audio_input_token":0.25,"audio_cached_token":0.025,"audio_output_token":0}'),
+ '[{"starts_with":"gemini-3.1-flash-lite-preview"}]','{"audio_input_token":0.25,
+ "audio_cached_token":0.025,"audio_output_token":0,"maps_search":14.0}'),
 ('google','gemini-3.1-flash-lite-image',4096,0.25,1.5,null,null,null,null,null,null,null,null,null,
  null,'[{"starts_with":"gemini-3.1-flash-lite-image"}]','{"audio_input_token":0,
  "audio_cached_token":0,"audio_output_token":0,"image_output_token":28.5}'),
@@ -25253,15 +25330,15 @@ from (values
 ('google','gemini-3.1-pro-preview',65536,2,12,0.2,null,null,14,200000,'{4,18,0.4,null,null}',
  '{"flex":[0.5,0.5,1.0],"priority":[1.8,1.8,1.8]}',null,null,null,
  '[{"starts_with":"gemini-3.1-pro-preview"},{"equals":"gemini-pro-latest"}]',
- '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0,"maps_search":14.0}'),
 ('google','gemini-3.5-flash',65536,1.5,9,0.15,null,null,14,null,null,
  '{"flex":[0.5,0.5,0.533333],"priority":[1.8,1.8,1.8]}',null,null,null,
  '[{"starts_with":"gemini-3.5-flash-preview"},{"regex":"^gemini-3\\.5-flash-\\d"}]',
- '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0,"maps_search":14.0}'),
 ('google','gemini-3.5-flash-lite',65536,0.3,2.5,0.03,null,null,14,null,null,
  '{"flex":[0.5,0.5,0.666667],"priority":[1.8,1.8,1.666667]}',null,null,null,
  '[{"starts_with":"gemini-3.5-flash-lite"},{"equals":"gemini-flash-lite-latest"}]',
- '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0,"maps_search":14.0}'),
 ('google','gemini-3.5-live-translate-preview',65536,3.5,21,null,null,null,null,null,null,null,null,
  null,null,null,'{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-3.5-transcribe',32768,2,12,null,null,null,null,null,null,null,null,null,null,
@@ -25273,20 +25350,20 @@ from (values
  "tier_prices":null,"tier_tokens":null,"media_prices":{"audio_input_token":0,
  "audio_cached_token":0,"audio_output_token":0},"output_price":7.5,"web_search_price":14,
  "cached_input_price":0.15}}',null,null,'[{"starts_with":"gemini-3.6-flash"}]',
- '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0,"maps_search":14.0}'),
 ('google','gemini-3.7-flash',65536,0.75,3.75,0.075,null,null,14,null,null,
  '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}','{"2027-01-01":{"input_price":1.5,
  "tier_prices":null,"tier_tokens":null,"media_prices":{"audio_input_token":0,
  "audio_cached_token":0,"audio_output_token":0},"output_price":7.5,"web_search_price":14,
  "cached_input_price":0.15}}',null,null,'[{"starts_with":"gemini-3.7-flash"}]',
- '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0,"maps_search":14.0}'),
 ('google','gemini-3.8-flash',65536,0.75,3.75,0.075,null,null,14,null,null,
  '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}','{"2027-01-01":{"input_price":1.5,
  "tier_prices":null,"tier_tokens":null,"media_prices":{"audio_input_token":0,
  "audio_cached_token":0,"audio_output_token":0},"output_price":7.5,"web_search_price":14,
  "cached_input_price":0.15}}',null,null,'[{"and":[{"starts_with":"gemini-3.8-flash"},
  {"regex":"^(?!.*-[tT][tT][sS](?:$|-))"}]},{"equals":"gemini-flash-latest"}]',
- '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0,"maps_search":14.0}'),
 ('google','gemini-3.8-flash-lite-tts',16384,0.5,6,null,null,null,null,null,null,
  '{"flex":[0.5,0.5,1],"priority":[1.8,1.8,1.8]}','{"2027-01-01":{"input_price":1,
  "tier_prices":null,"tier_tokens":null,"media_prices":{"audio_input_token":0,
@@ -25303,22 +25380,22 @@ from (values
 ('google','gemini-4-argon',65536,4,20,0.2,null,null,14,null,null,
  '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}',null,'2026-12-15',null,
  '[{"starts_with":"gemini-4-argon-preview"},{"regex":"^gemini-4-argon-\\d"}]',
- '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0,"maps_search":14.0}'),
 ('google','gemini-4-carbon',65536,4,20,0.2,null,null,14,null,null,
  '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}',null,null,null,
  '[{"starts_with":"gemini-4-carbon-preview"},{"regex":"^gemini-4-carbon-\\d"}]',
- '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0,"maps_search":14.0}'),
 ('google','gemini-4-hydrogen',65536,1.5,7.5,0.075,null,null,14,null,null,
  '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}',null,null,null,
  '[{"starts_with":"gemini-4-hydrogen-preview"},{"regex":"^gemini-4-hydrogen-\\d"}]',
- '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0,"maps_search":14.0}'),
 ('google','gemini-4-live',65536,0.75,4.5,null,null,null,14,null,null,null,null,null,null,null,
  '{"audio_input_token":2.25,"image_input_token":0.25,"video_input_token":0.25,
  "audio_cached_token":0,"audio_output_token":7.5}'),
 ('google','gemini-4-neon',65536,3,15,0.15,null,null,14,null,null,
  '{"flex":[0.5,0.5,0.5],"priority":[1.8,1.8,1.8]}',null,null,null,
  '[{"starts_with":"gemini-4-neon-preview"},{"regex":"^gemini-4-neon-\\d"}]',
- '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0,"maps_search":14.0}'),
 ('google','gemini-decision-1',null,0.1,0,null,null,null,null,null,null,null,null,null,null,null,
  '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-decision-2',null,0.1,0,null,null,null,null,null,null,null,null,null,null,null,
@@ -25355,7 +25432,7 @@ from (values
  '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0,"video_output_token":8.5}'),
 ('google','gemini-pro',65536,0.125,0.375,null,null,null,null,null,null,
  '{"flex":[0.5,0.5,1.0],"priority":[1.8,1.8,1.8]}',null,null,null,'[{"equals":"gemini-1.0-pro"}]',
- '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
+ '{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0,"maps_search":14.0}'),
 ('google','gemini-pro-1.5',null,1.25,5,0.3125,null,null,null,128000,'{2.5,10,0.625,null,null}',
  null,null,null,null,null,'{"audio_input_token":0,"audio_cached_token":0,"audio_output_token":0}'),
 ('google','gemini-robotics-er-2-preview',65536,1,5,0.1,null,null,14,null,null,null,
@@ -25372,7 +25449,8 @@ from (values
  null),
 ('google','gemma-4-26b-a4b-it-maas',null,0.15,0.6,0.015,null,null,null,null,null,null,null,null,
  null,null,null),
-('google','genie-4',65536,1.5,9,null,null,null,null,null,null,null,null,null,null,null,null),
+('google','genie-4',65536,1.5,9,null,null,null,null,null,null,null,null,null,null,null,
+ '{"video_output_token":8.5}'),
 ('google','grok-4.20-non-reasoning',null,1.25,2.5,0.2,null,null,null,200000,
  '{2.5,5,0.4,null,null}',null,null,null,null,'[{"ends_with":"/grok-4.20-non-reasoning"}]',null),
 ('google','grok-4.3',null,1.25,2.5,0.2,null,null,null,200000,'{2.5,5,0.4,null,null}',null,null,
@@ -25562,7 +25640,7 @@ from (values
 ('openai','chatgpt-4o-latest',null,5,15,null,null,null,null,null,null,null,null,null,null,null,
  null),
 ('openai','chatgpt-image-latest',null,5,10,1.25,null,null,null,null,null,null,null,'2026-12-01',
- null,null,null),
+ null,null,'{"image_input_token":3,"image_cached_token":0.75,"image_output_token":22}'),
 ('openai','codex-mini',null,1.5,6,0.375,null,null,null,null,null,null,null,null,null,
  '[{"equals":"codex-mini-latest"}]',null),
 ('openai','computer-use',null,3,12,null,null,null,null,null,null,null,null,null,null,
@@ -25635,7 +25713,7 @@ from (values
 ('openai','gpt-4o-2024-05-13',4096,5,15,null,null,null,10,null,null,
  '{"priority":[1.75,1.75,1.75]}',null,'2026-10-23',null,null,null),
 ('openai','gpt-4o-audio-preview',16384,2.5,10,null,null,null,null,null,null,null,null,null,null,
- '[{"starts_with":"gpt-4o-audio-preview"}]',null),
+ '[{"starts_with":"gpt-4o-audio-preview"}]','{"audio_input_token":37.5,"audio_output_token":70.0}'),
 ('openai','gpt-4o-mini',16384,0.15,0.6,0.075,null,null,10,null,null,
  '{"priority":[1.666667,1.666667,1.666667]}',null,'2027-01-14',null,
  '[{"equals":"gpt-4o-mini-2024-07-18"},{"equals":"gpt-4o-mini-search-preview"},
@@ -25643,25 +25721,28 @@ from (values
 ('openai','gpt-4o-mini-2024-07-18.ft-',null,0.3,1.2,null,null,null,null,null,null,null,null,null,
  null,'[{"starts_with":"gpt-4o-mini-2024-07-18.ft-"}]',null),
 ('openai','gpt-4o-mini-audio-preview',16384,0.15,0.6,null,null,null,null,null,null,null,null,null,
- null,'[{"starts_with":"gpt-4o-mini-audio"}]',null),
+ null,'[{"starts_with":"gpt-4o-mini-audio"}]',
+ '{"audio_input_token":9.85,"audio_output_token":19.4}'),
 ('openai','gpt-4o-mini-realtime-preview',4096,0.6,2.4,0.3,null,null,null,null,null,null,null,null,
- null,'[{"starts_with":"gpt-4o-mini-realtime"}]',null),
+ null,'[{"starts_with":"gpt-4o-mini-realtime"}]',
+ '{"audio_input_token":9.4,"audio_cached_token":0,"audio_output_token":17.6}'),
 ('openai','gpt-4o-mini-search-preview',16384,0.15,0.6,0.075,null,null,10,null,null,null,null,null,
  null,null,null),
 ('openai','gpt-4o-mini-search-preview-2025-03-11',16384,0.15,0.6,0.075,null,null,10,null,null,null,
  null,'2026-07-23',null,null,null),
 ('openai','gpt-4o-mini-transcribe',2000,1.25,5,null,null,null,null,null,null,null,null,
- '2027-02-26',null,null,null),
+ '2027-02-26',null,null,'{"audio_input_token":1.75}'),
 ('openai','gpt-4o-mini-tts',null,0.6,12,null,null,null,null,null,null,null,null,'2027-01-06',null,
  null,null),
 ('openai','gpt-4o-realtime-preview',null,5,20,2.5,null,null,null,null,null,null,null,null,null,
- '[{"starts_with":"gpt-4o-realtime"}]',null),
+ '[{"starts_with":"gpt-4o-realtime"}]',
+ '{"audio_input_token":35,"audio_cached_token":0,"audio_output_token":60}'),
 ('openai','gpt-4o-search-preview',16384,2.5,10,null,null,null,null,null,null,null,null,null,null,
  '[{"equals":"gpt-4o-search-preview-2025-03-11"}]',null),
 ('openai','gpt-4o-transcribe',2000,2.5,10,null,null,null,null,null,null,null,null,'2027-02-26',
- null,'[{"equals":"gpt-4o-transcribe-diarize"}]',null),
+ null,'[{"equals":"gpt-4o-transcribe-diarize"}]','{"audio_input_token":3.5}'),
 ('openai','gpt-4o-transcribe-diarize',2000,2.5,10,null,null,null,null,null,null,null,null,
- '2027-02-26',null,null,null),
+ '2027-02-26',null,null,'{"audio_input_token":3.5}'),
 ('openai','gpt-4o:extended',null,6,18,null,null,null,null,null,null,null,null,null,null,null,null),
 ('openai','gpt-5',128000,1.25,10,0.125,null,null,10,null,null,
  '{"flex":[0.5,0.5,0.5],"priority":[2.0,2.0,2.0]}',null,'2026-12-11',null,
@@ -25810,24 +25891,34 @@ from (values
 ('openai','gpt-6.3-astra-law',null,8,40,0.4,10,null,null,272000,'{16,60,0.8,20,null}',null,null,
  null,null,null,null),
 ('openai','gpt-audio',16384,2.5,10,null,null,null,null,null,null,null,null,'2027-01-20',null,
- '[{"equals":"gpt-audio-2025-08-28"},{"equals":"gpt-audio-1.5"}]',null),
-('openai','gpt-audio-1.5',16384,2.5,10,null,null,null,null,null,null,null,null,null,null,null,null),
+ '[{"equals":"gpt-audio-2025-08-28"},{"equals":"gpt-audio-1.5"}]',
+ '{"audio_input_token":29.5,"audio_output_token":54}'),
+('openai','gpt-audio-1.5',16384,2.5,10,null,null,null,null,null,null,null,null,null,null,null,
+ '{"audio_input_token":29.5,"audio_output_token":54}'),
 ('openai','gpt-audio-mini',16384,0.6,2.4,null,null,null,null,null,null,null,null,'2027-01-20',null,
- '[{"equals":"gpt-audio-mini-2025-10-06"},{"equals":"gpt-audio-mini-2025-12-15"}]',null),
+ '[{"equals":"gpt-audio-mini-2025-10-06"},{"equals":"gpt-audio-mini-2025-12-15"}]',
+ '{"audio_input_token":9.4,"audio_output_token":17.6}'),
 ('openai','gpt-chat-latest',null,5,30,0.5,null,null,null,null,null,null,null,null,null,
  '[{"equals":"chat-latest"}]',null),
 ('openai','gpt-image-1',null,5,40,1.25,null,null,null,null,null,null,null,'2026-10-23',null,null,
- null),
+ '{"image_input_token":5,"image_cached_token":1.25}'),
 ('openai','gpt-image-1-mini',null,2,8,0.2,null,null,null,null,null,null,null,'2026-12-01',null,
- null,null),
+ null,'{"image_input_token":0.5,"image_cached_token":0.05}'),
 ('openai','gpt-image-1.5',null,5,10,1.25,null,null,null,null,null,null,null,'2026-12-01',null,
- '[{"equals":"gpt-image-1.5-2025-12-16"}]',null),
+ '[{"equals":"gpt-image-1.5-2025-12-16"}]',
+ '{"image_input_token":3,"image_cached_token":0.75,"image_output_token":22}'),
 ('openai','gpt-image-2',null,5,30,1.25,null,null,null,null,null,null,null,'2027-02-10',null,
- '[{"equals":"gpt-image-2-2026-04-21"}]',null),
+ '[{"equals":"gpt-image-2-2026-04-21"}]','{"image_input_token":3,"image_cached_token":0.75}'),
 ('openai','gpt-image-2.5-flare',null,5,30,1.25,null,null,null,null,null,null,null,null,null,
- '[{"equals":"gpt-image-2.5-flare-2026-09-08"}]',null),
+ '[{"equals":"gpt-image-2.5-flare-2026-09-08"}]',
+ '{"image_input_token":3,"image_cached_token":0.75}'),
 ('openai','gpt-image-2.5-sunburst',null,5,30,1.25,null,null,null,null,null,null,null,null,null,
- '[{"equals":"gpt-image-2.5-sunburst-2026-09-08"}]',null),
+ '[{"equals":"gpt-image-2.5-sunburst-2026-09-08"}]',
+ '{"image_input_token":3,"image_cached_token":0.75}'),
+('openai','gpt-image-2.6-flare',null,5,30,1.25,null,null,null,null,null,null,null,null,null,null,
+ '{"image_input_token":3.0,"image_cached_token":0.75}'),
+('openai','gpt-image-2.6-sunburst',null,5,30,1.25,null,null,null,null,null,null,null,null,null,
+ null,'{"image_input_token":3.0,"image_cached_token":0.75}'),
 ('openai','gpt-oss-120b',null,0.039,0.18,null,null,null,null,null,null,null,null,null,null,null,
  null),
 ('openai','gpt-oss-20b',null,0.029,0.14,null,null,null,null,null,null,null,null,null,null,null,
@@ -25835,16 +25926,24 @@ from (values
 ('openai','gpt-oss-safeguard-20b',null,0.075,0.3,0.037,null,null,null,null,null,null,null,null,
  null,null,null),
 ('openai','gpt-realtime',4096,4,16,0.4,null,null,null,null,null,null,null,'2027-01-20',null,
- '[{"equals":"gpt-realtime-2025-08-28"},{"equals":"gpt-realtime-1.5"}]',null),
-('openai','gpt-realtime-1.5',4096,4,16,0.4,null,null,null,null,null,null,null,null,null,null,null),
+ '[{"equals":"gpt-realtime-2025-08-28"},{"equals":"gpt-realtime-1.5"}]','{"audio_input_token":28,
+ "image_input_token":1,"audio_cached_token":0,"audio_output_token":48,"image_cached_token":0.1}'),
+('openai','gpt-realtime-1.5',4096,4,16,0.4,null,null,null,null,null,null,null,null,null,null,
+ '{"audio_input_token":28,"image_input_token":1,"audio_cached_token":0,"audio_output_token":48,
+ "image_cached_token":0.1}'),
 ('openai','gpt-realtime-2',32000,4,24,0.4,null,null,null,null,null,null,null,'2027-06-01',null,
- '[{"equals":"gpt-realtime-2.1"}]',null),
-('openai','gpt-realtime-2.1',32000,4,24,0.4,null,null,null,null,null,null,null,null,null,null,null),
+ '[{"equals":"gpt-realtime-2.1"}]','{"audio_input_token":28,"image_input_token":1,
+ "audio_cached_token":0,"audio_output_token":40,"image_cached_token":0.1}'),
+('openai','gpt-realtime-2.1',32000,4,24,0.4,null,null,null,null,null,null,null,null,null,null,
+ '{"audio_input_token":28,"image_input_token":1,"audio_cached_token":0,"audio_output_token":40,
+ "image_cached_token":0.1}'),
 ('openai','gpt-realtime-2.1-mini',32000,0.6,2.4,0.06,null,null,null,null,null,null,null,null,null,
- null,null),
+ null,'{"audio_input_token":9.4,"image_input_token":0.2,"audio_cached_token":0.24,
+ "audio_output_token":17.6,"image_cached_token":0.02}'),
 ('openai','gpt-realtime-mini',4096,0.6,2.4,0.06,null,null,null,null,null,null,null,'2027-01-20',
  null,'[{"equals":"gpt-realtime-2.1-mini"},{"equals":"gpt-realtime-mini-2025-12-15"},
- {"equals":"gpt-realtime-mini-2025-10-06"}]',null),
+ {"equals":"gpt-realtime-mini-2025-10-06"}]','{"audio_input_token":9.4,"image_input_token":0.2,
+ "audio_cached_token":0.24,"audio_output_token":17.6,"image_cached_token":0.02}'),
 ('openai','gpt-rosalind-discovery',null,5,25,0.5,null,null,null,null,null,null,null,null,null,null,
  null),
 ('openai','gpt-rosalind-research',null,5,25,0.5,null,null,null,null,null,null,null,null,null,null,
@@ -27874,12 +27973,58 @@ from (values
 on conflict (provider, model) do update
     set retires_on = coalesce(c.retires_on, excluded.retires_on),
         aliases = coalesce(c.aliases, excluded.aliases),
-        media_prices = coalesce(c.media_prices, excluded.media_prices),
+        media_prices = coalesce(
+            excluded.media_prices || c.media_prices, c.media_prices, excluded.media_prices),
         price_changes = coalesce(c.price_changes, (
             select jsonb_object_agg(e.key, e.value) from jsonb_each(excluded.price_changes) e
             where e.key::date > c.as_of));
 
 select devart_private.apply_price_changes();
+reset role;
+commit;
+
+-- ---- sql/idempotent/gateway/media_holds.sql ----
+
+begin;
+-- Holding money for audio, OpenAI's image tool and Gemini's Maps.
+
+-- Prepares a call for hold_model_call: adds the expected costs to cost_usd, and names a spoken
+-- reply in usage. p_media is an Expected (services/gateway/src/media/mod.rs), or null.
+create or replace function devart_private.with_media_costs(
+    p_call devart.model_calls, p_model devart.models, p_provider text, p_media jsonb
+)
+returns devart.model_calls language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    -- A request cannot limit its queries. Before Gemini 3, they are billed as one.
+    v_queries constant int := case when p_model.upstream ~ 'gemini-[12][.]' then 1 else 5 end;
+    v_prices jsonb;
+begin
+    if jsonb_typeof(p_media) is distinct from 'object' then
+        return p_call;
+    end if;
+    v_prices := devart_private.model_call_prices(p_model.id, p_model.upstream);
+    if p_media -> 'image' <> 'null' then
+        -- cost_usd already has a rougher estimate if the tool names its model.
+        p_call.cost_usd := greatest(p_call.cost_usd, case
+            when devart_private.prices_images_itself(v_prices)
+                then devart_private.first_price(v_prices, '{image_generation}')
+            else devart_private.other_model_cost(
+                p_call.project_id, p_provider, p_media #>> '{image,model}',
+                p_media #> '{image,tokens}') end);
+    end if;
+    p_call.cost_usd := coalesce(p_call.cost_usd, 0) + (p_media -> 'audio_input_tokens')::numeric
+        * devart_private.first_price(v_prices, '{audio_token,audio_input_token}');
+    if (p_media -> 'has_maps')::boolean then
+        p_call.cost_usd := p_call.cost_usd
+            + v_queries * devart_private.first_price(v_prices, '{maps_search,web_search}');
+    end if;
+    if (p_media -> 'has_audio_output')::boolean then
+        p_call.usage := coalesce(p_call.usage, '{}') || '{"audio_output_token": 0}';
+    end if;
+    return p_call;
+end
+$$;
 reset role;
 commit;
 
@@ -28537,8 +28682,12 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     return (
         select coalesce((
-            select jsonb_object_agg(
-                l.unit, devart_private.price_json(l.usd, l.above_units, l.usd_above, true))
+            select jsonb_object_agg(l.unit, case
+                -- A free model has no surcharges.
+                when l.place > 6 and 2 = (
+                    select count(*) from devart_private.current_prices(m.id) f
+                    where f.unit in ('input_token', 'output_token') and f.usd_per_unit = 0) then '0'
+                else devart_private.price_json(l.usd, l.above_units, l.usd_above, true) end)
             from devart_private.listed_prices(
                 devart_private.catalog_entry(m.provider, p_upstream)) l
             where l.usd is not null and p_upstream <> m.upstream), '{}') || coalesce((
@@ -28620,8 +28769,18 @@ set search_path = pg_catalog, pg_temp as $$
     from coalesce(p_prices -> p_unit, p_prices -> 'input_token') as p (price)
 $$;
 
--- The highest surcharge that an output token of this call can have. Only Gemini's own API reports
--- the media of a response.
+-- The price of the first of these units that has one, or 0.
+create or replace function devart_private.first_price(p_prices jsonb, p_units text[])
+returns numeric language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce((
+        select devart_private.token_price(p_prices, u.unit, 0)
+        from unnest(p_units) with ordinality as u (unit, place)
+        where p_prices ? u.unit order by u.place limit 1), 0)
+$$;
+
+-- The highest surcharge that an output token can have on Gemini's own API, where a request need not
+-- ask for media.
 create or replace function devart_private.output_surcharge(p_route text, p_model devart.models)
 returns numeric language plpgsql
 set search_path = pg_catalog, pg_temp as $$
@@ -28639,8 +28798,9 @@ $$;
 
 -- Calls reserve_model_call at the call's own prices. That function knows only the service's prices,
 -- so the token counts are scaled to cost the same. The flex discount is ignored, since the provider
--- may not grant it. p_call.cost_usd is held in addition, for other models that the request names.
--- All output is held with its highest surcharge.
+-- may not grant it. p_call.cost_usd is held in addition, for other models and media. All output is
+-- held with its highest surcharge, or with that of audio if p_call.usage names it. Its
+-- named_input_token is added to the input.
 create or replace function devart_private.hold_model_call(
     p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
     p_input_unit text, p_input_tokens bigint, p_least int, p_most int, p_choices int,
@@ -28649,31 +28809,46 @@ create or replace function devart_private.hold_model_call(
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_input_factor numeric := 1;
+    v_is_spoken constant boolean := p_call.usage ? 'audio_output_token';
+    v_input_usd numeric;
+    v_input bigint;
+    v_threshold numeric;
     v_output_factor numeric := 1;
-    v_surcharge constant numeric := devart_private.output_surcharge(p_call.route, p_model);
+    v_surcharge numeric := devart_private.output_surcharge(p_call.route, p_model);
     v_of_service jsonb;
     v_prices jsonb;
     v_in_tiers jsonb;
     v_answer jsonb;
     v_cap int;
 begin
-    if p_is_pattern or p_tiers <> '[]' or p_call.cost_usd > 0 or v_surcharge > 0 then
+    p_input_tokens := p_input_tokens + coalesce((p_call.usage -> 'named_input_token')::bigint, 0);
+    v_input := p_input_tokens;
+    if p_is_pattern or p_tiers <> '[]' or p_call.cost_usd > 0 or v_surcharge > 0 or v_is_spoken
+    then
         v_of_service := devart_private.model_call_prices(p_model.id, null);
         v_prices := devart_private.model_call_prices(p_model.id, p_model.upstream);
         v_in_tiers := (devart_private.prices_in_tiers(p_model, p_tiers - 'flex', v_prices)).prices;
-        v_input_factor := coalesce(
-            (devart_private.token_price(v_in_tiers, p_input_unit, p_input_tokens)
-                + coalesce(p_call.cost_usd / greatest(p_input_tokens, 1), 0))
-            / nullif(devart_private.token_price(v_of_service, p_input_unit, p_input_tokens), 0), 1);
+        if v_is_spoken then
+            v_surcharge := greatest(v_surcharge,
+                devart_private.first_price(v_in_tiers, '{audio_token,audio_output_token}'));
+        end if;
+        v_input_usd := coalesce(p_call.cost_usd, 0)
+            + p_input_tokens * devart_private.token_price(v_in_tiers, p_input_unit, p_input_tokens);
+        v_input := coalesce(ceil(v_input_usd / nullif(
+            devart_private.token_price(v_of_service, p_input_unit, p_input_tokens), 0)), v_input);
+        -- Fewer tokens are needed if scaling has made the input long enough for a higher price.
+        v_threshold := v_of_service -> p_input_unit ->> 'above_units';
+        if p_input_tokens <= v_threshold and v_input > v_threshold then
+            v_input := greatest(floor(v_threshold) + 1, ceil(v_input_usd / nullif(
+                devart_private.token_price(v_of_service, p_input_unit, v_input), 0)));
+        end if;
         v_output_factor := greatest(1e-9, coalesce(
             (devart_private.token_price(v_in_tiers, 'output_token', p_input_tokens) + v_surcharge)
-            / nullif(devart_private.token_price(v_of_service, 'output_token', p_input_tokens), 0),
-            1));
+            / nullif(devart_private.token_price(v_of_service, 'output_token', v_input), 0), 1));
     end if;
     v_answer := devart_private.reserve_model_call(
         p_model.id, p_call.service_id, p_call.agent_id, p_call.task_id, p_call.attempt,
-        p_input_unit, ceil(p_input_tokens * v_input_factor)::bigint,
+        p_input_unit, v_input,
         least(ceil(p_least * v_output_factor), 2147483647)::int,
         least(ceil(p_most * v_output_factor), 2147483647)::int, p_choices, p_hold_seconds,
         p_call.key_id, p_call.tags);
@@ -28769,6 +28944,15 @@ set search_path = pg_catalog, pg_temp as $$
                 - case when l.window_end > clock_timestamp() then l.spent_usd else l.raised_usd end)
 $$;
 
+-- Whether the limit that refused a call has a hold for input of unknown size.
+create or replace function devart_private.is_behind_margin(p_refusal jsonb)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (select from devart_private.margins_on((p_refusal ->> 'scope_id')::uuid));
+end
+$$;
+
 -- The models to try after this one: its fallbacks, then the one that an approver chose for the task
 -- instead.
 create or replace function devart_private.fallbacks_of(p_service_id uuid, p_task_id uuid)
@@ -28821,6 +29005,7 @@ returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_answer jsonb := p_refusal || '{"verdict": "refused"}';
+    v_cut_id uuid;
 begin
     if v_answer ->> 'code' = 'service_deferred' then
         v_answer := v_answer || (
@@ -28855,6 +29040,14 @@ begin
     perform devart_private.record_unsent_call(p_call, 'refused', v_answer ->> 'reason');
     if p_call.task_id is null then
         return v_answer;
+    end if;
+    -- A parallel call that was just cut needs more, so its request is the one to make.
+    select c.id into v_cut_id from devart.model_calls c
+    where c.task_id = p_call.task_id and c.attempt = p_call.attempt and c.budget_cap is not null
+      and devart_private.is_withheld(c)
+    limit 1;
+    if found then
+        return v_answer || coalesce(devart_private.withhold_cut_reply(v_cut_id), '{}');
     end if;
     v_answer := v_answer || devart_private.wait_for_budget(
         p_call.task_id, p_call.agent_id, p_call.service_id, null,
@@ -28905,7 +29098,8 @@ end
 $$;
 
 -- Holds money for a call to p_call.deployment_id, with the highest output cap that is affordable.
--- Returns the result of hold_within_limits, or the verdict wait_for_holds.
+-- Returns the result of hold_within_limits, with budget_cap if a budget has set the cap, or a
+-- verdict to wait.
 create or replace function devart_private.hold_affordable_call(
     p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
     p_input_unit text, p_input_tokens bigint, p_least_output int, p_most_output int, p_choices int,
@@ -28919,29 +29113,37 @@ declare
     v_most int := devart_private.first_output_cap(
         p_model, p_call.route, p_call.deployment_id, p_input_tokens, p_least_output, p_most_output,
         p_choices);
-    v_least int := greatest(p_least_output, case when p_may_wait then v_ample_output end);
-    v_answer jsonb;
+    v_full constant int := coalesce(v_most, devart_private.longest_reply(p_model));
+    v_may_wait boolean := p_may_wait;
+    v_least int;
+    v_budget_cap jsonb;
+    v_answer jsonb := devart_private.hold_within_limits(
+        p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, v_full, v_full,
+        p_choices, p_hold_seconds, p_most_output);
 begin
-    if v_most is null then
+    if (v_answer ->> 'admitted')::boolean or v_answer ? 'rate_limit' then
         -- No cap is needed if the budget affords the longest reply.
-        v_answer := devart_private.hold_within_limits(
-            p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens,
-            devart_private.longest_reply(p_model), devart_private.longest_reply(p_model),
-            p_choices, p_hold_seconds, null);
-        if (v_answer ->> 'admitted')::boolean or v_answer ? 'rate_limit' then
-            return v_answer - 'output_cap';
-        end if;
-        v_most := devart_private.modest_output_cap(p_model, p_least_output);
+        return case when v_most is null then v_answer - 'output_cap' else v_answer end;
     end if;
+    v_budget_cap := jsonb_build_object('budget_cap', jsonb_build_object(
+        'scope', v_answer -> 'scope', 'scope_id', v_answer -> 'scope_id',
+        'needed_usd', v_answer -> 'needed_usd'));
+    v_may_wait := v_may_wait or devart_private.is_behind_margin(v_answer);
+    v_least := greatest(p_least_output, case when v_may_wait then v_ample_output end);
+    v_most := coalesce(v_most, devart_private.modest_output_cap(p_model, p_least_output));
     loop
         v_answer := devart_private.hold_within_limits(
             p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, v_least, v_most,
             p_choices, p_hold_seconds, p_most_output);
-        if (v_answer ->> 'admitted')::boolean or v_answer ? 'rate_limit' then
+        if (v_answer ->> 'output_cap')::int < v_full then
+            return v_answer || v_budget_cap;
+        elsif (v_answer ->> 'admitted')::boolean or v_answer ? 'rate_limit' then
             return v_answer;
-        elsif p_may_wait and (v_least = p_least_output or v_answer ->> 'code' = 'budget_exceeded')
+        elsif (v_may_wait or devart_private.is_behind_margin(v_answer))
+            and (v_least = p_least_output or v_answer ->> 'code' = 'budget_exceeded')
             and devart_private.only_holds_refuse(p_call, p_model.id, v_answer) then
-            return '{"verdict": "wait_for_holds"}';
+            return case when devart_private.is_behind_margin(v_answer)
+                then '{"verdict": "wait_for_response"}' else '{"verdict": "wait_for_holds"}' end;
         elsif v_least = p_least_output then
             return v_answer;
         end if;
@@ -28973,7 +29175,7 @@ begin
               and c.deployment_id = p_deployment.id and c.model_asked = p_call.model_asked);
     end if;
     return jsonb_build_object(
-        'drops_thinking', v_drops_thinking,
+        'drops_thinking', v_drops_thinking, 'has_budget_cap', p_call.budget_cap is not null,
         'verdict', 'admitted', 'call_id', p_call.id, 'output_cap', p_call.output_cap,
         'service_id', p_model.id, 'model', p_call.model_used, 'deployment_id', p_deployment.id,
         'has_alternative', p_has_alternative, 'pin', p_pin, 'provider', p_deployment.provider,
@@ -28992,16 +29194,19 @@ $$;
 -- - p_options: tiers (the requested service tiers), tags, is_retry, conversation, turn, offered,
 --   ticket (for release_unsent_calls), objects and other_models (that the request names), test_of
 --   (the model under test; a test needs no key and has no fallback), and request (its text after
---   the verdict send_request, and otherwise null).
+--   the verdict send_request, and otherwise null). Also named_input, and withholds_cut_replies
+--   (the gateway calls withhold_cut_reply).
 --
 -- Returns an object whose `verdict` is one of:
 -- - admitted: money is held. It has call_id, service_id, model, provider, upstream, output_cap
 --   (null: leave the request as it is), deployment_id, has_alternative (another deployment could
---   take over), pin (for finish_model_call) and drops_thinking (the task or the turn before it
---   needed the option to drop thinking blocks).
+--   take over), pin (for finish_model_call), drops_thinking (the task or the turn before it
+--   needed the option to drop thinking blocks) and has_budget_cap.
 -- - replay: it has call_id, model, response and stream.
--- - wait_for_holds: retry soon. Only if p_may_wait, or after a lost race for a rate limit.
--- - wait_for_response: retry soon. An identical call is still running, or a user is deciding.
+-- - wait_for_holds: retry soon. Only if p_may_wait, or after a lost race.
+-- - wait_for_response: retry soon. An identical call or one with a margin is still running, or a
+--   user is deciding.
+-- - count_input: retry after asking its provider and upstream to count the input.
 -- - send_request: retry with the request's text, which differs from the recorded one.
 -- - refused: it has code, and for budgets the fields that reserve_charge and dispatch_task return.
 drop function if exists devart_private.begin_model_call(
@@ -29019,6 +29224,12 @@ set enable_seqscan = off set jit = off set max_parallel_workers_per_gather = 0 a
 declare
     v_is_retry constant boolean := p_options @> '{"is_retry": true}';
     v_test_of constant uuid := p_options ->> 'test_of';
+    v_named constant jsonb := nullif(p_options -> 'named_input', 'null');
+    v_context bigint;
+    v_is_size_unknown boolean := false;
+    v_cut_at bigint;
+    v_full_output int;
+    v_least_output int;
     v_routing record;
     v_deployment devart.model_deployments;
     v_left int;
@@ -29083,8 +29294,24 @@ begin
         return devart_private.refuse_over_call_limit(v_call);
     end if;
 
+    if v_named ->> 'counted' is not null then
+        v_context := greatest(0, (v_named ->> 'counted')::bigint - p_input_tokens);
+    elsif v_named is not null then
+        v_context := devart_private.recorded_context(v_named);
+        v_is_size_unknown := v_context is null or v_named @> '{"has_other": true}';
+    end if;
+    -- Only money is held for it. A token limit would refuse a long conversation forever.
+    v_context := coalesce(v_context, 0);
+    v_call.usage := jsonb_build_object('named_input_token', v_context);
+    v_cut_at := case when p_task_id is not null then devart_private.cap_of_cut_reply(v_call) end;
+
     <<models>>
     loop
+        -- Repeating a cut call with a similar cap would waste money. It cannot require the full
+        -- cap, since parallel calls may have spent some of the approved amount.
+        v_full_output := coalesce(p_most_output, devart_private.longest_reply(v_model));
+        v_least_output := case when v_cut_at is null then p_least_output
+            else least(v_full_output, greatest(2 * v_cut_at, v_full_output / 2)) end;
         v_routing := devart_private.deployments_to_try(
             v_call, v_model, p_kinds, v_kind, p_failed, p_options -> 'conversation');
         v_has_unusable_fallback := v_has_unusable_fallback or not v_routing.is_usable;
@@ -29095,6 +29322,7 @@ begin
             -- Waiting for a healthy deployment is better than the last resort.
             exit when v_deployment.cooling_until > clock_timestamp() and v_test_of is null
                 and v_over_limit ->> 'code' = 'rate_limited';
+            v_call.cost_usd := null;
             v_call.deployment_id := v_deployment.id;
             if p_options -> 'other_models' <> '[]' then
                 v_reason := devart_private.other_model_refusal(
@@ -29106,14 +29334,28 @@ begin
                 end if;
                 select max(devart_private.other_model_cost(
                     v_call.project_id, v_deployment.provider, n.name,
-                    jsonb_build_object('input_token', p_input_tokens, 'output_token', 4096)))
+                    jsonb_build_object(
+                        'input_token', p_input_tokens + v_context, 'output_token', 4096)))
                 into v_call.cost_usd
                 from jsonb_array_elements_text(p_options -> 'other_models') as n (name);
             end if;
-            v_answer := devart_private.hold_affordable_call(
-                v_call, v_model, strpos(v_name, '*') > 0, p_options -> 'tiers', p_input_unit,
-                p_input_tokens, p_least_output, p_most_output, p_choices, p_may_wait,
-                p_hold_seconds);
+            v_call := devart_private.with_media_costs(
+                v_call, v_model, v_deployment.provider, p_options -> 'media');
+            if not v_is_size_unknown then
+                v_answer := devart_private.hold_affordable_call(
+                    v_call, v_model, strpos(v_name, '*') > 0, p_options -> 'tiers', p_input_unit,
+                    p_input_tokens, v_least_output, p_most_output, p_choices, p_may_wait,
+                    p_hold_seconds);
+            else
+                v_answer := devart_private.hold_unsized_call(
+                    v_call, v_model, strpos(v_name, '*') > 0, p_options -> 'tiers', p_input_unit,
+                    p_input_tokens, v_least_output, p_most_output, p_choices, p_may_wait,
+                    p_hold_seconds, v_named @> '{"can_count": true}');
+                if v_answer ->> 'verdict' = 'count_input' then
+                    return devart_private.admission(v_call, v_model, v_deployment, false, null)
+                        || v_answer;
+                end if;
+            end if;
             exit models when (v_answer ->> 'admitted')::boolean;
             if v_answer ? 'verdict' then
                 return v_answer;
@@ -29144,6 +29386,10 @@ begin
                 or v_over_limit is not null and v_refusal is null then
                 return devart_private.refuse_over_limit(v_call, v_over_limit, p_may_wait);
             end if;
+            if v_cut_at is not null
+                and v_refusal ->> 'code' in ('budget_exceeded', 'service_suspended') then
+                v_refusal := v_refusal || devart_private.cut_reply_refusal();
+            end if;
             return case when p_failed = '{}'
                 then devart_private.refuse_model_call(v_call, v_refusal, v_has_unusable_fallback)
                 else '{"verdict": "refused", "code": "no_fallback"}' end;
@@ -29155,11 +29401,273 @@ begin
     v_call.id := v_answer ->> 'call_id';
     v_call.output_cap := v_answer ->> 'output_cap';
     v_call.service_id := v_model.id;
+    if p_task_id is not null and p_options @> '{"withholds_cut_replies": true}' then
+        v_call.budget_cap := v_answer -> 'budget_cap';
+    end if;
     v_call.model_used := v_name;
     v_call.provider := v_deployment.provider;
     perform devart_private.record_admitted_calls(array[v_call]);
     return v_answer
         || devart_private.admission(v_call, v_model, v_deployment, v_left > 0, v_routing.pin);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/gateway/named_input.sql ----
+
+begin;
+-- Holding money for input that a request only names, such as a file or a stored response
+-- (docs/design/gateway.md). p_named is a NamedInput (services/gateway/src/named_input.rs).
+
+-- The tokens of the stored response and items that a request names, by the usage of the calls that
+-- returned them. Null if one of them has no reported usage.
+create or replace function devart_private.recorded_context(p_named jsonb)
+returns bigint language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select case when count(*) = count(r.tokens) then coalesce(sum(r.tokens), 0) end
+        from (
+            select distinct c.id, (
+                select coalesce(sum(u.value::numeric) filter (
+                    where u.key = 'output_token' or n.has_input and u.key in (
+                        'input_token', 'cached_input_token', 'cache_write_token',
+                        'cache_write_1h_token')), 0)
+                from jsonb_each(c.usage) u having c.id is not null) as tokens
+            from (
+                select p_named ->> 'response', true where p_named ->> 'response' is not null
+                union all
+                select jsonb_array_elements_text(p_named -> 'items'), false) n (digest, has_input)
+            left join lateral (
+                select m.id, m.usage from devart_private.provider_objects o
+                join devart.model_calls m on m.id = o.call_id
+                where o.digest = n.digest::uuid and not m.estimated limit 1) c on true) r);
+end
+$$;
+
+-- The hard limits on a call to this model, and what each has left.
+create or replace function devart_private.hard_limits_of_call(
+    p_call devart.model_calls, p_model_id uuid
+)
+returns table (id uuid, room_usd numeric) language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select l.id, l.room_usd from (
+        select s.id, devart_private.limit_room(devart_private.limit_of(s)) as room_usd
+        from devart.service_registry s where s.id = p_model_id
+        union all
+        select b.id, devart_private.limit_room(devart_private.limit_of(b)) from devart.budgets b
+        where b.id = any (devart_private.budgets_of(
+            coalesce(p_call.key_id, p_call.agent_id), coalesce(p_call.task_id,
+                devart_private.customer_scope_id(p_call.project_id, p_call.customer))))) l
+    where l.room_usd < 'infinity'
+$$;
+
+-- The open holds with a margin on a service, a budgets row or an agent's share.
+create or replace function devart_private.margins_on(p_limit_id uuid)
+returns setof devart.holds language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select h.* from devart.holds h
+    where h.status = 'HELD' and h.margin_usd is not null
+      and p_limit_id = any (h.service_id || h.budget_ids || h.agent_id)
+$$;
+
+-- Adds to an open hold, or releases a part of it if p_usd is negative. It checks no limit. The
+-- caller has locked the hold and its limits.
+create or replace function devart_private.resize_hold(p_id uuid, p_usd numeric)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    h devart.holds;
+begin
+    if p_usd = 0 then
+        return;
+    end if;
+    update devart.holds o set amount_usd = o.amount_usd + p_usd where o.id = p_id
+    returning o.* into h;
+    update devart.budgets b set held_usd = b.held_usd + p_usd
+    where b.id = any (h.budget_ids) and b.window_id = any (h.budget_window_ids);
+    update devart.service_registry s set held_usd = s.held_usd + p_usd
+    where s.id = h.service_id and s.window_id = h.window_id;
+    update devart.budget_windows w set held_usd = w.held_usd + p_usd
+    where w.id = any (h.window_id || h.budget_window_ids);
+    insert into devart.charges (
+        service_id, window_id, budget_window_ids, hold_id, task_id, agent_id, attempt, amount_usd,
+        kind, delegated_from, project_id, key_id, user_id, tags
+    ) values (
+        h.service_id, h.window_id, nullif(h.budget_window_ids, '{}'), h.id, h.task_id, h.agent_id,
+        h.attempt, abs(p_usd),
+        case when p_usd > 0 then 'hold' else 'release' end::devart.charge_kind,
+        h.delegated_from, h.project_id, h.key_id, h.user_id, h.tags);
+end
+$$;
+
+-- Adds a margin to the hold that this transaction has made for a call with input of unknown size:
+-- the cost of a full context window, or what the limits have left.
+-- Errors: DV429 earlier calls of this kind may already exceed one of the limits.
+create or replace function devart_private.hold_margin(
+    p_call devart.model_calls, p_hold_id uuid, p_model devart.models, p_tiers jsonb,
+    p_input_unit text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    -- The catalog has no context windows. This covers those of OpenAI, Anthropic and Google.
+    v_window constant bigint := 1050000;
+    v_prices constant jsonb := (devart_private.prices_in_tiers(p_model, p_tiers - 'flex',
+        devart_private.model_call_prices(p_model.id, p_model.upstream))).prices;
+    v_most_usd constant numeric := devart.round_up_usd(
+        v_window * devart_private.token_price(v_prices, p_input_unit, v_window));
+    v_room_usd numeric;
+    v_is_at_risk boolean;
+begin
+    select min(l.room_usd), bool_or(l.room_usd < (
+        select nullif(sum(h.unheld_usd), 0) from devart_private.margins_on(l.id) h))
+    into v_room_usd, v_is_at_risk
+    from devart_private.hard_limits_of_call(p_call, p_model.id) l;
+    if coalesce(v_most_usd, 0) = 0 then
+        return;
+    elsif v_is_at_risk then
+        raise sqlstate 'DV429';
+    end if;
+    v_room_usd := greatest(0, least(v_most_usd, v_room_usd,
+        (devart_private.share_of_agent(p_model.id, p_call.agent_id)).room_usd));
+    perform devart_private.resize_hold(p_hold_id, v_room_usd);
+    update devart.holds h set margin_usd = v_room_usd, unheld_usd = v_most_usd - v_room_usd
+    where h.id = p_hold_id;
+end
+$$;
+
+-- Like hold_affordable_call, for input of unknown size. If a hard limit applies, it returns the
+-- verdict count_input if p_can_count, and otherwise adds a margin. The hold is tried first in both
+-- cases, so that a stopped or paused call sends nothing to the provider.
+create or replace function devart_private.hold_unsized_call(
+    p_call devart.model_calls, p_model devart.models, p_is_pattern boolean, p_tiers jsonb,
+    p_input_unit text, p_input_tokens bigint, p_least_output int, p_most_output int, p_choices int,
+    p_may_wait boolean, p_hold_seconds float8, p_can_count boolean
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_answer jsonb;
+begin
+    v_answer := devart_private.hold_affordable_call(
+        p_call, p_model, p_is_pattern, p_tiers, p_input_unit, p_input_tokens, p_least_output,
+        p_most_output, p_choices, p_may_wait, p_hold_seconds);
+    if p_can_count and v_answer ->> 'code' in ('budget_exceeded', 'service_suspended')
+        and p_call.task_id is not null then
+        -- The task must ask for the whole cost.
+        return '{"verdict": "count_input"}';
+    elsif (v_answer ->> 'admitted')::boolean is not true
+        or not exists (select from devart_private.hard_limits_of_call(p_call, p_model.id)) then
+        return v_answer;
+    elsif p_can_count then
+        raise sqlstate 'DV429';
+    end if;
+    perform devart_private.hold_margin(
+        p_call, (v_answer ->> 'call_id')::uuid, p_model, p_tiers, p_input_unit);
+    return v_answer;
+exception when sqlstate 'DV429' then
+    return jsonb_build_object(
+        'verdict', case when p_can_count then 'count_input' else 'wait_for_response' end);
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/gateway/cut_replies.sql ----
+
+begin;
+-- A task's reply that a budget's output cap has cut is withheld. The task waits for the money to
+-- lift the cap, and the call is then made again (docs/design/gateway.md).
+
+-- Whether an approver has sent back this task's request to lift a cap.
+create or replace function devart_private.accepts_cut_replies(p_task_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart.approvals a
+        where a.subject = 'budget' and a.subject_id = p_task_id and a.decision = 'revise'
+          and a.detail ? 'cut_reply'
+          and devart_private.has_not_finished_since(p_task_id, a.created_at));
+end
+$$;
+
+-- Whether a call's reply was cut by a budget's cap, and must not reach its task.
+create or replace function devart_private.is_withheld(p_call devart.model_calls)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if p_call.budget_cap is null or not p_call.cut_by_cap or p_call.outcome <> 'succeeded' then
+        return false;
+    elsif exists (
+        select from devart.model_calls r
+        where r.task_id = p_call.task_id and r.replay_of = p_call.id
+    ) then
+        return false;
+    -- Clients run a stream's tool calls before it ends. Other replies cannot have had an effect.
+    elsif p_call.streamed and p_call.turn -> 'calls' <> '[]' and p_call.id in (
+        select k.id from devart_private.committed_calls(p_call.task_id) k
+    ) then
+        return false;
+    end if;
+    return not devart_private.accepts_cut_replies(p_call.task_id) or exists (
+        select from devart.model_calls again
+        where again.task_id = p_call.task_id and again.attempt > p_call.attempt
+          and again.outcome = 'succeeded' and not again.replayed
+          and (again.request_digest = p_call.request_digest
+               or again.turn -> 'position' = p_call.turn -> 'position'));
+end
+$$;
+
+-- The highest cap at which a reply to this request was withheld, or null.
+create or replace function devart_private.cap_of_cut_reply(p_call devart.model_calls)
+returns int language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select max(c.output_cap) from devart.model_calls c
+        where c.task_id = p_call.task_id and c.request_digest = p_call.request_digest
+          and devart_private.is_withheld(c) and not devart_private.accepts_cut_replies(c.task_id));
+end
+$$;
+
+-- The members that mark a budget refusal as a request to lift a cap.
+create or replace function devart_private.cut_reply_refusal()
+returns jsonb language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object('code', 'budget_exceeded', 'cut_reply', true, 'reason',
+        'the budget cut a reply short; approve to repeat the call in full, or request changes '
+        '(devart revise) to accept cut replies')
+$$;
+
+-- Suspends the task of a call whose reply reached its budget's cap. Returns the refusal for the
+-- client, or null if it gets the reply. This is not a part of the settlement, because tasks come
+-- before holds in the lock order.
+create or replace function devart_private.withhold_cut_reply(p_call_id uuid)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_call constant devart.model_calls :=
+        (select c from devart.model_calls c where c.id = p_call_id);
+begin
+    perform from devart.tasks t
+    where t.id = v_call.task_id and t.status = 'IN_PROGRESS' and t.attempt = v_call.attempt
+      and t.agent_id = v_call.agent_id and t.lease_expires_at > clock_timestamp()
+    for no key update;
+    if not found then
+        return '{"code": "unauthenticated"}';
+    elsif v_call.outcome = 'succeeded' and not devart_private.is_withheld(v_call) then
+        update devart.model_calls c set budget_cap = null where c.id = p_call_id;
+        return null;
+    end if;
+    return devart_private.wait_for_budget(
+        v_call.task_id, v_call.agent_id, v_call.service_id, null,
+        -- The longest reply is generous, so the headroom is only the task's spending so far.
+        devart_private.with_headroom(v_call.task_id, '{"needed_usd": 0}') || v_call.budget_cap
+        || devart_private.cut_reply_refusal() || jsonb_build_object('remaining_usd', greatest(0, (
+            devart_private.standing_of_limit((v_call.budget_cap ->> 'scope_id')::uuid)).free_usd)));
 end
 $$;
 reset role;
@@ -29231,10 +29739,10 @@ begin
     insert into devart.model_calls (
         id, task_id, attempt, retry_count, agent_id, service_id, model_asked, model_used, route,
         streamed, request_digest, output_cap, project_id, key_id, user_id, tags, deployment_id,
-        provider, turn, customer, ticket)
+        provider, turn, customer, ticket, budget_cap)
     select c.id, c.task_id, c.attempt, c.retry_count, c.agent_id, c.service_id, c.model_asked,
         c.model_used, c.route, c.streamed, c.request_digest, c.output_cap, c.project_id, c.key_id,
-        c.user_id, c.tags, c.deployment_id, c.provider, c.turn, c.customer, c.ticket
+        c.user_id, c.tags, c.deployment_id, c.provider, c.turn, c.customer, c.ticket, c.budget_cap
     from unnest(p_calls) c;
 end
 $$;
@@ -29888,7 +30396,7 @@ begin
             task_id uuid, key_id text, secret bytea, model text, route text, streamed boolean,
             digest uuid, input_unit text, input_tokens bigint, least_output int, most_output int,
             choices int, tiers jsonb, tags jsonb, conversation jsonb, turn jsonb, offered jsonb,
-            ticket uuid, objects jsonb, named_customer jsonb
+            ticket uuid, objects jsonb, named_customer jsonb, named_input jsonb
         )) with ordinality r
         order by r.model, r.task_id, r.key_id, r.secret, r.ordinality
     loop
@@ -29933,6 +30441,12 @@ begin
 
         continue when v_call.route = 'generate_content'
             and devart_private.output_surcharge(v_call.route, v_model) > 0;
+        if v_request.named_input is not null then
+            v_request.input_tokens :=
+                v_request.input_tokens + devart_private.recorded_context(v_request.named_input);
+            continue when v_request.input_tokens is null
+                or v_request.named_input @> '{"has_other": true}';
+        end if;
         -- calls_left does not include the calls planned in this batch.
         continue when v_limits_calls and v_call.task_id is not null
             and devart_private.calls_left(v_call) <= cardinality(v_plans);
@@ -29974,6 +30488,8 @@ begin
         if v_has_limits then
             v_plan :=
                 devart_private.with_limits(v_plan, v_model.id, v_request.most_output is not null);
+            -- A plan has one size of input, but rate limits do not count named input.
+            continue when v_request.named_input is not null and v_plan.limit_ids <> '{}';
         end if;
         v_plan.verdict := devart_private.admission(
             v_call, v_model, v_deployment, cardinality(v_routing.deployments) > 1, v_routing.pin);
@@ -30202,7 +30718,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     return exists (
         select from devart.model_calls c left join devart_private.model_bodies b on b.call_id = c.id
-        where c.id = p_id
+        where c.id = p_id and (c.budget_cap is null or not devart_private.is_withheld(c))
           and (c.outcome = 'running' or c.outcome = 'succeeded'
               and (b.response is not null or b.deflated_response is not null))
     ) and not exists (
@@ -30446,6 +30962,7 @@ declare
     v_response text;
     v_difference jsonb;
     v_changed jsonb;
+    v_redatable uuid[];
 begin
     if v_id is null and v_can_ask then
         v_changed := coalesce((
@@ -30460,6 +30977,14 @@ begin
         end if;
     end if;
     v_id := coalesce(v_id, devart_private.corresponding_call(p_call, v_offered));
+    if v_id is null and v_can_ask then
+        v_redatable := devart_private.calls_to_redate(p_call);
+    end if;
+    if v_redatable <> '{}' and p_options ->> 'request' is null then
+        return '{"verdict": "send_request"}';
+    elsif v_redatable <> '{}' then
+        v_id := devart_private.redated_call(p_call, p_options ->> 'request', v_redatable);
+    end if;
     select c.* into v_original from devart.model_calls c where c.id = v_id;
     if not found then
         return null;
@@ -30468,6 +30993,7 @@ begin
     v_response := devart_private.read_response(v_body);
     -- Also wait if the original has failed since it was chosen. The next request chooses again.
     if v_original.outcome <> 'succeeded' or v_response is null
+       or devart_private.is_withheld(v_original)
        or v_original.request_digest <> p_call.request_digest
           and not v_offered @> (v_original.turn -> 'calls') then
         return '{"verdict": "wait_for_response"}';
@@ -36742,7 +37268,7 @@ declare
     v_approval devart.approvals;
     v_is_restored constant boolean := devart_private.restored_at(p_step.task_id) is not null;
     v_files_warning constant text := (
-        select 'If you confirm it as done, its changes to the workspace are lost.'
+        select 'If you confirm it as done, its changes to the workspace may be lost.'
         from devart_private.workspaces w
         where w.task_id = p_step.task_id and w.name <> 'runner'
           and (p_step.tries > 0 or v_is_restored)
@@ -38919,6 +39445,12 @@ begin
         end if;
         return devart_private.refuse_server_call(
             p_call, format('%s. Retry in %s s.', v_hold ->> 'reason', v_hold ->> 'retry_after'));
+    elsif devart_private.is_behind_margin(v_hold) and devart_private.only_holds_refuse(
+        jsonb_populate_record(null::devart.model_calls, jsonb_build_object(
+            'task_id', p_call.task_id, 'agent_id', p_call.agent_id, 'key_id', p_call.key_id)),
+        p_service_id, v_hold
+    ) then
+        return '{"verdict": "wait_for_limit"}';
     end if;
     if p_call.task_id is not null
        and v_hold ->> 'code' in ('budget_exceeded', 'service_suspended', 'too_much_held') then
@@ -42215,6 +42747,123 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/replay/redated_requests.sql ----
+
+begin;
+-- Requests that state the current date or time. A budget wait commits no calls, but may last until
+-- the next day (pg_devart/core/src/replay/redated.rs).
+
+-- Whether this attempt may have skipped a recorded call. A request with a later date is then new
+-- work, as in a loop over days. The signs are a finished step or tool call around the call, and
+-- that the request at which the budget stopped the task has been repeated unchanged.
+create or replace function devart_private.may_be_past(
+    p_call devart.model_calls, p_old devart.model_calls
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_ended_at constant timestamptz :=
+        p_old.created_at + coalesce(p_old.duration_ms, 0) * interval '1 millisecond';
+begin
+    return exists (
+        select from devart.task_steps s
+        where s.task_id = p_old.task_id and s.status = 'DONE' and s.attempt = p_old.attempt
+          and s.started_at < p_old.created_at and s.finished_at > v_ended_at
+    ) or exists (
+        select from devart.tool_calls t
+        where t.task_id = p_old.task_id and t.attempt = p_old.attempt
+          and t.created_at < p_old.created_at and t.finished_at > v_ended_at
+          and t.id in (
+              select r.replay_of from devart.tool_calls r
+              where r.task_id = p_call.task_id and r.attempt = p_call.attempt)
+    ) or exists (
+        select from devart.model_calls stop
+        join devart.model_calls again using (task_id, request_digest)
+        where stop.task_id = p_old.task_id and stop.attempt = p_old.attempt
+          and (stop.outcome = 'refused' or stop.cut_by_cap and stop.budget_cap is not null)
+          and again.attempt > stop.attempt and not exists (
+              select from devart.model_calls r
+              where r.task_id = again.task_id and r.attempt = again.attempt
+                and r.replay_of = coalesce(p_old.replay_of, p_old.id)));
+end
+$$;
+
+-- The recorded calls that a request may repeat with a later time, likeliest first. There are none
+-- unless the task has waited for a budget since its last reported failure or manual retry.
+create or replace function devart_private.calls_to_redate(p_call devart.model_calls)
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp set jit = off as $$
+declare
+    v_stopped_at constant timestamptz := greatest(
+        (select max(a.created_at) from devart.approvals a
+         where a.subject_id = p_call.task_id and a.subject = 'budget'),
+        (select max(c.created_at) from devart.model_calls c
+         where c.task_id = p_call.task_id and c.attempt < p_call.attempt
+           and c.outcome = 'refused' and c.status_code = 402));
+begin
+    if v_stopped_at is null or devart_private.setting('replay_matching') = '"exact"'
+       -- An earlier attempt made this very request, so its date is not the clock's.
+       or exists (
+           select from devart.model_calls c
+           where c.task_id = p_call.task_id and c.attempt < p_call.attempt
+             and c.request_digest = p_call.request_digest) then
+        return '{}';
+    end if;
+    return array(
+        with recorded as materialized (
+            select c.* from devart.model_calls c
+            where c.task_id = p_call.task_id and c.attempt < p_call.attempt
+              and c.retry_count = p_call.retry_count and c.attempt > (
+                  select coalesce(max(r.attempt), 0) from devart_private.replay_attempts r
+                  where r.task_id = p_call.task_id and r.is_exact)
+              and c.created_at > all (
+                  select e.at from devart.task_events e
+                  where e.task_id = p_call.task_id
+                    and e.to_status = any (devart_private.finished_statuses())))
+        select o.id from (
+            select coalesce(c.replay_of, c.id) as id from recorded c
+            where (select min(r.created_at) from recorded r) <= v_stopped_at
+              and c.route = p_call.route and c.model_asked = p_call.model_asked
+              and c.turn -> 'answers' is not distinct from p_call.turn -> 'answers'
+            group by 1
+            order by bool_or(c.turn -> 'position' = p_call.turn -> 'position') desc nulls last,
+                max(c.attempt) desc, 1
+            offset 0) o
+        where devart_private.is_replayable(p_call, o.id) limit 50);
+end
+$$;
+
+-- The first of these calls whose request differs from p_request only in its date or time.
+create or replace function devart_private.redated_call(
+    p_call devart.model_calls, p_request text, p_ids uuid[]
+)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_old devart.model_calls;
+begin
+    for v_old in
+        select c.* from devart.model_calls c where c.id = any (p_ids)
+        order by array_position(p_ids, c.id)
+    loop
+        continue when devart_private.differs_only_in_time(
+            devart_private.request_text(v_old), p_request, jsonb_build_object(
+                'old', devart_private.period_of(v_old, v_old.created_at),
+                'new', devart_private.period_of(p_call, now()))) is not true;
+        -- The id of the tool call that a request answers already identifies its conversation.
+        if p_call.turn ? 'answers' or (
+            select not bool_or(devart_private.may_be_past(p_call, c)) from devart.model_calls c
+            where c.task_id = p_call.task_id and v_old.id in (c.id, c.replay_of)
+        ) then
+            return v_old.id;
+        end if;
+    end loop;
+    return null;
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/tools/tool_requests.sql ----
 
 begin;
@@ -43534,6 +44183,8 @@ set search_path = pg_catalog, pg_temp as $$
         order by a.attempt desc, a.n, e.attempt desc limit 5
     ), explained as materialized (
         select m.attempt, m.id, coalesce(k.number, m.n) as n, case
+            when o.cut_by_cap and o.budget_cap is not null
+                then 'the budget had cut the earlier response short.'
             when m.request_digest <> o.request_digest
                 then devart_private.first_difference(o.id, m.id)
             when not exists (select from devart_private.model_bodies b where b.call_id = o.id)
@@ -67302,6 +67953,7 @@ revoke all on schema devart, devart_private from devart_gateway;
 grant usage on schema devart_private to devart_gateway;
 grant execute on function
     devart_private.report_gateway, devart_private.finish_model_test,
+    devart_private.withhold_cut_reply,
     devart_private.record_refused_call, devart_private.note_client_left,
     devart_private.release_unsent_calls, devart_private.use_provider_objects,
     devart_private.begin_model_calls, devart_private.finish_model_calls,
