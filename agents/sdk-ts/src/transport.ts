@@ -76,7 +76,7 @@ export class Transport {
     write: (body: AsyncIterable<Uint8Array>) => Promise<void>,
     options: RequestOptions,
   ): Promise<void> {
-    const read = (it: Response) => write(it.body as AsyncIterable<Uint8Array>);
+    const read = (it: Response) => write(it.body as unknown as AsyncIterable<Uint8Array>);
     return this.#send({ method: "GET", path, type: "application/octet-stream", read }, options);
   }
 
@@ -120,8 +120,10 @@ export class Transport {
     const timer = setTimeout(abort, timeoutSeconds * 1000);
     signal?.addEventListener("abort", abort);
     try {
+      // Node.js accepts an iterable, which the types of browsers lack.
+      const body = content?.() as unknown as ReadableStream | undefined;
       // With other settings, `fetch` keeps a copy of the body.
-      const streamed = content && ({ body: content(), duplex: "half", redirect: "error", window: null } as const);
+      const streamed = body && ({ body, duplex: "half", redirect: "error", window: null } as const);
       const response = await this.#fetch(this.#url + path, { ...init, ...streamed, signal: request.signal });
       const has = (it: string) => response.headers.get("Content-Type")?.startsWith(it);
       if (response.status === 204 || (response.ok && has(type))) return await read(response);

@@ -25,6 +25,7 @@ function Changes({ taskId, workspace, isNamed }: { taskId: string; workspace: Sc
   const title = isNamed ? texts.workspaces.titleOf(workspace.name) : texts.workspaces.title;
   return (
     <Section title={title}>
+      {/* eslint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- The list scrolls by keyboard. */}
       <ul aria-label={title} tabIndex={0} className="scroll-slim max-h-60 divide-y overflow-y-auto rounded border">
         {workspace.files.map(({ path, status, size }) => (
           <li key={path} className="flex items-center gap-3 px-3 py-1.5 text-sm">
