@@ -271,6 +271,15 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
         ],
     ),
     (
+        "record the files of a claimed task, and change no status (applications::workspaces)",
+        &[
+            "open_workspace",
+            "report_lost_state",
+            "save_workspace",
+            "upload_workspace_archive",
+        ],
+    ),
+    (
         "decide about what a task does that is handed out already (exact_actions::, steps::once)",
         &[
             "answer_question",
