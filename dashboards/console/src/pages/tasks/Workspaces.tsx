@@ -28,7 +28,7 @@ function Changes({ taskId, workspace, isNamed }: { taskId: string; workspace: Sc
       {/* eslint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- The list scrolls by keyboard. */}
       <ul aria-label={title} tabIndex={0} className="scroll-slim max-h-60 divide-y overflow-y-auto rounded border">
         {workspace.files.map(({ path, status, size }) => (
-          <li key={path} className="flex items-center gap-3 px-3 py-1.5 text-sm">
+          <li key={path} className="flex items-center gap-3 px-3 py-2 text-sm">
             <span className="min-w-0 grow wrap-anywhere">{spelledOut(path)}</span>
             <Badge>{texts.workspaces.statuses[status]}</Badge>
             <span className="tabular w-16 shrink-0 text-right text-muted">{status !== "deleted" && formatSize(size ?? 0)}</span>
