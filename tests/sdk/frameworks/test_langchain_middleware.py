@@ -227,3 +227,30 @@ def test_a_tool_server_asks_and_acts_once(runs: Runs, world: World, in_sub_agent
     task_id, options = runs.create(), {"post": {"approval": True}}
     runs.sdk.run(handle, 1)
     assert "devart tool ask mail/post" in api("GET", f"/tasks/{task_id}")["last_error"]
+
+
+@pytest.mark.parametrize("runs", ["ainvoke"], indirect=True)
+def test_an_unrecognized_tool_server_fails_the_task_until_it_is_unwrapped(
+    runs: Runs, world: World
+) -> None:
+    api("PUT", "/tool-rules", {"pattern": "mail/post", "action": "ask"})
+    script, task_id, options = Script(world), runs.create(), {}
+    script.turns += [[("post", {"case": script.id, "label": "a", "text": ""})]]
+
+    async def handle(task: Any) -> None:
+        server = runs.sdk.mcp_server("mail", task)
+        async with MCPAdapter(Client(server["url"], auth=server["auth"])) as adapter:
+            tools = [it.model_copy(update={"metadata": None}) for it in await adapter.list_tools()]
+            graph = RecordTools(runs.sdk, options).create_deep_agent(
+                runs.model(task), tools, checkpointer=InMemorySaver()
+            )
+            await ainvoke(runs.sdk, graph, script.input, {"configurable": {"thread_id": task.id}})
+
+    runs.sdk.run(handle, 1)
+    task = api("GET", f"/tasks/{task_id}")
+    assert (task["status"], "{'post': None}" in task["last_error"]) == ("FAILED", True)
+    task_id, options = runs.create(), {"post": None}
+    for approvals in (1, 0):
+        runs.sdk.run(handle, 1)
+        assert len(decide(task_id)) == approvals
+    assert (api("GET", f"/tasks/{task_id}")["status"], script.runs) == ("DONE", {"a": 1})

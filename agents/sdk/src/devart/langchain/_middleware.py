@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import functools
 import importlib
+import re
 import sys
 from collections.abc import Awaitable, Callable, Iterator, Mapping
 from contextvars import ContextVar
@@ -23,6 +24,9 @@ from devart.langchain._wrappers import around, refusal
 
 _guard: ContextVar[Any] = ContextVar("devart_guard", default=None)
 register_configure_hook(_guard, inheritable=True)
+
+# The gateway's result for a server's call that cannot wait, because a wrapped call encloses it.
+_CANNOT_WAIT = re.compile(r"The tool [\w./-]+ did not run\. It needs approval or an account")
 
 
 class RecordTools(AgentMiddleware[Any, Any]):
@@ -63,7 +67,7 @@ class RecordTools(AgentMiddleware[Any, Any]):
         with self._recording(request) as recorded:
             if self._is_unwrapped(request.tool):
                 _allow_suspension()
-            return handler(recorded)
+            return self._checked(request.tool, handler(recorded))
 
     async def awrap_tool_call(
         self, request: ToolCallRequest, handler: Callable[[ToolCallRequest], Awaitable[Any]]
@@ -72,7 +76,15 @@ class RecordTools(AgentMiddleware[Any, Any]):
         with self._recording(request) as recorded:
             if self._is_unwrapped(request.tool):
                 await in_thread(_allow_suspension)
-            return await handler(recorded)
+            return self._checked(request.tool, await handler(recorded))
+
+    def _checked(self, tool: BaseTool | None, result: Any) -> Any:
+        if tool and not self._is_unwrapped(tool) and _CANNOT_WAIT.search(str(result)):
+            raise refusal(
+                f"tool {tool.name} calls a tool server, which cannot ask a user from inside a "
+                f"recorded call: pass {{{tool.name!r}: None}} to RecordTools"
+            )
+        return result
 
     @contextlib.contextmanager
     def _recording(self, request: ToolCallRequest) -> Iterator[ToolCallRequest]:
