@@ -19,9 +19,9 @@ async fn refusal(settings: &[(&str, &str)]) -> Result<String> {
         .env("SUPABASE_JWT_SECRET", JWT_SECRET)
         .envs(settings.iter().copied())
         .kill_on_drop(true);
-    let patience = Duration::from_secs(30);
+    let timeout = Duration::from_secs(30);
     let what = format!("it ends with {settings:?}");
-    let output = ends_within(patience, &what, api.output()).await;
+    let output = ends_within(timeout, &what, api.output()).await;
     let output = output.context("starting devart-api")?;
     assert!(!output.status.success(), "{settings:?}");
     Ok(String::from_utf8(output.stderr)?)

@@ -143,13 +143,13 @@ fn disturbances(tasks: usize, random: &mut StdRng) -> Vec<Disturbance> {
 }
 
 async fn wait_until_all_is_done(world: &World, tasks: usize, poison: &Poison) {
-    let patience = Duration::from_secs(120 + tasks as u64 / 50) * slowness(world).await;
+    let timeout = Duration::from_secs(120 + tasks as u64 / 50) * slowness(world).await;
     let mut shown = Instant::now();
     // The timeout starts again whenever a task is finished, so that a busy machine only takes longer.
     let (mut finished, mut is_over) = (0, false);
     while !is_over {
         let before = finished;
-        (finished, is_over) = within(patience, "every task is finished", async || {
+        (finished, is_over) = within(timeout, "every task is finished", async || {
             let (done, outbox) = progress(world).await?;
             if shown.elapsed() > Duration::from_secs(10) {
                 shown = Instant::now();
@@ -161,7 +161,7 @@ async fn wait_until_all_is_done(world: &World, tasks: usize, poison: &Poison) {
         .await;
         tokio::time::sleep(Duration::from_millis(500)).await;
     }
-    within(patience, "every poisoned row is set aside", async || {
+    within(timeout, "every poisoned row is set aside", async || {
         poison.is_over(&world.pool).await
     })
     .await;

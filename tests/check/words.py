@@ -97,7 +97,7 @@ def _descriptions(source: str) -> Iterator[Text]:
 
 # docs/reference has `--help` and the SDK's public docstrings; schema.d.ts has the OpenAPI text.
 _SOURCES = (
-    (_whole, ("*README.md", "docs/*.md", "services/kit/src/mail/letters/*.txt", ":!tests")),
+    (_whole, ("*README.md", "docs/*.md", "services/kit/src/mail/templates/*.txt", ":!tests")),
     (_strings, ("dashboards/console/src/texts/*.ts", "agents/sdk-ts/src/*.ts", ":!*.test.ts")),
     (_strings, ("pg_devart/*.rs", "services/*.rs", "dev/*.rs", ":!*/tests.rs")),
     (_raised, ("sql/idempotent/*.sql",)),

@@ -86,9 +86,9 @@ async fn last_words(name: &str, settings: &[(&str, &str)]) -> Result<String> {
         .env("BRIDGE_BIND", NOWHERE)
         .envs(settings.iter().copied())
         .kill_on_drop(true);
-    let patience = Duration::from_secs(60);
+    let timeout = Duration::from_secs(60);
     let what = format!("{name} ends with {settings:?}");
-    let output = ends_within(patience, &what, program.output()).await;
+    let output = ends_within(timeout, &what, program.output()).await;
     let output = output.with_context(|| format!("starting {name}"))?;
     assert_eq!(output.status.code(), Some(1), "{name} with {settings:?}");
     Ok(String::from_utf8(output.stderr)?)

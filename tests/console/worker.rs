@@ -12,7 +12,7 @@ use crate::support::api::Api;
 use crate::support::wait::ends_within;
 use crate::support::{Database, program};
 
-const PATIENCE: Duration = Duration::from_secs(180);
+const TIMEOUT: Duration = Duration::from_secs(180);
 
 #[tokio::test]
 async fn cloudflare_serves_the_console_and_passes_the_rest_on() -> Result<()> {
@@ -35,7 +35,7 @@ async fn cloudflare_serves_the_console_and_passes_the_rest_on() -> Result<()> {
         .stdin(Stdio::null())
         .kill_on_drop(true)
         .output();
-    let output = ends_within(PATIENCE, "the tests of the Worker", output).await?;
+    let output = ends_within(TIMEOUT, "the tests of the Worker", output).await?;
     let said = String::from_utf8_lossy(&output.stdout);
     ensure!(output.status.success(), "{said}");
     Ok(())

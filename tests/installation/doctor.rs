@@ -14,7 +14,7 @@ use super::{Clone, text};
 use crate::support::wait::within;
 
 /// How long until something that was broken is noticed.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// What is wrong, and what is to be done about it.
 #[derive(Debug)]
@@ -73,7 +73,7 @@ impl Clone {
     /// Waits until doctor finds it: while servers start again, it may not see it yet.
     async fn found(&self, thing: &str) -> Finding {
         let look = async || self.finding(thing, "").ok().flatten();
-        within(PATIENCE, &format!("{thing} is found"), look).await
+        within(TIMEOUT, &format!("{thing} is found"), look).await
     }
 
     /// Waits until doctor finds it, then does what it says. Gives what was found.

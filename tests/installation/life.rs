@@ -46,7 +46,7 @@ async fn an_installation_is_its_own_whatever_the_terminal_brought() -> Result<()
         "the printed line can be pasted"
     );
 
-    letters_are_in_a_log(&clone).await?;
+    emails_are_in_a_log(&clone).await?;
     another_password_is_set(&clone).await?;
     a_stand_in_embeds(&clone).await?;
     a_supervisor_that_ends_is_named(&clone)?;
@@ -63,13 +63,13 @@ fn no_secret_is_an_argument(clone: &Clone, seen: &BTreeSet<String>) -> Result<()
 }
 
 /// Where no mail server is set.
-async fn letters_are_in_a_log(clone: &Clone) -> Result<()> {
+async fn emails_are_in_a_log(clone: &Clone) -> Result<()> {
     let api = Http::new(clone.recorded("API_URL")?);
     let forgotten = json!({"email": clone.recorded("ADMIN_EMAIL")?});
     api.post("/auth/v1/recover", forgotten).await?.expect(200);
-    within(Duration::from_secs(60), "the letter comes", async || {
-        let letters = clone.must("devart logs mail").ok()?;
-        letters.contains("/auth/v1/verify?token=").then_some(())
+    within(Duration::from_secs(60), "the email comes", async || {
+        let emails = clone.must("devart logs mail").ok()?;
+        emails.contains("/auth/v1/verify?token=").then_some(())
     })
     .await;
     Ok(())

@@ -40,8 +40,8 @@ pub async fn until_embedded(db: &Database) {
 }
 
 /// The same by the small model, which needs the processors of this machine for each text.
-pub async fn until_embedded_within(patience: Duration, db: &Database) {
-    within(patience, "all is embedded", async || {
+pub async fn until_embedded_within(timeout: Duration, db: &Database) {
+    within(timeout, "all is embedded", async || {
         db.maintain().await.ok()?;
         let waiting: i64 = sqlx::query_scalar(
             "select count(*) from devart.knowledge_base where status = 'PENDING'",

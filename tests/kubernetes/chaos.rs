@@ -22,7 +22,7 @@ const SANDBOXES: usize = 500;
 /// So many come between two disturbances.
 const BATCH: usize = 50;
 
-const PATIENCE: Duration = Duration::from_secs(300);
+const TIMEOUT: Duration = Duration::from_secs(300);
 
 fn number(variable: &str) -> Option<u64> {
     std::env::var(variable).ok()?.parse().ok()
@@ -50,7 +50,7 @@ async fn nothing_is_lost_doubled_or_left_behind_whatever_dies() -> Result<()> {
                 false => json!({}),
             };
             // Nobody can ask while it is known that the cluster is away.
-            let asked = within(PATIENCE, "somebody may ask", async || {
+            let asked = within(TIMEOUT, "somebody may ask", async || {
                 world.request(wishes.clone()).await.ok()
             });
             wanted.push(asked.await);
@@ -78,7 +78,7 @@ async fn nothing_is_lost_doubled_or_left_behind_whatever_dies() -> Result<()> {
     for id in wanted {
         world.terminate_if_it_lives(id).await?;
     }
-    within(PATIENCE, "nothing is left in the cluster", async || {
+    within(TIMEOUT, "nothing is left in the cluster", async || {
         world.left().await.ok()?.is_empty().then_some(())
     })
     .await;
@@ -105,7 +105,7 @@ impl World<'_> {
     /// Waits until no sandbox is on its way, and the cluster has those that run: of each a pod, a
     /// volume, and a policy if it reaches somebody.
     async fn until_all_is_as_it_is_wanted(&self) {
-        within(PATIENCE, "all is as it is wanted", async || {
+        within(TIMEOUT, "all is as it is wanted", async || {
             let live = "select id::text, status::text, egress <> '{}' from devart.agent_sandboxes
                         where ended_at is null order by id";
             let live = sqlx::query_as(live).fetch_all(&self.db.owner).await;

@@ -17,7 +17,7 @@ use crate::support::wait::{ends_within, eventually};
 use crate::support::{Database, cluster};
 
 /// For all of the spending, on a machine that is busy.
-const PATIENCE: Duration = Duration::from_secs(180);
+const TIMEOUT: Duration = Duration::from_secs(180);
 
 /// psql as a client of its own: a process that can be killed.
 struct Client {
@@ -192,7 +192,7 @@ async fn spend_until_enough(url: String, service_id: Uuid, n: usize) {
             tokio::task::yield_now().await;
         }
     };
-    ends_within(PATIENCE, "five dollars are spent", spending).await;
+    ends_within(TIMEOUT, "five dollars are spent", spending).await;
 }
 
 /// Fails when the connection breaks: the hold of that moment is then left behind.

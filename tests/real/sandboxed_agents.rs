@@ -19,7 +19,7 @@ use crate::support::gateway::add_model;
 use crate::support::queue;
 use crate::support::wait::{eventually, within};
 
-const PATIENCE: Duration = Duration::from_secs(240);
+const TIMEOUT: Duration = Duration::from_secs(240);
 
 const ORIGIN: &str = "git init -q origin; cd origin; echo bug >code; git add code
     git -c user.name=a -c user.email=a@example.org commit -qm Start; git update-server-info";
@@ -109,7 +109,7 @@ impl Trial {
     }
 
     async fn result(&self, id: Uuid) -> Result<String> {
-        let task = within(PATIENCE, "the task has ended", async || {
+        let task = within(TIMEOUT, "the task has ended", async || {
             self.world.approve().await.ok()?;
             let task = queue::task(&self.world.db.owner, id).await.ok()?;
             ["DONE", "FAILED"].contains(&&*task.status).then_some(task)
@@ -124,7 +124,7 @@ impl Trial {
             .world
             .folder
             .path(&format!("devart-task-{id}/work/waiting"));
-        within(PATIENCE, "the command waits", async || {
+        within(TIMEOUT, "the command waits", async || {
             fs::metadata(&file).ok()
         })
         .await;
@@ -179,7 +179,7 @@ async fn continues_after_a_kill(preset: &'static str) -> Result<()> {
     let trial = Trial::start(preset).await?;
     let (mut first, id) = (trial.sandboxed("first")?, trial.create_fix().await?);
     let workspaces = format!("/api/tasks/{id}/workspaces");
-    within(PATIENCE, "the workspace is saved", async || {
+    within(TIMEOUT, "the workspace is saved", async || {
         let saved = trial.world.admin.get(&workspaces).await.ok()?.expect(200);
         saved.to_string().contains("waiting").then_some(())
     })

@@ -10,7 +10,7 @@ use super::{World, token};
 use crate::support::documents::blocks;
 use crate::support::program;
 use crate::support::queue::create;
-use crate::support::wait::{PATIENCE, ends_within};
+use crate::support::wait::{TIMEOUT, ends_within};
 
 const GUIDE: &str = include_str!("../../docs/guides/realtime.md");
 
@@ -30,10 +30,10 @@ async fn the_example_prints_a_new_task() -> Result<()> {
         .kill_on_drop(true)
         .spawn()?;
     let mut lines = BufReader::new(child.stdout.take().context("its output")?).lines();
-    let line = ends_within(PATIENCE, "it subscribes", lines.next_line()).await?;
+    let line = ends_within(TIMEOUT, "it subscribes", lines.next_line()).await?;
     assert_eq!(line.as_deref(), Some("SUBSCRIBED"));
     create(&world.db.owner, json!({"title": "Hello"})).await?;
-    let line = ends_within(PATIENCE, "it prints the task", lines.next_line()).await?;
+    let line = ends_within(TIMEOUT, "it prints the task", lines.next_line()).await?;
     assert_eq!(line.as_deref(), Some("INSERT Hello"));
     Ok(())
 }

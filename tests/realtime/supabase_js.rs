@@ -12,7 +12,7 @@ use super::{World, token};
 use crate::support::program;
 use crate::support::queue::create;
 use crate::support::realtime::Realtime;
-use crate::support::wait::{PATIENCE, ends_within, eventually};
+use crate::support::wait::{TIMEOUT, ends_within, eventually};
 
 /// A page of Node, which writes a line for whatever it learns (`follow.mjs`).
 struct Client {
@@ -55,7 +55,7 @@ impl Client {
     /// The next that it learns of this kind.
     async fn learns(&mut self, kind: &str) -> Result<Value> {
         loop {
-            let line = ends_within(PATIENCE, "the client learns more", self.lines.next_line());
+            let line = ends_within(TIMEOUT, "the client learns more", self.lines.next_line());
             let line = line.await?.context("it ended")?;
             let mut line: Value = serde_json::from_str(&line)?;
             if !line[kind].is_null() {

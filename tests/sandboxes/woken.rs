@@ -20,7 +20,7 @@ use crate::support::sandboxes::sandbox;
 use crate::support::wait::ends_within;
 use crate::support::{Database, run_sql};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Sees that nothing is there, and takes as long for that as a test wants.
 #[derive(Default)]
@@ -111,13 +111,13 @@ async fn what_a_runner_says_that_was_away_does_not_count() -> Result<()> {
     let keeping = keep(&door, Arc::clone(&sleeper), trouble, shutdown.clone());
     let story = async {
         let asleep = sleeper.falls_asleep.notified();
-        ends_within(PATIENCE, "it acts", asleep).await;
+        ends_within(TIMEOUT, "it acts", asleep).await;
         last_heard(db, "now() - interval '16 s'").await?;
         assert!(other.lead(None).await?, "another one takes over");
         last_heard(db, "'2100-01-01'").await?;
         sleeper.awakes.notify_one();
         let back = sleeper.steps_back.notified();
-        ends_within(PATIENCE, "it steps back", back).await;
+        ends_within(TIMEOUT, "it steps back", back).await;
         let row = sandbox(&db.owner, id).await?;
         assert_eq!(
             (&row["status"], &row["missing_since"]),

@@ -12,7 +12,7 @@ use crate::support::broker::Broker;
 use crate::support::budget::audit;
 use crate::support::wait::ends_within;
 
-const PATIENCE: Duration = Duration::from_secs(600);
+const TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Makes a test of each suite: files of one folder of `agents`.
 macro_rules! suites {
@@ -135,7 +135,7 @@ async fn passes(folder: &str, files: &[&str]) -> Result<()> {
         .envs(surroundings.variables(&broker));
     // One that hangs is killed with its future, and says which it was.
     let what = format!("{folder} {files:?} ends");
-    let output = ends_within(PATIENCE, &what, suite.output()).await?;
+    let output = ends_within(TIMEOUT, &what, suite.output()).await?;
     // The summary of failures goes last, where a truncated log still shows it.
     let said = [&output.stderr[..], &output.stdout[..]].concat();
     let said = String::from_utf8_lossy(&said);

@@ -24,7 +24,7 @@ const USER: &str = "devart";
 const PASSWORD: &str = "a-password-of-the-tests";
 /// The shared node creates all its virtual hosts before it listens, which can take minutes under
 /// load. A node that exits is detected immediately.
-const START_PATIENCE: Duration = Duration::from_secs(480);
+const START_TIMEOUT: Duration = Duration::from_secs(480);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Each test that shares the node has a virtual host of its own.
 const VIRTUAL_HOSTS: u32 = 60;
@@ -203,7 +203,7 @@ impl Broker {
         std::fs::write(self.dir.join("pid"), process.id().to_string())?;
         self.process = Some(process);
         let (url, process) = (self.url(), &mut self.process);
-        within(START_PATIENCE, "RabbitMQ answers", async || {
+        within(START_TIMEOUT, "RabbitMQ answers", async || {
             let ended = process.as_mut().and_then(|it| it.try_wait().transpose());
             let log = || std::fs::read_to_string(self.dir.join("console.log")).unwrap_or_default();
             assert!(ended.is_none(), "RabbitMQ ended: {ended:?}\n{}", log());
@@ -275,7 +275,7 @@ impl Broker {
         };
         // SAFETY: the child is ours and was not waited for.
         unsafe { libc::kill(process.id() as i32, signal) };
-        within(START_PATIENCE, "RabbitMQ ends", async || {
+        within(START_TIMEOUT, "RabbitMQ ends", async || {
             process.try_wait().expect("the node is our child")
         })
         .await;

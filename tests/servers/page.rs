@@ -14,7 +14,7 @@ use tokio_tungstenite::{WebSocketStream, client_async};
 /// The key of pages that are no token.
 pub const KEY: &str = "sb_publishable_tests";
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Supabase's clients send heartbeats at this interval. The service closes silent connections.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(25);
@@ -115,7 +115,7 @@ impl Page {
             let _ = self.say_text(HEARTBEAT).await;
         }
         loop {
-            let next = tokio::time::timeout(PATIENCE, self.socket.next()).await;
+            let next = tokio::time::timeout(TIMEOUT, self.socket.next()).await;
             match next.context("nothing is heard")?.context("it ended")?? {
                 Message::Text(text) if text.starts_with(HEARTBEAT_REPLY) => {}
                 Message::Text(text) => return Ok(text.to_string()),

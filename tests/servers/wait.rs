@@ -3,22 +3,22 @@
 use std::time::{Duration, Instant};
 
 /// Longer than anything takes that a test waits for, however busy the machine is.
-pub const PATIENCE: Duration = Duration::from_secs(120);
+pub const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Waits until `check` gives a value; fails after two minutes, saying what did not happen.
 pub async fn eventually<T>(what: &str, check: impl AsyncFnMut() -> Option<T>) -> T {
-    within(PATIENCE, what, check).await
+    within(TIMEOUT, what, check).await
 }
 
 /// Waits for the end of `work`; fails when it takes longer, saying what did not happen.
-pub async fn ends_within<T>(patience: Duration, what: &str, work: impl Future<Output = T>) -> T {
-    let ended = tokio::time::timeout(patience, work).await;
+pub async fn ends_within<T>(timeout: Duration, what: &str, work: impl Future<Output = T>) -> T {
+    let ended = tokio::time::timeout(timeout, work).await;
     ended.unwrap_or_else(|_| panic!("did not happen: {what}"))
 }
 
-/// As [`eventually`], with other patience.
+/// As [`eventually`], with another timeout.
 pub async fn within<T>(
-    patience: Duration,
+    timeout: Duration,
     what: &str,
     mut check: impl AsyncFnMut() -> Option<T>,
 ) -> T {
@@ -28,7 +28,7 @@ pub async fn within<T>(
             return value;
         }
         let waited = began_at.elapsed();
-        assert!(waited < patience, "did not happen: {what}");
+        assert!(waited < timeout, "did not happen: {what}");
         tokio::time::sleep(pause_after(waited)).await;
     }
 }

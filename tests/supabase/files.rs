@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use anyhow::{Context, Result, ensure};
-use devart_kit::mail::Letter;
+use devart_kit::mail::Template;
 use serde_json::Value;
 
 use crate::support::{Database, snapshot};
@@ -74,19 +74,19 @@ fn mails_of_supabase_say_what_devarts_own_say() -> Result<()> {
     const INVITED: &str = "{{ .SiteURL }}/login/link?token_hash={{ .TokenHash }}&type=invite";
     const ASKED: &str = "{{ .ConfirmationURL }}";
     let config = config()?;
-    for (name, letter, address, link) in [
-        ("invite", Letter::Invite, "{{ .Email }}", INVITED),
-        ("confirmation", Letter::SignUp, "{{ .Email }}", ASKED),
-        ("recovery", Letter::Recovery, "{{ .Email }}", ASKED),
+    for (name, template, address, link) in [
+        ("invite", Template::Invite, "{{ .Email }}", INVITED),
+        ("confirmation", Template::SignUp, "{{ .Email }}", ASKED),
+        ("recovery", Template::Recovery, "{{ .Email }}", ASKED),
         (
             "email_change",
-            Letter::EmailChange,
+            Template::EmailChange,
             "{{ .NewEmail }}",
             ASKED,
         ),
     ] {
         let template = &config["auth"]["email"]["template"][name];
-        let mail = letter.write(address, link);
+        let mail = template.write(address, link);
         assert_eq!(template["subject"], mail.subject);
         // Supabase has one duration for all links (otp_expiry).
         let html = mail.html.replace("within seven days", "within an hour");

@@ -9,7 +9,7 @@ use devart_stack::ports;
 use super::database::Database;
 use super::http::Http;
 use super::program::{self, ask_to_stop};
-use super::wait::{PATIENCE, eventually, within};
+use super::wait::{TIMEOUT, eventually, within};
 
 /// A running bridge; dropping it kills it.
 pub struct Bridge {
@@ -48,7 +48,7 @@ impl Bridge {
     /// Waits until it has compared all lanes and queues once: a task made before that may be invited
     /// by its message and by the comparison, too.
     pub async fn wait_until_it_looked(&self) {
-        self.wait_until_it_looked_within(PATIENCE).await;
+        self.wait_until_it_looked_within(TIMEOUT).await;
     }
 
     /// The same with another timeout, for very many lanes.

@@ -13,7 +13,7 @@ use super::cli::Folder;
 use super::program;
 
 /// Each wait in a script has a minute; this ends what hangs.
-const PATIENCE: Duration = Duration::from_secs(600);
+const TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Where they are.
 pub fn folder() -> PathBuf {
@@ -48,11 +48,11 @@ pub async fn passes(mut script: Command) -> Result<()> {
     let path = folder.path("output");
     let file = File::create(&path)?;
     script.stdout(file.try_clone()?).stderr(file);
-    let ended = timeout(PATIENCE, script.status()).await;
+    let ended = timeout(TIMEOUT, script.status()).await;
     let output = fs::read(path)?;
     let output = String::from_utf8_lossy(&output);
     let Ok(status) = ended else {
-        bail!("{output}\nThe script did not end within {PATIENCE:?}.");
+        bail!("{output}\nThe script did not end within {TIMEOUT:?}.");
     };
     let status = status?;
     ensure!(

@@ -15,7 +15,7 @@ use crate::support::wait::{ends_within, eventually};
 const TASKS: i64 = 2_000;
 const WORKERS: usize = 8;
 /// For all of the work, on a machine that is busy.
-const PATIENCE: Duration = Duration::from_secs(180);
+const TIMEOUT: Duration = Duration::from_secs(180);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_restart_during_claims_loses_nothing() -> Result<()> {
@@ -89,7 +89,7 @@ async fn work_until_all_is_done(url: String) {
             tokio::task::yield_now().await;
         }
     };
-    ends_within(PATIENCE, "all tasks are done", working).await;
+    ends_within(TIMEOUT, "all tasks are done", working).await;
 }
 
 /// Works until there is nothing to claim; whether all tasks are done then. Fails when the connection

@@ -12,7 +12,7 @@ use crate::support::Caller;
 use crate::support::wait::within;
 
 /// Answers to one person are a second apart.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Somebody at Telegram.
 pub struct Person<'a> {
@@ -65,7 +65,7 @@ impl Alerting {
         what: &str,
         is_it: impl Fn(&Message) -> bool,
     ) -> Message {
-        within(PATIENCE, what, async || {
+        within(TIMEOUT, what, async || {
             self.chat(chat).into_iter().find(&is_it)
         })
         .await
@@ -73,7 +73,7 @@ impl Alerting {
 
     /// Waits until people have seen so many notes after pressing buttons; gives the last one.
     pub async fn note(&self, count: usize) -> String {
-        within(PATIENCE, "the press is answered", async || {
+        within(TIMEOUT, "the press is answered", async || {
             let notes = self.telegram.notes();
             (notes.len() >= count).then(|| notes[count - 1].clone())
         })
@@ -91,7 +91,7 @@ impl Person<'_> {
     pub async fn ask(&self, text: &str) -> String {
         let before = self.it.chat(self.number).len();
         self.say(text);
-        within(PATIENCE, text, async || {
+        within(TIMEOUT, text, async || {
             let messages = self.it.chat(self.number);
             messages.get(before).map(|message| message.text.clone())
         })
@@ -100,7 +100,7 @@ impl Person<'_> {
 
     /// Waits until the bot has written this, with all that it wrote.
     pub async fn reads(&self, words: &str) -> String {
-        within(PATIENCE, words, async || {
+        within(TIMEOUT, words, async || {
             let messages = self.it.chat(self.number).into_iter();
             let all: Vec<String> = messages.map(|it| it.text).collect();
             let all = all.join("\n");

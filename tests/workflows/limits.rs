@@ -6,11 +6,11 @@ use uuid::Uuid;
 
 use super::{World, template};
 use crate::support::refusal;
-use crate::support::wait::{PATIENCE, ends_within};
+use crate::support::wait::{TIMEOUT, ends_within};
 
 /// Completes the task `plan`, which evaluates the templates after it.
 async fn finish_plan(world: &World, result: Value) -> Result<()> {
-    ends_within(PATIENCE, "the task ends", world.finish("plan", result)).await
+    ends_within(TIMEOUT, "the task ends", world.finish("plan", result)).await
 }
 
 #[tokio::test]

@@ -15,7 +15,7 @@ use sqlx::PgConnection;
 use super::steps::Steps;
 
 /// How long an alert may be under way. Telegram may take its time; our stand-in does not.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The alerts that come from now on.
 pub struct Alerts {
@@ -66,8 +66,8 @@ impl Alerts {
         while self.waiting().await? > 0 {
             had_any = true;
             ensure!(
-                started.elapsed() < PATIENCE,
-                "an alert was not delivered within {PATIENCE:?}; see: devart outbox list, devart logs telegram"
+                started.elapsed() < TIMEOUT,
+                "an alert was not delivered within {TIMEOUT:?}; see: devart outbox list, devart logs telegram"
             );
             tokio::time::sleep(Duration::from_millis(50)).await;
         }

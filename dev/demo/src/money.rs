@@ -18,7 +18,7 @@ use super::steps::Steps;
 const CAPABILITY: &str = "spending";
 
 /// How long a task may take to come back to the queue.
-const PATIENCE: Duration = Duration::from_secs(15);
+const TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Estimated and real cost of each call that the service pays, in dollars: 0.55, 0.80 and 1.00 are
 /// past 50, 80 and 100 percent of its budget.
@@ -212,7 +212,7 @@ async fn go_on(cast: &mut Cast<'_>, task_id: &str) -> Result<Value> {
         raised["budget_usd"],
         raised["status"].as_str().unwrap_or("?"),
     ));
-    let task = claim_within(cast, PATIENCE).await?;
+    let task = claim_within(cast, TIMEOUT).await?;
     ensure!(
         task["task_id"] == task_id,
         "another task was handed out: {task}"
@@ -262,14 +262,14 @@ async fn claim(cast: &Cast<'_>) -> Result<Option<Value>> {
     }
 }
 
-async fn claim_within(cast: &Cast<'_>, patience: Duration) -> Result<Value> {
+async fn claim_within(cast: &Cast<'_>, timeout: Duration) -> Result<Value> {
     let started = Instant::now();
     loop {
         if let Some(task) = claim(cast).await? {
             return Ok(task);
         }
         ensure!(
-            started.elapsed() < patience,
+            started.elapsed() < timeout,
             "the task did not come back to the queue"
         );
         tokio::time::sleep(Duration::from_millis(100)).await;

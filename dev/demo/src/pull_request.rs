@@ -17,7 +17,7 @@ use serde_json::Value;
 use super::delivery::Delivery;
 
 /// How long the last word may be under way.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The pull request at the stand-in.
 pub struct PullRequest {
@@ -101,8 +101,8 @@ impl PullRequest {
                 return Ok(seen);
             }
             ensure!(
-                started.elapsed() < PATIENCE,
-                "GitHub did not receive the review within {PATIENCE:?}; see: devart outbox list, \
+                started.elapsed() < TIMEOUT,
+                "GitHub did not receive the review within {TIMEOUT:?}; see: devart outbox list, \
                  devart logs github. It shows {seen:?}"
             );
             tokio::time::sleep(Duration::from_millis(50)).await;

@@ -11,7 +11,7 @@ use super::agent::ExampleAgent;
 use super::steps::Steps;
 
 /// How long the next thing may take, the start of an agent included.
-const PATIENCE: Duration = Duration::from_secs(90);
+const TIMEOUT: Duration = Duration::from_secs(90);
 
 /// A run, and what was said about it.
 pub struct Run<'a> {
@@ -52,8 +52,8 @@ impl<'a> Run<'a> {
                 return Ok(found);
             }
             ensure!(
-                run["status"] == "RUNNING" && started.elapsed() < PATIENCE,
-                "after {PATIENCE:?} at most the run is {}: {}\n{}",
+                run["status"] == "RUNNING" && started.elapsed() < TIMEOUT,
+                "after {TIMEOUT:?} at most the run is {}: {}\n{}",
                 run["status"],
                 run["reason"],
                 agent.said()

@@ -22,7 +22,7 @@ const CALL: &str = "curl --silent --show-error --insecure --noproxy '*' --max-ti
 const UNTRUSTED: &str = "echo 'sorting what was sent'; printf 'b\\na\\n' | sort";
 
 /// How long a sandbox may take to become what it is to be.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// What curl says when it reaches nobody, or hears nothing; and a shell that finds no curl.
 const NOT_REACHED: [i64; 2] = [7, 28];
@@ -116,7 +116,7 @@ pub async fn until(agent: &Api, id: &str, status: &str) -> Result<Value> {
             return Ok(sandbox);
         }
         ensure!(
-            sandbox["ended_at"].is_null() && started.elapsed() < PATIENCE,
+            sandbox["ended_at"].is_null() && started.elapsed() < TIMEOUT,
             "the sandbox should be {status}: {sandbox}"
         );
         tokio::time::sleep(Duration::from_millis(100)).await;

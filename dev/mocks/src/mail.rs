@@ -1,4 +1,4 @@
-//! A stand-in for a mail server: speaks as much SMTP as our letters need, keeps them, and refuses
+//! A stand-in for a mail server: speaks as much SMTP as our emails need, keeps them, and refuses
 //! some when it is told to. Whoever can read its log can use the links in them.
 
 use std::sync::{Arc, Mutex};
@@ -213,12 +213,12 @@ impl Book {
 #[cfg(test)]
 mod tests {
     use anyhow::Context;
-    use devart_kit::mail::{Letter, MailArgs, Mailer};
+    use devart_kit::mail::{MailArgs, Mailer, Template};
 
     use super::*;
 
     #[tokio::test]
-    async fn a_letter_arrives_as_it_was_written() -> Result<()> {
+    async fn an_email_arrives_as_it_was_written() -> Result<()> {
         let server = StandIn::start().await?;
         let args = MailArgs {
             smtp_url: server.url().into(),
@@ -226,22 +226,22 @@ mod tests {
         };
         let mailer = Mailer::new(&args)?.context("a mail server is set")?;
         let link = format!("https://example.org/?a=1&b={}", "x".repeat(300));
-        let letter = Letter::Recovery.write("ada@example.org", &link);
+        let email = Template::Recovery.write("ada@example.org", &link);
         server.refuse(1);
-        let refused = mailer.send(&letter).await.expect_err("refused");
+        let refused = mailer.send(&email).await.expect_err("refused");
         assert!(!refused.is_final, "{refused}");
         server.refuse_address("eve@example.org");
-        let to_nobody = Letter::Recovery.write("eve@example.org", &link);
+        let to_nobody = Template::Recovery.write("eve@example.org", &link);
         let refused = mailer.send(&to_nobody).await.expect_err("refused");
         assert!(refused.is_final, "{refused}");
-        mailer.send(&letter).await?;
+        mailer.send(&email).await?;
         let received = server.received();
         let [mail] = received.as_slice() else {
             panic!("one mail, not {received:?}");
         };
         assert_eq!(mail.to, "ada@example.org");
-        assert_eq!(mail.header("Subject"), Some(letter.subject.as_str()));
-        assert_eq!(mail.text().trim_end(), letter.text.trim_end());
+        assert_eq!(mail.header("Subject"), Some(email.subject.as_str()));
+        assert_eq!(mail.text().trim_end(), email.text.trim_end());
         Ok(())
     }
 

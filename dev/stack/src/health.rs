@@ -114,7 +114,7 @@ const SUPERVISOR_START: Duration = Duration::from_secs(5);
 
 /// Asks again and again until the answer is good; fails early when the supervisor is gone, and when
 /// the password is wrong or the port is taken, which does not change by waiting.
-pub async fn wait<F>(layout: &Layout, name: &str, patience: Duration, ask: F) -> Result<String>
+pub async fn wait<F>(layout: &Layout, name: &str, timeout: Duration, ask: F) -> Result<String>
 where
     F: AsyncFn() -> Result<String>,
 {
@@ -141,7 +141,7 @@ where
                 crate::logs::tail(layout, "supervisor", 15)
             );
         }
-        if started.elapsed() > patience {
+        if started.elapsed() > timeout {
             bail!(
                 "{name} did not become ready ({error:#}); its log ends:\n{}",
                 crate::logs::tail(layout, name, 15)

@@ -166,7 +166,7 @@ impl RabbitMq {
 /// Ends the port mapper on our private port, which the node started and which would outlive it. It
 /// refuses while a node is registered, and notices some time later that one was ended by force.
 pub fn stop_port_mapper(port: u16) {
-    let deadline = Instant::now() + PORT_MAPPER_PATIENCE;
+    let deadline = Instant::now() + PORT_MAPPER_TIMEOUT;
     while is_open(port) && Instant::now() < deadline {
         let _ = Command::new("/usr/bin/epmd")
             .args(["-port", &port.to_string(), "-kill"])
@@ -181,7 +181,7 @@ fn is_open(port: u16) -> bool {
     TcpStream::connect(SocketAddr::from((Ipv4Addr::LOCALHOST, port))).is_ok()
 }
 
-const PORT_MAPPER_PATIENCE: Duration = Duration::from_secs(10);
+const PORT_MAPPER_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// An agent has a channel or two; each costs the broker some 20 KB, and whoever has a login could
 /// open 2,047 to a connection.

@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::Context;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
-use devart_api_access::sign_in::email::deliver_letters;
+use devart_api_access::sign_in::email::deliver_emails;
 use devart_api_access::sign_in::providers::IdentityProviders;
 use devart_api_base::config::Config;
 use devart_api_base::error::ApiError;
@@ -76,7 +76,7 @@ pub async fn serve(
     tokio::spawn(tell(state.clone(), sandboxes, |state| {
         &state.sandbox_changed
     }));
-    let letters = tokio::spawn(deliver_letters(state.clone(), listener, shutdown.clone()));
+    let emails = tokio::spawn(deliver_emails(state.clone(), listener, shutdown.clone()));
     Arc::clone(&state.limits).forget_quiet_keys(shutdown.clone());
     let startup_check = StartupCheck::ask(state.pools.readiness.clone(), &shutdown);
     tokio::spawn(keep_asking_for_the_schema(state.clone()));
@@ -113,7 +113,7 @@ pub async fn serve(
         }
     }
     // The email worker is also shutting down. Emails that it does not finish are retried later.
-    let _ = tokio::time::timeout(DRAIN_TIMEOUT, letters).await;
+    let _ = tokio::time::timeout(DRAIN_TIMEOUT, emails).await;
     let outcome = startup_check.outcome().await;
     state.pools.close().await;
     tracing::info!("stopped");

@@ -49,7 +49,7 @@ const OTHER_DESCRIPTORS: usize = 200;
 const SIDE_DOOR: usize = 32;
 
 /// The handshake and header timeout of an overflow connection.
-const SIDE_DOOR_PATIENCE: Duration = Duration::from_secs(2);
+const SIDE_DOOR_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The read buffer size. A request's headers must fit in it.
 const BUFFER_BYTES: usize = 64 * 1024;
@@ -144,8 +144,8 @@ pub struct Times {
 impl Times {
     fn at_side_door(self) -> Self {
         Self {
-            handshake: self.handshake.min(SIDE_DOOR_PATIENCE),
-            head: self.head.min(SIDE_DOOR_PATIENCE),
+            handshake: self.handshake.min(SIDE_DOOR_TIMEOUT),
+            head: self.head.min(SIDE_DOOR_TIMEOUT),
             ..self
         }
     }

@@ -15,10 +15,10 @@ use secrecy::{ExposeSecret, SecretString};
 use crate::http_client::{advice, install_ring};
 use crate::strong_secret::require_password;
 pub use address::address;
-pub use template::{Letter, Mail};
+pub use template::{Mail, Template};
 
 /// The timeout for the SMTP server.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The SMTP settings.
 #[derive(Debug, Clone, Args)]
@@ -65,7 +65,7 @@ impl Mailer {
         let transport = transport.context("SMTP_URL is not a valid SMTP URL")?;
         let from = args.mail_from.parse();
         Ok(Some(Self {
-            transport: transport.timeout(Some(PATIENCE)).build(),
+            transport: transport.timeout(Some(TIMEOUT)).build(),
             from: from.context("MAIL_FROM must look like: devart <devart@example.org>")?,
         }))
     }
@@ -81,7 +81,7 @@ impl Mailer {
         })?;
         let sent = self.transport.send(message).await;
         sent.map(drop).map_err(|error| MailError {
-            is_final: error.status().is_some_and(is_about_the_letter),
+            is_final: error.status().is_some_and(is_about_the_email),
             reason: match advice(&error) {
                 Some(advice) => format!("{error} ({advice})"),
                 None => error.to_string(),
@@ -101,7 +101,7 @@ impl Mailer {
 
 /// Whether the reply rejects the message permanently (55z). Other 5xx replies, such as a wrong
 /// password (535), concern the configuration, which an operator can fix.
-fn is_about_the_letter(answer: Code) -> bool {
+fn is_about_the_email(answer: Code) -> bool {
     answer.severity == Severity::PermanentNegativeCompletion
         && answer.category == Category::MailSystem
 }

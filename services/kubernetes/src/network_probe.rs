@@ -35,7 +35,7 @@ const REACHED: i32 = 0;
 const NOT_REACHED: i32 = 1;
 
 /// The timeout for the whole probe, including the image pull.
-const PATIENCE: Duration = Duration::from_secs(300);
+const TIMEOUT: Duration = Duration::from_secs(300);
 const BETWEEN_LOOKS: Duration = Duration::from_secs(2);
 
 /// Whether the cluster enforces network policies.
@@ -93,7 +93,7 @@ async fn try_out(cluster: &Cluster, image: &str) -> Result<Option<Enforcement>, 
         cluster.make::<Pod>(&pod(name, image)).await?;
     }
     let (pods, wanted) = (cluster.all::<Pod>(), probing());
-    let end = Instant::now() + PATIENCE;
+    let end = Instant::now() + TIMEOUT;
     while Instant::now() < end {
         let found = pods.list(&wanted).await.map_err(in_words)?.items;
         let named = |name: &str| {
@@ -152,7 +152,7 @@ fn way_out() -> Value {
 
 fn pod(name: &str, image: &str) -> Value {
     let mut pod = small_pod(&metadata(name), "probe", image, TRY);
-    pod["spec"]["activeDeadlineSeconds"] = json!(PATIENCE.as_secs());
+    pod["spec"]["activeDeadlineSeconds"] = json!(TIMEOUT.as_secs());
     pod
 }
 

@@ -29,7 +29,7 @@ const INTERVAL: Duration = Duration::from_secs(4);
 const SILENCE: Duration = Duration::from_secs(15);
 
 /// The timeout for reading and writing the signature, which blocks the reconcile loop.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The signature of this process.
 pub struct Ownership {
@@ -138,7 +138,7 @@ impl Ownership {
 }
 
 async fn in_time<T>(work: impl Future<Output = Result<T, RunnerError>>) -> Result<T, RunnerError> {
-    timeout(PATIENCE, work).await.unwrap_or_else(|_| {
+    timeout(TIMEOUT, work).await.unwrap_or_else(|_| {
         let words = "timed out checking which bridge manages the namespace";
         Err(RunnerError::Later(words.to_owned()))
     })

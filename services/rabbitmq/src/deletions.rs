@@ -25,7 +25,7 @@ const QUEUE_DELETED: &str = "queue.deleted";
 const MOST_WAITING: i32 = 10_000;
 
 /// The timeout for subscribing. A broker with a memory or disk alarm does not respond.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Follows queue deletions across reconnects.
 #[derive(Default)]
@@ -57,7 +57,7 @@ impl Deletions {
             broker: Arc::downgrade(broker),
             ..Self::default()
         };
-        match timeout(PATIENCE, open(broker)).await {
+        match timeout(TIMEOUT, open(broker)).await {
             Ok(Ok(followed)) => self.followed = Some(followed),
             Ok(Err(error)) if harm(&error, broker.is_connected()) == Harm::Connection => {}
             Ok(Err(error)) => {

@@ -53,7 +53,7 @@ pub struct Publication {
 pub struct Publisher {
     channels: Vec<mpsc::Sender<Entry>>,
     next: AtomicUsize,
-    patience: Patience,
+    waiter: ConfirmWaiter,
 }
 
 struct Entry {
@@ -71,7 +71,7 @@ impl Publisher {
         confirm_timeout: Duration,
         lost: &CancellationToken,
     ) -> lapin::Result<Self> {
-        let patience = Patience {
+        let waiter = ConfirmWaiter {
             connection: Arc::clone(connection),
             confirm_timeout,
         };
@@ -79,10 +79,10 @@ impl Publisher {
         for _ in 0..CHANNELS {
             let channel = confirming_channel(connection).await?;
             let (sender, entries) = mpsc::channel(BATCH);
-            let (lost, patience) = (lost.clone(), patience.clone());
+            let (lost, waiter) = (lost.clone(), waiter.clone());
             tokio::spawn(async move {
                 let _lost = lost.clone().drop_guard();
-                lost.run_until_cancelled(serve_all(channel, entries, patience))
+                lost.run_until_cancelled(serve_all(channel, entries, waiter))
                     .await
             });
             channels.push(sender);
@@ -90,7 +90,7 @@ impl Publisher {
         Ok(Self {
             channels,
             next: AtomicUsize::new(0),
-            patience,
+            waiter,
         })
     }
 
@@ -114,8 +114,8 @@ impl Publisher {
     /// # Errors
     /// When the connection is lost.
     pub async fn publish_alone(&self, publication: &Publication) -> lapin::Result<Outcome> {
-        let channel = confirming_channel(&self.patience.connection).await?;
-        let confirmation = self.patience.wait(send(&channel, publication)).await?;
+        let channel = confirming_channel(&self.waiter.connection).await?;
+        let confirmation = self.waiter.wait(send(&channel, publication)).await?;
         if confirmation.is_some() {
             channel.close(200, "done".into()).await?;
         }
@@ -134,12 +134,12 @@ async fn confirming_channel(connection: &Connection) -> lapin::Result<Channel> {
 
 /// How long to wait for a confirm.
 #[derive(Clone)]
-struct Patience {
+struct ConfirmWaiter {
     connection: Arc<Connection>,
     confirm_timeout: Duration,
 }
 
-impl Patience {
+impl ConfirmWaiter {
     /// Waits for a confirm. Returns `None` on a timeout.
     async fn wait(
         &self,
@@ -159,14 +159,18 @@ impl Patience {
 
 /// Publishes until the connection is lost. Opens a new channel whenever the broker closes one,
 /// which a single bad message can cause.
-async fn serve_all(mut channel: Channel, mut entries: mpsc::Receiver<Entry>, patience: Patience) {
+async fn serve_all(
+    mut channel: Channel,
+    mut entries: mpsc::Receiver<Entry>,
+    waiter: ConfirmWaiter,
+) {
     loop {
-        serve(&channel, &mut entries, &patience).await;
-        if entries.is_closed() || !patience.connection.status().connected() {
+        serve(&channel, &mut entries, &waiter).await;
+        if entries.is_closed() || !waiter.connection.status().connected() {
             return;
         }
         metrics::counter!("devart_rabbitmq_channels_closed_total").increment(1);
-        match confirming_channel(&patience.connection).await {
+        match confirming_channel(&waiter.connection).await {
             Ok(next) => channel = next,
             Err(_) => return,
         }
@@ -178,15 +182,15 @@ async fn serve_all(mut channel: Channel, mut entries: mpsc::Receiver<Entry>, pat
 ///
 /// lapin attaches a returned message to the next confirm, not to its own. So the returned messages
 /// of a batch are known only after its last confirm.
-async fn serve(channel: &Channel, entries: &mut mpsc::Receiver<Entry>, patience: &Patience) {
+async fn serve(channel: &Channel, entries: &mut mpsc::Receiver<Entry>, waiter: &ConfirmWaiter) {
     let mut batch = Vec::with_capacity(BATCH);
     while entries.recv_many(&mut batch, BATCH).await > 0 {
         let sent = batch
             .iter()
-            .map(|entry| patience.wait(send(channel, &entry.publication)));
+            .map(|entry| waiter.wait(send(channel, &entry.publication)));
         let confirmations = join_all(sent).await;
         let is_broken = confirmations.iter().any(Result::is_err);
-        if is_broken && !patience.connection.status().connected() {
+        if is_broken && !waiter.connection.status().connected() {
             return;
         }
         let returned = returned_ids(confirmations.iter().flatten().flatten());

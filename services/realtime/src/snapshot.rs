@@ -7,7 +7,7 @@ use devart_kit::db::{self, OneTrip, Pool};
 
 const FIRST_PAUSE: Duration = Duration::from_millis(1);
 /// Bounds the wait, which could be endless while a synchronous standby is down.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Waits until all of these transactions are visible, or the timeout passes.
 ///
@@ -15,7 +15,7 @@ const PATIENCE: Duration = Duration::from_secs(5);
 /// When the database is unavailable.
 pub async fn until_seen(pool: &Pool, transactions: &[u32]) -> sqlx::Result<()> {
     let (mut pause, mut waited) = (FIRST_PAUSE, Duration::ZERO);
-    while waited < PATIENCE {
+    while waited < TIMEOUT {
         let snapshot: String = db::retrying(pool, || {
             sqlx::query_scalar("select pg_current_snapshot()::text").fetch_one(OneTrip::Alone(pool))
         })

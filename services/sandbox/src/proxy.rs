@@ -24,7 +24,7 @@ const MOST: usize = 128;
 const LARGEST_HEAD: usize = 32 * 1024;
 
 /// The timeout for reading the headers, and for connecting to the destination.
-const PATIENCE: Duration = Duration::from_secs(15);
+const TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The pause after a failed accept.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -108,7 +108,7 @@ async fn pass(
     egress: &Egress,
     services: &[(String, u16)],
 ) -> io::Result<()> {
-    let asked = timeout(PATIENCE, read_head(&mut client)).await;
+    let asked = timeout(TIMEOUT, read_head(&mut client)).await;
     let Some((head, rest)) = asked.unwrap_or(Ok(None))? else {
         return refuse(client, "400 Bad Request", "this proxy supports only HTTP").await;
     };
@@ -130,7 +130,7 @@ async fn pass(
         let detail = format!("this sandbox may not reach {}:{}", wish.host, wish.port);
         return refuse(client, "403 Forbidden", &detail).await;
     }
-    let Ok(Ok(mut server)) = timeout(PATIENCE, TcpStream::connect(&*addresses)).await else {
+    let Ok(Ok(mut server)) = timeout(TIMEOUT, TcpStream::connect(&*addresses)).await else {
         let detail = format!("{}:{} is not responding", wish.host, wish.port);
         return refuse(client, "502 Bad Gateway", &detail).await;
     };

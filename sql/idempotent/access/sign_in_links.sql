@@ -7,6 +7,8 @@
 -- An email is written to the outbox in the transaction that causes it, and contains no secret. Its
 -- link's token is generated when the API sends it (write_letter). Until then, the pending action is
 -- stored under a placeholder hash that matches no token (docs/design/api.md).
+--
+-- The previous release's API calls post_letter and write_letter by name during a rolling upgrade.
 
 drop function if exists devart_private.ask_for_sign_up(uuid, text, text, jsonb, bytea, text);
 drop function if exists devart_private.use_link(devart_private.mailed_links, bytea, bytea, text);
@@ -14,8 +16,9 @@ drop function if exists devart_private.sign_in_by_link(bytea, text, text, bytea,
 drop function if exists devart_private.change_account(
     uuid, uuid, boolean, text, jsonb, text, bytea);
 drop function if exists devart_private.ask_for_email_change(uuid, text, text, bytea);
+drop function if exists devart_private.letter_of_sign_up(text, uuid);
 
--- Queues an email for the API to send. letter names a template in services/kit/src/mail/letters.
+-- Queues an email for the API to send. letter names a template in services/kit/src/mail/templates.
 -- place is the link's final redirect target, or null if email is not configured. link is the id of
 -- the pending action. The work is the same for every address: whether it has an account is checked
 -- only when the email is sent.
@@ -109,7 +112,7 @@ $$;
 -- Chooses the email template for a sign-up request: account_exists if the address has an account,
 -- or invite if it is invited, so that the invitation is used through its own link. Returns null (no
 -- email) if sign-up is closed, or the request is gone because another link created the account.
-create or replace function devart_private.letter_of_sign_up(p_email text, p_link uuid)
+create or replace function devart_private.sign_up_template(p_email text, p_link uuid)
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select case
@@ -156,7 +159,7 @@ returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_row devart_private.outbox;
-    v_letter text;
+    v_template text;
     v_email text;
     v_link uuid;
     v_user_id uuid;
@@ -164,16 +167,16 @@ declare
 begin
     select o.* into v_row from devart_private.outbox o
     where o.id = write_letter.outbox_id and o.topic = 'api.letter';
-    v_letter := v_row.payload ->> 'letter';
+    v_template := v_row.payload ->> 'letter';
     v_email := v_row.payload ->> 'email';
     v_link := v_row.payload ->> 'link';
-    if v_letter = 'signup' then
-        v_letter := devart_private.letter_of_sign_up(v_email, v_link);
+    if v_template = 'signup' then
+        v_template := devart_private.sign_up_template(v_email, v_link);
     end if;
     case
-    when v_letter is null then
+    when v_template is null then
         return null;
-    when v_letter = 'recovery' then
+    when v_template = 'recovery' then
         v_user_id := devart_private.user_of(v_email);
         -- Skip requests older than a day. A user who still needs the link has asked again.
         v_is_wanted := v_user_id is not null and v_row.created_at > now() - interval '1 day'
@@ -184,15 +187,15 @@ begin
             -- Send to the account's stored address, not to the spelling that matched it.
             select u.email into v_email from auth.users u where u.id = v_user_id;
         end if;
-    when v_letter = 'invite' then
+    when v_template = 'invite' then
         v_is_wanted := devart_private.add_invitation_link(v_email, write_letter.token_sha256);
-    when v_letter in ('account_exists', 'email_changed') then
+    when v_template in ('account_exists', 'email_changed') then
         v_is_wanted := true;
     else
         v_is_wanted := devart_private.add_link(v_link, write_letter.token_sha256);
     end case;
     return case when v_is_wanted then jsonb_build_object(
-        'letter', v_letter, 'email', v_email, 'place', v_row.payload -> 'place') end;
+        'letter', v_template, 'email', v_email, 'place', v_row.payload -> 'place') end;
 end
 $$;
 

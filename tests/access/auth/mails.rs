@@ -1,4 +1,4 @@
-//! Letters reach their readers, and nobody else.
+//! Emails reach their readers, and nobody else.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +20,7 @@ async fn start(server: &StandIn) -> Result<(Database, Api)> {
     Ok((db, api))
 }
 
-/// The link in a letter, and its token.
+/// The link in an email, and its token.
 fn link_in(mail: &Received) -> Result<(String, String)> {
     let text = mail.text();
     let link = text.lines().find(|line| line.starts_with("http"));
@@ -30,7 +30,7 @@ fn link_in(mail: &Received) -> Result<(String, String)> {
 }
 
 #[tokio::test]
-async fn a_mail_server_that_is_busy_gets_the_letter_later() -> Result<()> {
+async fn a_mail_server_that_is_busy_gets_the_email_later() -> Result<()> {
     let server = StandIn::start().await?;
     let (db, api) = start(&server).await?;
     account(&db, EMAIL, "viewer").await?;
@@ -39,7 +39,7 @@ async fn a_mail_server_that_is_busy_gets_the_letter_later() -> Result<()> {
         .anonymous
         .post("/auth/v1/recover", json!({"email": EMAIL}));
     assert_eq!(answer.await?.expect(200), json!({}));
-    let mail = eventually("the letter comes", async || server.received().pop()).await;
+    let mail = eventually("the email comes", async || server.received().pop()).await;
     assert_eq!(mail.to, EMAIL);
     let (link, token) = link_in(&mail)?;
     assert!(
@@ -54,7 +54,7 @@ async fn a_mail_server_that_is_busy_gets_the_letter_later() -> Result<()> {
 }
 
 #[tokio::test]
-async fn no_letter_is_lost_with_the_process_that_decided_on_it() -> Result<()> {
+async fn no_email_is_lost_with_the_process_that_decided_on_it() -> Result<()> {
     let server = StandIn::start().await?;
     let (db, api) = start(&server).await?;
     db.set("sign_up_open", json!(true)).await?;
@@ -89,10 +89,10 @@ async fn no_letter_is_lost_with_the_process_that_decided_on_it() -> Result<()> {
     server.refuse(0);
     let url = server.url();
     let api = Api::start_with(&db.authenticator_url(), &[("SMTP_URL", &url)]).await?;
-    let letters = eventually("all letters come", async || {
-        let letters = server.received().into_iter();
-        let letters: BTreeMap<_, _> = letters.map(|mail| (mail.to.clone(), mail)).collect();
-        (letters.len() == 4).then_some(letters)
+    let emails = eventually("all emails come", async || {
+        let emails = server.received().into_iter();
+        let emails: BTreeMap<_, _> = emails.map(|mail| (mail.to.clone(), mail)).collect();
+        (emails.len() == 4).then_some(emails)
     })
     .await;
     for (email, purpose) in [
@@ -101,8 +101,8 @@ async fn no_letter_is_lost_with_the_process_that_decided_on_it() -> Result<()> {
         ("new@example.org", "signup"),
         ("next@example.org", "email_change"),
     ] {
-        let letter = letters.get(email).context(email)?;
-        let (_, token) = link_in(letter)?;
+        let message = emails.get(email).context(email)?;
+        let (_, token) = link_in(message)?;
         let body = json!({"type": purpose, "token_hash": token});
         let session = api.anonymous.post("/auth/v1/verify", body).await?;
         assert_eq!(session.expect(200)["user"]["email"], email);
@@ -111,7 +111,7 @@ async fn no_letter_is_lost_with_the_process_that_decided_on_it() -> Result<()> {
 }
 
 #[tokio::test]
-async fn a_letter_to_nobody_is_buried_and_holds_up_no_other() -> Result<()> {
+async fn an_email_to_nobody_is_buried_and_holds_up_no_other() -> Result<()> {
     let server = StandIn::start().await?;
     let (db, api) = start(&server).await?;
     server.refuse_address("gone@example.org");
@@ -121,9 +121,9 @@ async fn a_letter_to_nobody_is_buried_and_holds_up_no_other() -> Result<()> {
         let answer = api.anonymous.post("/auth/v1/recover", body).await?;
         assert_eq!(answer.expect(200), json!({}));
     }
-    let mail = eventually("the other letter comes", async || server.received().pop()).await;
+    let mail = eventually("the other email comes", async || server.received().pop()).await;
     assert_eq!(mail.to, EMAIL);
-    let why: String = eventually("the letter to nobody is buried", async || {
+    let why: String = eventually("the email to nobody is buried", async || {
         let buried = "select last_error from devart_private.outbox where buried_at is not null";
         let buried = sqlx::query_scalar(buried).fetch_optional(&db.owner);
         buried.await.ok()?
@@ -162,7 +162,7 @@ async fn the_same_is_written_whether_there_is_an_account_or_not() -> Result<()> 
 }
 
 #[tokio::test]
-async fn letters_that_wait_for_the_mail_server_hold_up_no_new_ones() -> Result<()> {
+async fn emails_that_wait_for_the_mail_server_hold_up_no_new_ones() -> Result<()> {
     let server = StandIn::start().await?;
     let db = Database::create().await?;
     let url = server.url();
@@ -187,7 +187,7 @@ async fn letters_that_wait_for_the_mail_server_hold_up_no_new_ones() -> Result<(
     }
     server.refuse(0);
     ask(500).await?.expect(200);
-    eventually("the new letter comes", async || {
+    eventually("the new email comes", async || {
         let mails = server.received();
         mails
             .into_iter()

@@ -32,10 +32,10 @@ async fn sign_up(db: &Database) -> Result<(Option<String>, Secret)> {
                    gen_random_uuid(), $1, $2, '{}', null, 'https://example.org')";
     let ask = sqlx::query(ask).bind(EMAIL).bind(password::hash(PASSWORD)?);
     ask.execute(&db.owner).await?;
-    let letter = "select devart_private.write_letter(max(id), $1) ->> 'letter'
+    let template = "select devart_private.write_letter(max(id), $1) ->> 'letter'
                   from devart_private.outbox";
-    let letter = sqlx::query_scalar(letter).bind(token.sha256().to_vec());
-    Ok((letter.fetch_one(&db.owner).await?, token))
+    let template = sqlx::query_scalar(template).bind(token.sha256().to_vec());
+    Ok((template.fetch_one(&db.owner).await?, token))
 }
 
 async fn use_link(api: &Api, purpose: &str, token: &Secret) -> Result<Answer> {
@@ -53,8 +53,8 @@ async fn a_stranger_who_asked_for_an_account_does_not_know_its_password() -> Res
     let db = Database::create().await?;
     db.set("sign_up_open", json!(true)).await?;
     let api = Api::start(&db).await?;
-    let (letter, token) = sign_up(&db).await?;
-    assert_eq!(letter.as_deref(), Some("signup"));
+    let (template, token) = sign_up(&db).await?;
+    assert_eq!(template.as_deref(), Some("signup"));
     use_link(&api, "signup", &token).await?.expect(200);
     let stranger = log_in_from(&api, "203.0.113.1", EMAIL, PASSWORD).await?;
     assert_eq!(stranger.problem(400), "invalid_credentials");
@@ -69,8 +69,8 @@ async fn an_invitation_is_used_up_by_its_own_links_only() -> Result<()> {
     let (_, before) = sign_up(&db).await?;
     let first = invite(&db, "viewer").await?;
     let second = invite(&db, "supervisor").await?;
-    let (letter, after) = sign_up(&db).await?;
-    assert_eq!(letter.as_deref(), Some("invite"));
+    let (template, after) = sign_up(&db).await?;
+    assert_eq!(template.as_deref(), Some("invite"));
     for (purpose, token) in [("signup", &before), ("signup", &after), ("invite", &first)] {
         let refused = use_link(&api, purpose, token).await?;
         assert_eq!(refused.problem(403), "otp_expired", "{purpose}");
@@ -97,14 +97,14 @@ async fn of_several_links_that_make_an_account_one_does() -> Result<()> {
 }
 
 #[tokio::test]
-async fn no_letter_comes_once_accounts_are_for_everybody_no_more() -> Result<()> {
+async fn no_email_comes_once_accounts_are_for_everybody_no_more() -> Result<()> {
     let db = Database::create().await?;
     db.set("sign_up_open", json!(false)).await?;
     sign_up(&db).await?;
-    let letter = "select devart_private.write_letter(max(id), sha256('a')) is null
+    let template = "select devart_private.write_letter(max(id), sha256('a')) is null
                   from devart_private.outbox";
-    let is_none: bool = sqlx::query_scalar(letter).fetch_one(&db.owner).await?;
-    assert!(is_none, "a letter without a name cannot be mailed");
+    let is_none: bool = sqlx::query_scalar(template).fetch_one(&db.owner).await?;
+    assert!(is_none, "an email without a name cannot be mailed");
     Ok(())
 }
 
@@ -122,15 +122,14 @@ async fn a_link_is_not_written_while_another_password_withdraws_it() -> Result<(
         .bind(ada)
         .execute(&mut *owner)
         .await?;
-    let letter = "select devart_private.write_letter(max(id), sha256('a')) is null
+    let template = "select devart_private.write_letter(max(id), sha256('a')) is null
                   from devart_private.outbox";
-    let letter = sqlx::query_scalar::<_, bool>(letter).fetch_one(&db.owner);
+    let template = sqlx::query_scalar::<_, bool>(template).fetch_one(&db.owner);
     let password = async {
-        db.until_one_waits("the letter waits for the password")
-            .await;
+        db.until_one_waits("the email waits for the password").await;
         owner.commit().await
     };
-    let (is_none, password) = tokio::join!(letter, password);
+    let (is_none, password) = tokio::join!(template, password);
     password?;
     assert!(is_none?, "the link would outlive the password");
     Ok(())

@@ -155,8 +155,8 @@ async fn sign_in(db: &Database, api: &Api, mail: &StandIn, secrets: &mut Secrets
         .post("/auth/v1/recover", forgotten)
         .await?
         .expect(200);
-    let letter = eventually("the letter comes", async || mail.received().pop()).await;
-    let text = letter.text();
+    let message = eventually("the email comes", async || mail.received().pop()).await;
+    let text = message.text();
     let link = text.split_once("/verify?token=").context("a link")?.1;
     let link = link.split(['&', '\n']).next().context("a token")?;
     secrets.add("the token of a mailed link", link);

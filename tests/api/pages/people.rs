@@ -25,7 +25,7 @@ async fn who_is_invited_by_an_admin_comes_by_a_link_that_only_they_get() -> Resu
         (&invited["email"], &invited["is_mailed"]),
         (&json!("ada@example.org"), &json!(true))
     );
-    let mail = eventually("the letter comes", async || server.received().pop()).await;
+    let mail = eventually("the email comes", async || server.received().pop()).await;
     assert_eq!(mail.to, "ada@example.org");
     let text = mail.text();
     let link = text

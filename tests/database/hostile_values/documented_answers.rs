@@ -16,7 +16,7 @@ use crate::support::python::python;
 use crate::support::wait::ends_within;
 
 /// Longer than the program takes by its own clock.
-const PATIENCE: Duration = Duration::from_secs(600);
+const TIMEOUT: Duration = Duration::from_secs(600);
 
 /// How often a request to an operation can name something else.
 const CHOICES: usize = 40;
@@ -83,7 +83,7 @@ async fn schemathesis_finds_no_answer_that_the_document_does_not_know() -> Resul
     input.write_all(asked.to_string().as_bytes()).await?;
     drop(input);
     let output = schemathesis.wait_with_output();
-    let output = ends_within(PATIENCE, "schemathesis ends", output).await?;
+    let output = ends_within(TIMEOUT, "schemathesis ends", output).await?;
     let said = [&output.stdout[..], &output.stderr[..]].concat();
     let said = String::from_utf8_lossy(&said);
     ensure!(output.status.success(), "DEVART_TEST_SEED={seed}: {said}");

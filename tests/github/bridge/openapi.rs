@@ -23,7 +23,7 @@ use crate::support::program;
 use crate::support::wait::{eventually, within};
 
 /// It has much to read first.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 const DESCRIPTION: &str = "node_modules/@octokit/openapi/generated/api.github.com.json";
 const PRISM: &str = "node_modules/@stoplight/prism-cli/dist/index.js";
@@ -102,7 +102,7 @@ impl Prism {
             .context("starting Prism")?;
         let url = format!("http://127.0.0.1:{port}");
         let client = http_client::local().build()?;
-        within(PATIENCE, "Prism answers", async || {
+        within(TIMEOUT, "Prism answers", async || {
             client.get(format!("{url}/app")).send().await.ok()
         })
         .await;

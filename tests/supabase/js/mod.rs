@@ -17,7 +17,7 @@ use crate::support::api::Api;
 use crate::support::wait::ends_within;
 use crate::support::{Database, program};
 
-const PATIENCE: Duration = Duration::from_secs(600);
+const TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Makes two tests of each file.
 macro_rules! files {
@@ -104,7 +104,7 @@ async fn passes(file: &str, runs_in: &str) -> Result<()> {
         .stdin(Stdio::null())
         .kill_on_drop(true)
         .output();
-    let output = ends_within(PATIENCE, file, output).await?;
+    let output = ends_within(TIMEOUT, file, output).await?;
     let _ = std::fs::remove_file(mails);
     let said = String::from_utf8_lossy(&output.stdout);
     ensure!(output.status.success(), "{file} in {runs_in}: {said}");

@@ -7,7 +7,7 @@ use devart_stack::cluster::ClusterOptions;
 use sqlx::AssertSqlSafe;
 use sqlx::postgres::{PgListener, PgNotification};
 
-use super::{PATIENCE, listen, next, pid, run, session, wake, wake_in_a_crowd};
+use super::{TIMEOUT, listen, next, pid, run, session, wake, wake_in_a_crowd};
 use crate::support::wait::within;
 use crate::support::{Database, cluster, sqlstate};
 
@@ -46,7 +46,7 @@ async fn each_topic_reaches_its_own_channel_also_when_the_notifier_has_no_room_l
     let mut owed = HashMap::new();
     for (number, channel) in channels.iter().enumerate() {
         let sender = if number < 64 { notifier } else { own };
-        within(PATIENCE, "the one who should sends", async || {
+        within(TIMEOUT, "the one who should sends", async || {
             wake_in_a_crowd(&mut connection, &format!("topic.{number}"))
                 .await
                 .expect("two wake-ups");

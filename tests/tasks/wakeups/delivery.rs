@@ -11,7 +11,7 @@ use sqlx::PgConnection;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 
-use super::{PATIENCE, create_rows, listen, session};
+use super::{TIMEOUT, create_rows, listen, session};
 use crate::support::cluster;
 
 const ROWS: i64 = 10_000;
@@ -57,7 +57,7 @@ async fn consumer(cluster: &Cluster) -> Result<mpsc::UnboundedReceiver<(i64, Ins
     let mut connection = session(cluster).await?;
     let (sender, pickups) = mpsc::unbounded_channel();
     tokio::spawn(async move {
-        while timeout(PATIENCE, listener.recv())
+        while timeout(TIMEOUT, listener.recv())
             .await
             .is_ok_and(|told| told.is_ok())
         {

@@ -15,7 +15,7 @@ use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use tokio::time::timeout;
 
 /// How long a notification may take on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A table whose inserts wake.
 fn create_rows(cluster: &Cluster) -> Result<()> {
@@ -38,7 +38,7 @@ async fn listen(cluster: &Cluster, channels: &[&str]) -> sqlx::Result<PgListener
 }
 
 async fn next(listener: &mut PgListener) -> Result<PgNotification> {
-    let told = timeout(PATIENCE, listener.recv()).await;
+    let told = timeout(TIMEOUT, listener.recv()).await;
     Ok(told.context("nobody was told")??)
 }
 

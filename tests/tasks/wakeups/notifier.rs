@@ -3,7 +3,7 @@
 use anyhow::Result;
 use devart_stack::cluster::{Cluster, ClusterOptions, StopMode};
 
-use super::{PATIENCE, listen, next, session, wake_in_a_crowd};
+use super::{TIMEOUT, listen, next, session, wake_in_a_crowd};
 use crate::support::cluster;
 use crate::support::wait::within;
 
@@ -33,7 +33,7 @@ async fn wakeups_arrive_while_the_notifier_ends_and_begins() -> Result<()> {
     let mut listener = listen(&cluster, &["devart_rows"]).await?;
     let mut connection = session(&cluster).await?;
     cluster.psql("devart", &format!("select pg_terminate_backend({ended})"))?;
-    within(PATIENCE, "the next notifier sends", async || {
+    within(TIMEOUT, "the next notifier sends", async || {
         wake_in_a_crowd(&mut connection, "rows")
             .await
             .expect("wake-ups");
@@ -59,7 +59,7 @@ async fn the_database_can_be_copied_and_dropped_and_made_again() -> Result<()> {
 async fn notifier_sends(cluster: &Cluster, pid: u32) -> Result<()> {
     let mut listener = listen(cluster, &["devart_rows"]).await?;
     let mut connection = session(cluster).await?;
-    within(PATIENCE, "the notifier sends", async || {
+    within(TIMEOUT, "the notifier sends", async || {
         wake_in_a_crowd(&mut connection, "rows")
             .await
             .expect("wake-ups");

@@ -25,7 +25,7 @@ const SPENT: &str = "image-model";
 const NEEDED_USD: f64 = 0.30;
 
 /// How long the agent may take to come to where a task waits, its start included.
-const PATIENCE: Duration = Duration::from_secs(90);
+const TIMEOUT: Duration = Duration::from_secs(90);
 
 /// Makes what is missing, and prints what there is.
 pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
@@ -172,7 +172,7 @@ async fn comes_to(api: &Api, task_id: &str, status: &str) -> Result<()> {
 
 fn must_go_on(started: Instant, what: &Value) -> Result<()> {
     ensure!(
-        started.elapsed() < PATIENCE,
+        started.elapsed() < TIMEOUT,
         "the demo's agent did not finish (see: devart logs {}): {what}",
         demo_agent::PART
     );

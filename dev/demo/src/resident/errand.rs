@@ -14,7 +14,7 @@ const MOMENT: Duration = Duration::from_secs(3);
 const WATCH: Duration = Duration::from_secs(15 * 60);
 
 /// How long the morning's numbers are waited for, in seconds: until shortly before the next ones.
-const NUMBERS_PATIENCE: u32 = 20 * 3600;
+const NUMBERS_TIMEOUT: u32 = 20 * 3600;
 
 /// What it says a task costs that names no cost.
 const USUAL_COST_USD: f64 = 0.01;
@@ -87,7 +87,7 @@ impl Errand {
     async fn numbers(&self) -> Result<Option<Value>> {
         let wait = json!({
             "lease_token": self.task["lease_token"], "step": "numbers", "event": "sales-numbers",
-            "expires_in_seconds": NUMBERS_PATIENCE,
+            "expires_in_seconds": NUMBERS_TIMEOUT,
         });
         let wait = self.api.post(&self.path("wait")?, &wait).await?;
         if wait["waiting"] == true {

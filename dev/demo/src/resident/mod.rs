@@ -24,7 +24,7 @@ pub use worker::run;
 pub const CAPABILITY: &str = "demo";
 
 /// How long its process may take to end; what it had in hand comes back to the queue.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Its id, and the API as itself.
 pub struct Resident {
@@ -67,6 +67,6 @@ fn end_with_earlier_key(layout: &Layout) {
     let recorded = record::read(&layout.run_dir().join("parts.json"));
     let parts = recorded.map(Recorded::processes).unwrap_or_default();
     for (_, process) in parts.into_iter().filter(|(name, _)| name == PART) {
-        process.end(Signal::SIGTERM, PATIENCE);
+        process.end(Signal::SIGTERM, TIMEOUT);
     }
 }

@@ -30,9 +30,9 @@ pub struct Options {
     pub setup: bool,
 }
 
-const POSTGRES_PATIENCE: Duration = Duration::from_secs(120);
-const RABBITMQ_PATIENCE: Duration = Duration::from_secs(120);
-const SERVICE_PATIENCE: Duration = Duration::from_secs(60);
+const POSTGRES_TIMEOUT: Duration = Duration::from_secs(120);
+const RABBITMQ_TIMEOUT: Duration = Duration::from_secs(120);
+const SERVICE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Runs every stage, then `demonstrate` with the database's URL, then prints addresses and login.
 pub async fn run(
@@ -113,7 +113,7 @@ async fn start_servers(
 
 async fn answer_of_postgres(layout: &Layout, servers: &Servers) -> Result<String> {
     let url = servers.cluster.url("postgres");
-    health::wait(layout, "postgres", POSTGRES_PATIENCE, async || {
+    health::wait(layout, "postgres", POSTGRES_TIMEOUT, async || {
         health::postgres(&url).await
     })
     .await
@@ -139,7 +139,7 @@ async fn answer_of_broker(layout: &Layout, servers: &Servers) -> Result<String> 
         servers.ports.rabbitmq.clients,
         &servers.secrets.rabbitmq_password,
     );
-    health::wait(layout, "rabbitmq", RABBITMQ_PATIENCE, async || {
+    health::wait(layout, "rabbitmq", RABBITMQ_TIMEOUT, async || {
         health::rabbitmq(port, password).await
     })
     .await
@@ -147,7 +147,7 @@ async fn answer_of_broker(layout: &Layout, servers: &Servers) -> Result<String> 
 
 async fn wait_for_service(layout: &Layout, ports: &Ports, name: &'static str) -> Result<()> {
     let stage = Stage::begin(name);
-    let ready = health::wait(layout, name, SERVICE_PATIENCE, async || {
+    let ready = health::wait(layout, name, SERVICE_TIMEOUT, async || {
         health::require_own_ports(layout, ports)?;
         health::service(layout, ports, name).await
     })

@@ -34,7 +34,7 @@ const ALWAYS: [&str; 12] = [
 ];
 
 /// How long to wait for another apt or dpkg.
-const LOCK_PATIENCE: Duration = Duration::from_secs(300);
+const LOCK_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Installs what is missing; gives the Postgres to use.
 pub fn ensure(layout: &Layout, stage: &Stage, log: &Path) -> Result<(Postgres, String)> {
@@ -213,12 +213,12 @@ fn apt_get(arguments: &[&str], log: &Path) -> Result<()> {
                 "-y",
                 "-q",
             ])
-            .arg(format!("-oDPkg::Lock::Timeout={}", LOCK_PATIENCE.as_secs()))
+            .arg(format!("-oDPkg::Lock::Timeout={}", LOCK_TIMEOUT.as_secs()))
             .args(arguments);
         match run_logged(&mut command, log) {
             // apt waits for dpkg's lock by itself, but not for the lock on its lists.
             Err(error) if is_locked(&format!("{error:#}")) => {
-                if started.elapsed() > LOCK_PATIENCE {
+                if started.elapsed() > LOCK_TIMEOUT {
                     bail!(
                         "another apt has held its lock for five minutes; let it finish, then run this again"
                     );

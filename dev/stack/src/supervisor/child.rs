@@ -17,7 +17,7 @@ use tokio::sync::watch;
 
 use super::backoff::Backoff;
 use super::log::Log;
-use super::process::{FORCE_PATIENCE, Process};
+use super::process::{FORCE_TIMEOUT, Process};
 use super::record::Record;
 
 /// How often a part that is not started yet looks for what it waits for.
@@ -37,7 +37,7 @@ pub struct Part {
     /// The signal that asks it to end in order.
     pub stop_signal: Signal,
     /// How long it may take to end.
-    pub patience: Duration,
+    pub timeout: Duration,
     /// What to clean up after it was stopped.
     pub after_stop: Box<dyn Fn()>,
 }
@@ -161,11 +161,11 @@ impl Child {
         self.record
             .update(self.part.name, |state| state.stopping = true);
         let _ = kill(Pid::from_raw(pid), self.part.stop_signal);
-        let ended = tokio::time::timeout(self.part.patience, child.wait()).await;
+        let ended = tokio::time::timeout(self.part.timeout, child.wait()).await;
         let is_forced = ended.is_err();
         if is_forced {
             self.say("did not stop in time; killing it");
-            let _ = tokio::time::timeout(FORCE_PATIENCE, child.kill()).await;
+            let _ = tokio::time::timeout(FORCE_TIMEOUT, child.kill()).await;
         }
         (self.part.after_stop)();
         self.record.update(self.part.name, |state| {
@@ -236,7 +236,7 @@ mod tests {
                 command
             }),
             stop_signal: Signal::SIGTERM,
-            patience: Duration::from_secs(2),
+            timeout: Duration::from_secs(2),
             after_stop: Box::new(|| {}),
         }
     }

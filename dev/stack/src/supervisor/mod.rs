@@ -239,7 +239,7 @@ pub fn stop(layout: &Layout) -> Result<Stopped> {
         if let Some(supervisor) = Process::of(pid)
             && !ends_in_order(layout, supervisor)?
         {
-            supervisor.end(Signal::SIGKILL, process::FORCE_PATIENCE);
+            supervisor.end(Signal::SIGKILL, process::FORCE_TIMEOUT);
             stopped.forced.push("supervisor".to_owned());
         }
         let forced = std::fs::read_to_string(forced_file(layout)).unwrap_or_default();
@@ -257,7 +257,7 @@ fn ends_in_order(layout: &Layout, supervisor: Process) -> Result<bool> {
     let mut waits_for = (String::new(), Instant::now());
     let mut is_said = true;
     while try_lock(&lock_file(layout))?.is_none() {
-        if started.elapsed() > parts::stop_patience() {
+        if started.elapsed() > parts::stop_timeout() {
             return Ok(false);
         }
         let part = stopping(layout).unwrap_or_default();

@@ -81,8 +81,8 @@ fn end(left: Vec<(String, Process)>) -> Vec<String> {
                 "  stopping {name} (pid {}), which an earlier supervisor left behind",
                 process.pid
             );
-            let (signal, patience) = last_request(&name);
-            if process.end(signal, patience) {
+            let (signal, timeout) = last_request(&name);
+            if process.end(signal, timeout) {
                 forced.push(name);
             }
         }

@@ -15,7 +15,7 @@ use super::child::Part;
 use super::demo_agent;
 use super::environment::{self, Settings};
 use super::migrated_file;
-use super::process::FORCE_PATIENCE;
+use super::process::FORCE_TIMEOUT;
 use crate::bridges::BRIDGES;
 use crate::cluster::{Cluster, ClusterOptions};
 use crate::gateway;
@@ -27,20 +27,20 @@ use crate::secrets::Secrets;
 use crate::tool_servers::ToolServers;
 
 /// How long Postgres may write out what it has, and the broker.
-const POSTGRES_PATIENCE: Duration = Duration::from_secs(60);
-const RABBITMQ_PATIENCE: Duration = Duration::from_secs(30);
+const POSTGRES_TIMEOUT: Duration = Duration::from_secs(60);
+const RABBITMQ_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// How long one of our programs may finish what it has begun.
-const SERVICE_PATIENCE: Duration = Duration::from_secs(30);
+const SERVICE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// How long all parts together may take to end, one after the other, and to be ended by force.
-pub fn stop_patience() -> Duration {
+pub fn stop_timeout() -> Duration {
     let stand_ins = BRIDGES.iter().filter_map(mocks::of).count();
     // The API, realtime, the gateway, the mock provider, the mock mail server and the demo's agent
     // are no bridges.
     let services = u32::try_from(6 + BRIDGES.len() + stand_ins).unwrap_or(u32::MAX);
-    let forced = FORCE_PATIENCE * (services + 2);
-    POSTGRES_PATIENCE + RABBITMQ_PATIENCE + SERVICE_PATIENCE * services + forced
+    let forced = FORCE_TIMEOUT * (services + 2);
+    POSTGRES_TIMEOUT + RABBITMQ_TIMEOUT + SERVICE_TIMEOUT * services + forced
 }
 
 /// Postgres and RabbitMQ, which start first.
@@ -147,7 +147,7 @@ fn postgres(cluster: Cluster) -> Part {
         command: Box::new(move || cluster.server_command()),
         // "Fast": disconnects clients; SIGTERM would wait for them.
         stop_signal: Signal::SIGINT,
-        patience: POSTGRES_PATIENCE,
+        timeout: POSTGRES_TIMEOUT,
         after_stop: Box::new(|| {}),
     }
 }
@@ -165,7 +165,7 @@ fn rabbitmq(layout: &Layout, ports: &Ports, secrets: &Secrets) -> Result<Part> {
         waits_for: None,
         command: Box::new(move || node.server_command()),
         stop_signal: Signal::SIGTERM,
-        patience: RABBITMQ_PATIENCE,
+        timeout: RABBITMQ_TIMEOUT,
         after_stop: Box::new(move || stop_port_mapper(ports.epmd)),
     })
 }
@@ -226,7 +226,7 @@ fn part(name: &'static str, command: impl Fn() -> Command + Send + 'static) -> P
         waits_for: None,
         command: Box::new(command),
         stop_signal: Signal::SIGTERM,
-        patience: SERVICE_PATIENCE,
+        timeout: SERVICE_TIMEOUT,
         after_stop: Box::new(|| {}),
     }
 }

@@ -7,7 +7,7 @@ use nix::unistd::Pid;
 use serde::{Deserialize, Serialize};
 
 /// How long a process may outlive a SIGKILL.
-pub const FORCE_PATIENCE: Duration = Duration::from_secs(10);
+pub const FORCE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A process, named so that its pid's next owner is not mistaken for it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,21 +33,21 @@ impl Process {
     }
 
     /// Asks it to end, waits, and ends it by force when it did not; gives whether that was needed.
-    pub fn end(self, signal: Signal, patience: Duration) -> bool {
-        if self.ends_by(signal, patience) {
+    pub fn end(self, signal: Signal, timeout: Duration) -> bool {
+        if self.ends_by(signal, timeout) {
             return false;
         }
         // What even this does not end is left to the kernel.
-        self.ends_by(Signal::SIGKILL, FORCE_PATIENCE);
+        self.ends_by(Signal::SIGKILL, FORCE_TIMEOUT);
         true
     }
 
-    fn ends_by(self, signal: Signal, patience: Duration) -> bool {
+    fn ends_by(self, signal: Signal, timeout: Duration) -> bool {
         if self.is_alive() {
             let _ = kill(Pid::from_raw(self.pid), signal);
         }
         let started = Instant::now();
-        while self.is_alive() && started.elapsed() < patience {
+        while self.is_alive() && started.elapsed() < timeout {
             std::thread::sleep(Duration::from_millis(50));
         }
         !self.is_alive()

@@ -19,7 +19,7 @@ pub fn request(layout: &Layout) -> Result<Vec<String>> {
     let started = Instant::now();
     while request_file(layout).exists() {
         ensure!(
-            running(layout)?.is_some() && started.elapsed() < parts::stop_patience(),
+            running(layout)?.is_some() && started.elapsed() < parts::stop_timeout(),
             "the supervisor did not apply the settings. Run `devart down`, then `devart up`"
         );
         std::thread::sleep(POLL_INTERVAL / 5);

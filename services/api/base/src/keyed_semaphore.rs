@@ -12,7 +12,7 @@ use crate::error::{ApiError, ApiResult};
 /// One semaphore for each key.
 pub struct KeyedSemaphore<K> {
     at_once: usize,
-    patience: Duration,
+    timeout: Duration,
     lines: Mutex<HashMap<K, Weak<Semaphore>>>,
 }
 
@@ -22,11 +22,11 @@ pub struct KeyedPermit {
 }
 
 impl<K: Eq + Hash> KeyedSemaphore<K> {
-    /// Gives each key `at_once` permits. `patience` is the timeout for acquiring one.
-    pub fn new(at_once: usize, patience: Duration) -> Self {
+    /// Gives each key `at_once` permits. `timeout` limits the wait for one.
+    pub fn new(at_once: usize, timeout: Duration) -> Self {
         Self {
             at_once,
-            patience,
+            timeout,
             lines: Mutex::default(),
         }
     }
@@ -41,7 +41,7 @@ impl<K: Eq + Hash> KeyedSemaphore<K> {
         if let Ok(permit) = Arc::clone(&line).try_acquire_owned() {
             return Ok(KeyedPermit { _permit: permit });
         }
-        let permit = tokio::time::timeout(self.patience, line.acquire_owned())
+        let permit = tokio::time::timeout(self.timeout, line.acquire_owned())
             .await
             .map_err(|_| ApiError::too_many_requests())?
             .map_err(|_| ApiError::internal())?;

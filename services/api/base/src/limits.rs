@@ -86,7 +86,7 @@ impl Limits {
     /// Creates limiters with the configured rates, which allow a burst of one period's worth.
     /// Waiting for a permit has the same timeout as waiting for a database connection.
     pub fn new(args: &LimitArgs, pool: &PoolArgs, client_connections: usize) -> Self {
-        let patience = pool.acquire_timeout;
+        let timeout = pool.acquire_timeout;
         // One agent may use at most half of the pool's connections.
         let requests_at_once_per_agent = pool.max_connections.div_ceil(2).max(1) as usize;
         let requests_at_once_per_task_token =
@@ -103,15 +103,15 @@ impl Limits {
             mails_to: AccountAttempts::new(args.mails_per_account, 60 * MINUTE),
             broker_logins: RateLimiter::keyed(Quota::per_minute(args.broker_logins_per_agent)),
             broker_connections: RateLimiter::keyed(broker_connections(args)),
-            people: KeyedSemaphore::new(args.requests_at_once_per_person.get(), patience),
-            agents: KeyedSemaphore::new(requests_at_once_per_agent, patience),
-            task_tokens: KeyedSemaphore::new(requests_at_once_per_task_token, patience),
+            people: KeyedSemaphore::new(args.requests_at_once_per_person.get(), timeout),
+            agents: KeyedSemaphore::new(requests_at_once_per_agent, timeout),
+            task_tokens: KeyedSemaphore::new(requests_at_once_per_task_token, timeout),
             lasting: KeyedSemaphore::new(
                 client_connections.div_ceil(LASTING_SHARE).max(1),
-                patience,
+                timeout,
             ),
-            browsers: KeyedSemaphore::new(BROWSERS_PER_TASK, patience),
-            searches: KeyedSemaphore::new(SEARCHES_AT_ONCE, patience),
+            browsers: KeyedSemaphore::new(BROWSERS_PER_TASK, timeout),
+            searches: KeyedSemaphore::new(SEARCHES_AT_ONCE, timeout),
             deliveries: WebhookQuotas::default(),
             sign_ins: BodyQuota::new(SIGN_INS_AT_ONCE, Bounds::SIGN_IN),
         }

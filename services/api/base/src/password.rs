@@ -16,7 +16,7 @@ use crate::error::{ApiError, ApiResult};
 use crate::keyed_semaphore::{KeyedPermit, KeyedSemaphore};
 
 /// The timeout for acquiring a permit.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The overall limit: the number of cores minus one, but at least one.
 static TURNS: LazyLock<Semaphore> = LazyLock::new(|| Semaphore::new(cores_for_passwords()));
@@ -28,7 +28,7 @@ static TURNS_OF_STRANGERS: LazyLock<Semaphore> =
 
 /// An owner first takes the account's only permit.
 static TURNS_OF_ACCOUNTS: LazyLock<KeyedSemaphore<Uuid>> =
-    LazyLock::new(|| KeyedSemaphore::new(1, PATIENCE));
+    LazyLock::new(|| KeyedSemaphore::new(1, TIMEOUT));
 
 /// Determines which limit a password check counts against.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -103,7 +103,7 @@ async fn turns_of(applicant: Applicant) -> ApiResult<Held> {
 }
 
 async fn wait_in(line: &'static Semaphore) -> ApiResult<SemaphorePermit<'static>> {
-    let turn = tokio::time::timeout(PATIENCE, line.acquire()).await;
+    let turn = tokio::time::timeout(TIMEOUT, line.acquire()).await;
     let turn =
         turn.map_err(|_| ApiError::unavailable_because("too many sign-ins at once; try again"))?;
     turn.map_err(|_| ApiError::internal())

@@ -19,7 +19,7 @@ const INTERVAL_CLOSED: Duration = Duration::from_secs(1);
 const INTERVAL_OPEN: Duration = Duration::from_secs(10);
 
 /// How long a request waits for the database's first answer.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The last known state of the schema.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -105,7 +105,7 @@ impl SchemaGate {
         }
         let mut schema = self.0.subscribe();
         let known = schema.wait_for(|schema| *schema != Schema::Unknown);
-        let _ = tokio::time::timeout(PATIENCE, known).await;
+        let _ = tokio::time::timeout(TIMEOUT, known).await;
         *self.0.borrow()
     }
 }

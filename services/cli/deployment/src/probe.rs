@@ -8,7 +8,7 @@ use devart_kit::http_client;
 use sqlx::{Connection, PgConnection};
 
 /// The timeout of one probe.
-const PATIENCE: Duration = Duration::from_secs(3);
+const TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The server's password differs from the one in `.devart/env`. `devart up` fixes this.
 #[derive(Debug)]
@@ -45,7 +45,7 @@ pub async fn postgres(database_url: &str) -> Result<String> {
 /// Connects with a timeout.
 pub async fn connect(database_url: &str) -> Result<PgConnection> {
     const INVALID_PASSWORD: &str = "28P01";
-    let connected = tokio::time::timeout(PATIENCE, database::connect(database_url)).await;
+    let connected = tokio::time::timeout(TIMEOUT, database::connect(database_url)).await;
     connected.context("timed out")?.map_err(|error| {
         let refused = error.downcast_ref::<sqlx::Error>();
         let refused = refused.and_then(|it| it.as_database_error()?.code());
@@ -58,7 +58,7 @@ pub async fn connect(database_url: &str) -> Result<PgConnection> {
 
 /// Whether the database has every migration.
 pub async fn migrations(database_url: &str) -> Result<String> {
-    match tokio::time::timeout(PATIENCE, devart_migrate::outstanding(database_url))
+    match tokio::time::timeout(TIMEOUT, devart_migrate::outstanding(database_url))
         .await
         .context("timed out")??
     {
@@ -75,7 +75,7 @@ pub fn local_url(port: u16) -> String {
 /// Checks a service's `/readyz`: its dependencies are available and the database is migrated.
 pub async fn ready(url: &str) -> Result<String> {
     let client = http_client::toward(url)?
-        .timeout(PATIENCE)
+        .timeout(TIMEOUT)
         .build()
         .context("creating an HTTP client")?;
     let answer = client

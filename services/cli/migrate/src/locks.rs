@@ -16,7 +16,7 @@ const WAIT: &str = "set local lock_timeout = '250ms'";
 const PAUSE: Duration = Duration::from_millis(750);
 
 /// The timeout for all attempts together.
-const PATIENCE: Duration = Duration::from_secs(600);
+const TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Runs `work` in a transaction, and retries until it gets its locks.
 pub(super) async fn in_transaction<T>(
@@ -32,9 +32,9 @@ pub(super) async fn in_transaction<T>(
             Err(error) if !is_in_the_way(&error) => return Err(error),
             Err(error) => error,
         };
-        if started.elapsed() > PATIENCE {
+        if started.elapsed() > TIMEOUT {
             let holder = oldest_holder(connection).await.unwrap_or_default();
-            let minutes = PATIENCE.as_secs() / 60;
+            let minutes = TIMEOUT.as_secs() / 60;
             return Err(error.context(format!(
                 "{what}: blocked by other sessions for {minutes} minutes{holder}"
             )));

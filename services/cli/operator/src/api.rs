@@ -8,7 +8,7 @@ use reqwest::{Client, Method, RequestBuilder, Response};
 use serde_json::Value;
 
 /// The timeout for a response that is not streamed.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// An API client with a credential.
 #[derive(Clone)]
@@ -137,7 +137,7 @@ impl Api {
 
     /// Downloads a text file. Returns the status and the body, even for an error status.
     pub async fn download(&self, path: &str) -> Result<(u16, String)> {
-        let request = self.request(Method::GET, path, None).timeout(PATIENCE);
+        let request = self.request(Method::GET, path, None).timeout(TIMEOUT);
         let response = request.send().await.map_err(no_response)?;
         let status = response.status().as_u16();
         let body = response.text().await;
@@ -194,7 +194,7 @@ fn bearer(token: &str) -> (&'static str, String) {
 
 /// Sends the request, and returns the status and the body. An empty body is null.
 async fn answer(request: RequestBuilder) -> Result<(u16, Value)> {
-    let sent = request.timeout(PATIENCE).send().await;
+    let sent = request.timeout(TIMEOUT).send().await;
     let response = sent.map_err(no_response)?;
     let status = response.status().as_u16();
     let body = response

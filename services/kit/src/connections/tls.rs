@@ -60,15 +60,15 @@ impl Tls {
     }
 
     /// Performs the TLS handshake. Returns `None` if it fails or times out.
-    pub(super) async fn shake_hands<S>(&self, stream: S, patience: Duration) -> Option<TlsStream<S>>
+    pub(super) async fn shake_hands<S>(&self, stream: S, timeout: Duration) -> Option<TlsStream<S>>
     where
         S: AsyncRead + AsyncWrite + Unpin,
     {
         let acceptor = TlsAcceptor::from(Arc::clone(&self.0.borrow()));
-        let problem = match tokio::time::timeout(patience, acceptor.accept(stream)).await {
+        let problem = match tokio::time::timeout(timeout, acceptor.accept(stream)).await {
             Ok(Ok(stream)) => return Some(stream),
             Ok(Err(error)) => error.to_string(),
-            Err(_) => format!("it took longer than {patience:?}"),
+            Err(_) => format!("it took longer than {timeout:?}"),
         };
         metrics::counter!("devart_tls_handshakes_failed_total").increment(1);
         tracing::debug!("a TLS handshake failed: {problem}");

@@ -12,16 +12,16 @@ use tokio::time::{Sleep, sleep};
 /// a client that reads a byte at a time could keep a response in memory forever.
 pub struct WriteTimeout<S> {
     stream: S,
-    patience: Duration,
+    timeout: Duration,
     /// Set when a write first blocks.
     deadline: Option<Pin<Box<Sleep>>>,
 }
 
 impl<S> WriteTimeout<S> {
-    pub fn new(stream: S, patience: Duration) -> Self {
+    pub fn new(stream: S, timeout: Duration) -> Self {
         Self {
             stream,
-            patience,
+            timeout,
             deadline: None,
         }
     }
@@ -35,10 +35,10 @@ impl<S> WriteTimeout<S> {
     ) -> Poll<io::Result<usize>> {
         match written {
             Poll::Pending => {
-                let patience = self.patience;
+                let timeout = self.timeout;
                 let deadline = self
                     .deadline
-                    .get_or_insert_with(|| Box::pin(sleep(patience)));
+                    .get_or_insert_with(|| Box::pin(sleep(timeout)));
                 if deadline.as_mut().poll(context).is_pending() {
                     return Poll::Pending;
                 }

@@ -66,10 +66,10 @@ async fn send_in_transaction(
 
 /// Awaits `work`, and fails once Postgres would have cancelled the statement.
 async fn in_time<T>(
-    patience: Timeouts,
+    timeouts: Timeouts,
     work: impl Future<Output = Result<T, sqlx::Error>>,
 ) -> Result<T, sqlx::Error> {
-    let done = tokio::time::timeout(patience.limit(), work).await;
+    let done = tokio::time::timeout(timeouts.limit(), work).await;
     done.unwrap_or_else(|_| Err(silence()))
 }
 

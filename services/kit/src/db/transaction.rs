@@ -3,7 +3,6 @@
 use std::ops::{Deref, DerefMut};
 
 use sqlx::{AssertSqlSafe, Executor, PgConnection};
-use tokio::time::timeout;
 
 use super::caller::Caller;
 use super::pool::{Borrowed, Pool};
@@ -23,7 +22,7 @@ const COMMIT: &str = "select; commit";
 pub struct Transaction {
     /// None once the transaction has ended.
     connection: Option<Borrowed>,
-    patience: Timeouts,
+    timeouts: Timeouts,
 }
 
 impl Transaction {
@@ -34,8 +33,8 @@ impl Transaction {
     /// When a deferred constraint fails, or the database is unavailable.
     pub async fn commit(mut self) -> Result<(), sqlx::Error> {
         let mut connection = self.connection.take().ok_or(sqlx::Error::PoolClosed)?;
-        let committed = timeout(
-            self.patience.limit(),
+        let committed = tokio::time::timeout(
+            self.timeouts.limit(),
             connection.execute(sqlx::raw_sql(COMMIT)),
         );
         committed.await.map_err(|_| silence())??;
@@ -63,17 +62,17 @@ const OPEN: &str = "only commit and drop end a transaction, and both consume it"
 impl Drop for Transaction {
     fn drop(&mut self) {
         if let Some(connection) = self.connection.take() {
-            tokio::spawn(roll_back(connection, self.patience));
+            tokio::spawn(roll_back(connection, self.timeouts));
         }
     }
 }
 
 /// Waits for any running statement, then rolls back. Closes the connection if that statement fails,
 /// or if the server is a demoted primary, which may be why the transaction failed.
-async fn roll_back(mut connection: Borrowed, patience: Timeouts) {
+async fn roll_back(mut connection: Borrowed, timeouts: Timeouts) {
     let rollback = "rollback; select where pg_catalog.pg_is_in_recovery()";
     let rolled_back = connection.fetch_all(sqlx::raw_sql(rollback));
-    let done = timeout(patience.limit(), rolled_back).await;
+    let done = tokio::time::timeout(timeouts.limit(), rolled_back).await;
     if matches!(done, Ok(Ok(standby)) if standby.is_empty()) {
         connection.give_back();
     }
@@ -84,8 +83,8 @@ async fn roll_back(mut connection: Borrowed, patience: Timeouts) {
 /// # Errors
 /// When no transaction can be opened.
 pub async fn begin(pool: &Pool) -> Result<Transaction, sqlx::Error> {
-    let patience = pool.timeouts;
-    retrying(pool, || open(pool, patience, patience.begin())).await
+    let timeouts = pool.timeouts;
+    retrying(pool, || open(pool, timeouts, timeouts.begin())).await
 }
 
 /// Opens a transaction with the caller's role and claims, in one round trip.
@@ -93,16 +92,16 @@ pub async fn begin(pool: &Pool) -> Result<Transaction, sqlx::Error> {
 /// # Errors
 /// When no transaction can be opened; 28000 when the caller's session has ended.
 pub async fn begin_as(pool: &Pool, caller: &Caller) -> Result<Transaction, sqlx::Error> {
-    let patience = pool.timeouts;
-    retrying(pool, || open(pool, patience, opening(patience, caller))).await
+    let timeouts = pool.timeouts;
+    retrying(pool, || open(pool, timeouts, opening(timeouts, caller))).await
 }
 
 /// A multi-statement query cannot take parameters, so the claims are hex-encoded, which needs no
 /// escaping under any server setting. The session is checked here because policies are not
 /// evaluated on an empty table: an ended session would get an empty list instead of an error.
-fn opening(patience: Timeouts, caller: &Caller) -> String {
+fn opening(timeouts: Timeouts, caller: &Caller) -> String {
     let (role, claims) = (caller.role(), hex::encode(caller.claims()));
-    let begin = patience.begin();
+    let begin = timeouts.begin();
     let check = match caller.has_session() {
         true => "; select devart.my_user_id()",
         false => "",
@@ -116,23 +115,23 @@ fn opening(patience: Timeouts, caller: &Caller) -> String {
 
 async fn open(
     pool: &Pool,
-    patience: Timeouts,
+    timeouts: Timeouts,
     statements: String,
 ) -> Result<Transaction, sqlx::Error> {
     let mut connection = pool.acquire().await?;
     let opening = connection.execute(sqlx::raw_sql(AssertSqlSafe(statements)));
     // A timeout is not retried: the caller has waited long enough.
-    let opened = timeout(patience.limit(), opening).await;
+    let opened = tokio::time::timeout(timeouts.limit(), opening).await;
     let opened = opened.map_err(|_| sqlx::Error::PoolTimedOut)?;
     if let Err(refusal @ sqlx::Error::Database(_)) = opened {
         // Keep the connection, so that requests with stale tokens cannot drain the pool.
-        tokio::spawn(roll_back(connection, patience));
+        tokio::spawn(roll_back(connection, timeouts));
         return Err(refusal);
     }
     opened?;
     Ok(Transaction {
         connection: Some(connection),
-        patience,
+        timeouts,
     })
 }
 

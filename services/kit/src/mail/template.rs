@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 /// The kinds of email.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Letter {
+pub enum Template {
     /// Lets a user choose a new password.
     Recovery,
     /// Invites a new user.
@@ -32,10 +32,10 @@ pub struct Mail {
     pub html: String,
 }
 
-const FRAME: &str = include_str!("letters/frame.html");
+const FRAME: &str = include_str!("templates/frame.html");
 const LINK: &str = "{{ link }}";
 
-impl Letter {
+impl Template {
     /// Returns the kind that has this name in the database.
     pub fn named(name: &str) -> Option<Self> {
         Some(match name {
@@ -52,13 +52,13 @@ impl Letter {
 
     fn source(self) -> &'static str {
         match self {
-            Self::Recovery => include_str!("letters/recovery.txt"),
-            Self::Invite => include_str!("letters/invite.txt"),
-            Self::SignUp => include_str!("letters/sign_up.txt"),
-            Self::AccountExists => include_str!("letters/account_exists.txt"),
-            Self::EmailLeave => include_str!("letters/email_leave.txt"),
-            Self::EmailChange => include_str!("letters/email_change.txt"),
-            Self::EmailChanged => include_str!("letters/email_changed.txt"),
+            Self::Recovery => include_str!("templates/recovery.txt"),
+            Self::Invite => include_str!("templates/invite.txt"),
+            Self::SignUp => include_str!("templates/sign_up.txt"),
+            Self::AccountExists => include_str!("templates/account_exists.txt"),
+            Self::EmailLeave => include_str!("templates/email_leave.txt"),
+            Self::EmailChange => include_str!("templates/email_change.txt"),
+            Self::EmailChanged => include_str!("templates/email_changed.txt"),
         }
     }
 
@@ -89,7 +89,7 @@ impl Letter {
     }
 }
 
-const WELL_FORMED: &str = "the tests write each letter";
+const WELL_FORMED: &str = "the tests write each template";
 
 fn render(text: &str, values: &Value) -> String {
     template::render(text, values).expect(WELL_FORMED)
@@ -98,8 +98,8 @@ fn render(text: &str, values: &Value) -> String {
 /// Escapes text for HTML content or attributes.
 fn escape(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
-    for letter in text.chars() {
-        match letter {
+    for character in text.chars() {
+        match character {
             '&' => escaped.push_str("&amp;"),
             '<' => escaped.push_str("&lt;"),
             '>' => escaped.push_str("&gt;"),
@@ -115,34 +115,34 @@ fn escape(text: &str) -> String {
 mod tests {
     use super::*;
 
-    const ALL: [Letter; 7] = [
-        Letter::Recovery,
-        Letter::Invite,
-        Letter::SignUp,
-        Letter::AccountExists,
-        Letter::EmailLeave,
-        Letter::EmailChange,
-        Letter::EmailChanged,
+    const ALL: [Template; 7] = [
+        Template::Recovery,
+        Template::Invite,
+        Template::SignUp,
+        Template::AccountExists,
+        Template::EmailLeave,
+        Template::EmailChange,
+        Template::EmailChanged,
     ];
 
     #[test]
-    fn each_letter_has_a_subject_and_the_link_in_both_forms() {
-        for letter in ALL {
-            let mail = letter.write("ada@example.org", "https://example.org/?a=1&b=2");
-            assert!(!mail.subject.contains('\n'), "{letter:?}");
+    fn each_email_has_a_subject_and_the_link_in_both_forms() {
+        for template in ALL {
+            let mail = template.write("ada@example.org", "https://example.org/?a=1&b=2");
+            assert!(!mail.subject.contains('\n'), "{template:?}");
             assert!(
                 mail.text.contains("\nhttps://example.org/?a=1&b=2\n"),
-                "{letter:?}"
+                "{template:?}"
             );
             let link = "<a href=\"https://example.org/?a=1&amp;b=2\">";
-            assert!(mail.html.contains(link), "{letter:?}: {}", mail.html);
-            assert!(!mail.html.contains("{{"), "{letter:?}");
+            assert!(mail.html.contains(link), "{template:?}: {}", mail.html);
+            assert!(!mail.html.contains("{{"), "{template:?}");
         }
     }
 
     #[test]
     fn nothing_that_is_put_in_becomes_markup() {
-        let mail = Letter::Recovery.write("<b>@example.org", "\"><script>");
+        let mail = Template::Recovery.write("<b>@example.org", "\"><script>");
         assert!(!mail.html.contains("<b>") && !mail.html.contains("<script>"));
     }
 }

@@ -19,7 +19,7 @@ use super::{Observed, RunnerError};
 const HANDS: usize = 64;
 
 /// A slower operation is cancelled, and a later round retries it.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The result of an operation: the state to report, if any.
 pub(super) type Told = Result<Option<Observed>, Failure>;
@@ -80,7 +80,7 @@ impl Operations {
                 // Another process may be the leader. If not, the next round retries.
                 return Done { id, told: Ok(None) };
             }
-            let told = match timeout(PATIENCE, AssertUnwindSafe(errand).catch_unwind()).await {
+            let told = match timeout(TIMEOUT, AssertUnwindSafe(errand).catch_unwind()).await {
                 Ok(Ok(told)) => told,
                 Ok(Err(_panic)) => later("the runner failed; see its log for details"),
                 Err(_) => later("it took too long"),

@@ -15,7 +15,7 @@ use crate::viewer::{NotLetIn, Viewer};
 use crate::wal::Stream;
 
 /// The timeout for admitting a join. It is shorter than the clients' join timeout of ten seconds.
-const PATIENCE: Duration = Duration::from_secs(8);
+const TIMEOUT: Duration = Duration::from_secs(8);
 
 /// An admitted join.
 pub struct Admitted {
@@ -51,7 +51,7 @@ pub async fn admit(
     project: Option<&str>,
     bindings: Vec<Binding>,
 ) -> Result<Admitted, String> {
-    let admitted = tokio::time::timeout(PATIENCE, async {
+    let admitted = tokio::time::timeout(TIMEOUT, async {
         let epoch = until_live(shared).await;
         let mut turn = known.0.lock().await;
         let viewer = let_in(shared, &mut turn, token, project, epoch).await;

@@ -13,7 +13,7 @@ use devart_kit::db::Pool;
 const AT_ONCE: usize = 100;
 
 /// The total time limit, because all subscribers of the table wait for the results.
-const PATIENCE: Duration = Duration::from_secs(1);
+const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The results of evaluating conditions.
 #[derive(Default)]
@@ -32,7 +32,7 @@ pub async fn ask(
     rows: &[&Row],
     asked: HashSet<(&str, &Arc<Asked>)>,
 ) -> Answered {
-    let until = Instant::now() + PATIENCE;
+    let until = Instant::now() + TIMEOUT;
     let mut answered = Answered::default();
     for ((column, _), asked) in together(asked) {
         let Some(place) = table.place(column) else {

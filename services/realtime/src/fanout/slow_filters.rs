@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use crate::filter::Asked;
 
 /// The number of timeouts at which a condition's channels are closed.
-const PATIENCE: u32 = 3;
+const TIMEOUT: u32 = 3;
 
 /// The maximum number of tracked conditions.
 const MOST: usize = 1_000;
@@ -27,6 +27,6 @@ impl SlowFilters {
             *count += 1;
             *count
         });
-        counts.max() >= Some(PATIENCE)
+        counts.max() >= Some(TIMEOUT)
     }
 }

@@ -29,7 +29,7 @@ use supervisor::{ARGUMENT, Order};
 pub use tree::{Stopped, Tree};
 
 /// The timeout for the supervisor to start, and to exit.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The time between SIGTERM and SIGKILL.
 const GRACE: Duration = Duration::from_secs(5);
@@ -82,7 +82,7 @@ impl Process {
     }
 
     async fn greet(child: Child, control: UnixStream) -> Result<(Self, Vec<OwnedFd>)> {
-        let Ok(Ok(Some((READY, listeners)))) = timeout(PATIENCE, hear(&control)).await else {
+        let Ok(Ok(Some((READY, listeners)))) = timeout(TIMEOUT, hear(&control)).await else {
             bail!(last_words(child).await);
         };
         let tree = child.id().and_then(Tree::of_supervisor);
@@ -134,7 +134,7 @@ impl Process {
         self.tree.signal(&[Signal::TERM, Signal::CONT]);
         let _exited = timeout(GRACE, self.wait()).await;
         drop(self.control);
-        let _exited = timeout(PATIENCE, self.child.wait()).await;
+        let _exited = timeout(TIMEOUT, self.child.wait()).await;
     }
 }
 

@@ -10,7 +10,7 @@ use rustix::process::Signal;
 use crate::processes::{Process, Processes};
 
 /// How long the processes may take to stop.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 const LOOK: Duration = Duration::from_millis(1);
 
 /// All processes of a command.
@@ -56,7 +56,7 @@ impl Tree {
     /// A process is stopped only after its parent. Otherwise a shell would see its job stop, and a
     /// parent in `vfork` would never stop.
     fn stop_blocking(&self) -> Result<Stopped> {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         let (mut stopped, mut before) = (Stopped(Vec::new()), HashSet::new());
         loop {
             let processes = Processes::look();

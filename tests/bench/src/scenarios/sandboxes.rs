@@ -28,7 +28,7 @@ const PORTION: usize = 100;
 /// While nothing changes.
 const REST: Duration = Duration::from_secs(30);
 
-const PATIENCE: Duration = Duration::from_secs(900);
+const TIMEOUT: Duration = Duration::from_secs(900);
 
 /// Asks for so many at once, of this image.
 const REQUEST: &str = "select count(devart.request_sandbox(
@@ -112,7 +112,7 @@ async fn until_they_can_be_made(session: &mut PgConnection) -> Result<()> {
         let Some(trouble) = trouble else {
             return Ok(());
         };
-        ensure!(began_at.elapsed() < PATIENCE, "no sandboxes: {trouble}");
+        ensure!(began_at.elapsed() < TIMEOUT, "no sandboxes: {trouble}");
         sleep(Duration::from_millis(100)).await;
     }
 }
@@ -140,7 +140,7 @@ async fn until_all_run(session: &mut PgConnection, pause: Duration) -> Result<()
         let Some((state, has_ended)) = waiting else {
             return Ok(());
         };
-        let is_hopeless = has_ended || began_at.elapsed() > PATIENCE;
+        let is_hopeless = has_ended || began_at.elapsed() > TIMEOUT;
         ensure!(!is_hopeless, "a sandbox does not run: {state}");
         sleep(pause).await;
     }

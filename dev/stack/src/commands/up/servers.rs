@@ -173,7 +173,7 @@ impl Drop for InFront {
             return;
         };
         // Ctrl-C reached it too, as part of our process group; a second request does no harm.
-        process.end(Signal::SIGTERM, parts::stop_patience());
+        process.end(Signal::SIGTERM, parts::stop_timeout());
     }
 }
 

@@ -72,7 +72,7 @@ async fn get(session: Session, Id(id): Id) -> ApiResult<Json<Person>> {
 )]
 async fn invite(State(state): State<AppState>, change: Change<Invitation>) -> ApiResult<Response> {
     let issuer = state.issuer().ok();
-    let place = issuer.and_then(|issuer| issuer.place_of_letter(None));
+    let place = issuer.and_then(|issuer| issuer.email_redirect(None));
     change
         .run(async |connection, body| {
             let email = mail::address(&body.email).unwrap_or(body.email);
@@ -81,7 +81,7 @@ async fn invite(State(state): State<AppState>, change: Change<Invitation>) -> Ap
                 // The link is only sent by email, because anyone who has it can sign in as the
                 // invited user.
                 db::resign(&mut *connection).await?;
-                links::post_letter(&mut *connection, "invite", &email, place, None).await?;
+                links::queue_email(&mut *connection, "invite", &email, place, None).await?;
             }
             Reply::created(&InvitedPerson {
                 id,

@@ -131,7 +131,7 @@ async fn set_member(
     change: Change<MemberRole>,
 ) -> ApiResult<Response> {
     let issuer = state.issuer().ok();
-    let place = issuer.and_then(|issuer| issuer.place_of_letter(None));
+    let place = issuer.and_then(|issuer| issuer.email_redirect(None));
     change
         .run(async |connection, body| {
             let is_pending =
@@ -143,7 +143,7 @@ async fn set_member(
             let is_mailed = invited_until.is_some() && place.is_some();
             if is_mailed && let Some(place) = &place {
                 db::resign(&mut *connection).await?;
-                links::post_letter(&mut *connection, "invite", &email, place, None).await?;
+                links::queue_email(&mut *connection, "invite", &email, place, None).await?;
             }
             Reply::ok(&AddedMember {
                 email: email.clone(),

@@ -10,7 +10,7 @@ use devart_api_base::issuer::Issuer;
 use devart_api_base::state::AppState;
 use devart_kit::db::{Database, Pulse};
 use devart_kit::listener::Listener;
-use devart_kit::mail::{Letter, Mailer};
+use devart_kit::mail::{Mailer, Template};
 use devart_kit::outbox::{self, Delivery, HandlerError, OutboxHandler, OutboxOptions};
 use devart_kit::secret::Secret;
 use serde::de::IgnoredAny;
@@ -26,7 +26,7 @@ const PAUSE: Duration = Duration::from_secs(10);
 struct EmailHandler(AppState);
 
 /// Sends emails until shutdown, if a mail server is configured.
-pub async fn deliver_letters(state: AppState, listener: Listener, shutdown: CancellationToken) {
+pub async fn deliver_emails(state: AppState, listener: Listener, shutdown: CancellationToken) {
     match state.issuer() {
         Ok(issuer) if issuer.mailer.is_some() => {}
         Ok(_) => return tracing::warn!("no email will be sent: SMTP_URL is not set"),
@@ -64,19 +64,20 @@ impl OutboxHandler for EmailHandler {
 
     async fn handle(&self, delivery: Delivery<IgnoredAny>) -> Result<(), HandlerError> {
         let (pool, token) = (&self.0.pools.people, Secret::random());
-        let due = links::write_letter(pool, delivery.id, &token).await;
+        let due = links::prepare_email(pool, delivery.id, &token).await;
         let Some(due) = due.map_err(HandlerError::retry)? else {
             return Ok(());
         };
         let (issuer, mailer) = self.way();
-        let (Some(letter), Ok(place)) = (Letter::named(&due.letter), Url::parse(&due.place)) else {
+        let (Some(template), Ok(place)) = (Template::named(&due.template), Url::parse(&due.place))
+        else {
             let problem = format!(
                 "cannot send the email {} with a link to {}",
-                due.letter, due.place
+                due.template, due.place
             );
             return Err(HandlerError::Permanent(problem));
         };
-        let mail = issuer.mail(letter, &due.email, &token, &place);
+        let mail = issuer.mail(template, &due.email, &token, &place);
         let sent = mailer.send(&mail).await;
         sent.map_err(|error| match error.is_final {
             true => HandlerError::Permanent(error.to_string()),

@@ -218,7 +218,7 @@ impl SandboxWait {
     ///
     /// # Errors
     /// 400 naming `wait_seconds` when it is more than 30.
-    pub fn patience(&self) -> ApiResult<Duration> {
+    pub fn timeout(&self) -> ApiResult<Duration> {
         match self.wait_seconds.unwrap_or(0) {
             seconds @ 0..=LONGEST_WAIT_SECONDS => Ok(Duration::from_secs(seconds.into())),
             _ => {

@@ -113,7 +113,7 @@ async fn get(
     Id(id): Id,
     UrlQuery(wait): UrlQuery<SandboxWait>,
 ) -> ApiResult<Json<Sandbox>> {
-    let deadline = Instant::now() + wait.patience()?;
+    let deadline = Instant::now() + wait.timeout()?;
     let mut waiting = None;
     loop {
         let mut changed = pin!(state.sandbox_changed.notified());

@@ -18,7 +18,7 @@ use crate::keyed_semaphore::{KeyedPermit, KeyedSemaphore};
 const SHARE: usize = 8;
 
 /// How long a request waits for free quota.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The timeout for receiving a body. GitHub waits equally long for a response.
 const SENDING_TIME: Duration = Duration::from_secs(10);
@@ -27,26 +27,26 @@ const SENDING_TIME: Duration = Duration::from_secs(10);
 pub struct BodyQuota {
     kibibytes: Arc<Semaphore>,
     senders: KeyedSemaphore<IpAddr>,
-    patience: Duration,
+    wait_timeout: Duration,
     sending_time: Duration,
 }
 
 impl BodyQuota {
     /// Creates a quota that fits `bodies` bodies of the maximum size.
     pub fn new(bodies: usize, bounds: Bounds) -> Self {
-        Self::with_times(bodies, bounds, PATIENCE, SENDING_TIME)
+        Self::with_times(bodies, bounds, TIMEOUT, SENDING_TIME)
     }
 
     fn with_times(
         bodies: usize,
         bounds: Bounds,
-        patience: Duration,
+        wait_timeout: Duration,
         sending_time: Duration,
     ) -> Self {
         Self {
             kibibytes: Arc::new(Semaphore::new(bodies * bounds.kept.div_ceil(1024))),
-            senders: KeyedSemaphore::new(bodies.div_ceil(SHARE), patience),
-            patience,
+            senders: KeyedSemaphore::new(bodies.div_ceil(SHARE), wait_timeout),
+            wait_timeout,
             sending_time,
         }
     }
@@ -83,7 +83,7 @@ impl BodyQuota {
             .map_err(|_| ApiError::internal())?;
         Ok(Place {
             held,
-            patience: self.patience,
+            wait_timeout: self.wait_timeout,
             _turn: turn,
         })
     }
@@ -92,7 +92,7 @@ impl BodyQuota {
 /// One body's share of the quota, which is released on drop.
 pub struct Place {
     held: OwnedSemaphorePermit,
-    patience: Duration,
+    wait_timeout: Duration,
     _turn: KeyedPermit,
 }
 
@@ -108,7 +108,9 @@ impl Place {
         }
         let missing = u32::try_from(missing).map_err(|_| ApiError::internal())?;
         let more = Arc::clone(self.held.semaphore()).acquire_many_owned(missing);
-        let more = timeout(self.patience, more).await.map_err(|_| no_room())?;
+        let more = timeout(self.wait_timeout, more)
+            .await
+            .map_err(|_| no_room())?;
         self.held.merge(more.map_err(|_| ApiError::internal())?);
         Ok(())
     }

@@ -9,7 +9,7 @@ mod redirects;
 
 use anyhow::Context;
 use devart_kit::config::comma_separated;
-use devart_kit::mail::{Letter, Mail, Mailer};
+use devart_kit::mail::{Mail, Mailer, Template};
 use devart_kit::secret::Secret;
 use url::Url;
 
@@ -57,20 +57,20 @@ impl Issuer {
 
     /// The redirect URL for an email's link: `wish` if it is allowed, otherwise the default.
     /// Returns `None` without a mail server, in which case no email is sent.
-    pub fn place_of_letter(&self, wish: Option<&str>) -> Option<Url> {
+    pub fn email_redirect(&self, wish: Option<&str>) -> Option<Url> {
         self.mailer.as_ref().map(|_| self.redirects.choose(wish))
     }
 
     /// Builds an email whose link redeems `token` and then redirects to `place`.
-    pub fn mail(&self, letter: Letter, to: &str, token: &Secret, place: &Url) -> Mail {
-        if !letter.opens_something() {
-            return letter.write(to, place.as_str());
+    pub fn mail(&self, template: Template, to: &str, token: &Secret, place: &Url) -> Mail {
+        if !template.opens_something() {
+            return template.write(to, place.as_str());
         }
         let mut link = self.public_url.clone();
         link.set_path(&format!("{}auth/v1/verify", link.path()));
         link.query_pairs_mut()
             .append_pair("token", &token.text())
             .append_pair("redirect_to", place.as_str());
-        letter.write(to, link.as_str())
+        template.write(to, link.as_str())
     }
 }

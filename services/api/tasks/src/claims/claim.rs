@@ -33,12 +33,12 @@ impl Claim<'_> {
     ///
     /// # Errors
     /// The database's refusal, or 429 when the agent has too many waiting claims.
-    pub async fn run(&mut self, patience: Duration) -> ApiResult<Vec<ClaimedTask>> {
-        if patience.is_zero() {
+    pub async fn run(&mut self, timeout: Duration) -> ApiResult<Vec<ClaimedTask>> {
+        if timeout.is_zero() {
             let _slot = self.state.claim_slots.acquire().await;
             return self.attempt().await;
         }
-        let deadline = Instant::now() + patience;
+        let deadline = Instant::now() + timeout;
         let was_idle = match self.session.identity {
             Identity::Agent { id } => self.state.idle_agents.take(&id).is_some(),
             _ => false,

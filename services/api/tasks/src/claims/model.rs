@@ -156,7 +156,7 @@ pub struct Lease {
 
 impl ClaimRequest {
     /// How long to wait for a task.
-    pub fn patience(&self) -> Duration {
+    pub fn timeout(&self) -> Duration {
         Duration::from_secs(self.wait_seconds)
     }
 }

@@ -66,7 +66,7 @@ async fn claim(
         max_tasks: request.max_tasks,
         key,
     };
-    match claim.run(request.patience()).await {
+    match claim.run(request.timeout()).await {
         Ok(items) if items.is_empty() => Ok(StatusCode::NO_CONTENT.into_response()),
         Ok(items) => Ok(Json(ClaimedTasks { items }).into_response()),
         Err(error) => {

@@ -26,7 +26,7 @@ use super::model::{
 };
 
 /// How long a search waits for its query to be embedded. After that it uses only text search.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The polling interval, needed because wake-ups may be lost.
 const BETWEEN_LOOKS: Duration = Duration::from_millis(250);
@@ -115,7 +115,7 @@ async fn search(
 /// Waits until the bridge has embedded the query, or until the timeout. Holds no connection while
 /// it waits.
 async fn wait_for_vector(state: &AppState, session: &Session, query: &str) -> ApiResult<()> {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         let mut embedded = pin!(state.embedded.notified());
         // Subscribe before reading, so that no wake-up is missed.

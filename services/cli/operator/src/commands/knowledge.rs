@@ -20,7 +20,7 @@ pub use collection::{Collection, Store};
 pub use import::{Imported, import};
 
 /// How long a search waits for its query to be embedded.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The subcommands of `devart knowledge`.
 #[derive(Debug, Subcommand)]
@@ -167,7 +167,7 @@ async fn find(db: &mut PgConnection, query: &str, results: i32) -> Result<Vec<Fo
             .fetch_one(&mut *db)
             .await
             .map_err(refusal)?;
-        if is_ready || began_at.elapsed() > PATIENCE {
+        if is_ready || began_at.elapsed() > TIMEOUT {
             break;
         }
         tokio::time::sleep(Duration::from_millis(20)).await;

@@ -23,7 +23,7 @@ use crate::table::Format;
 use crate::{columns, names};
 
 /// How long to wait for a requested sandbox to start.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 const BETWEEN_LOOKS: Duration = Duration::from_millis(250);
 
@@ -240,7 +240,7 @@ async fn request(db: &mut PgConnection, it: &Request) -> Result<()> {
 }
 
 async fn wait_until_it_runs(db: &mut PgConnection, id: Uuid) -> Result<()> {
-    let give_up_at = Instant::now() + PATIENCE;
+    let give_up_at = Instant::now() + TIMEOUT;
     loop {
         let (status, why): (String, Option<String>) = sqlx::query_as(
             "select status::text, coalesce(reason, phase_reason)

@@ -10,7 +10,7 @@ use clap::{Subcommand, ValueEnum};
 use devart_common::installation::Installation;
 use devart_common::layout::Layout;
 use devart_common::{database, random};
-use devart_kit::mail::{Letter, MailArgs, Mailer};
+use devart_kit::mail::{MailArgs, Mailer, Template};
 use devart_kit::password;
 use devart_kit::secret::Secret;
 use sqlx::{Connection, PgConnection};
@@ -222,7 +222,7 @@ async fn mail(mailer: Option<Mailer>, email: &str, link: &str) -> Result<()> {
         say!("No email was sent because SMTP_URL is not set. Send the link yourself.");
         return Ok(());
     };
-    let sent = mailer.send(&Letter::Invite.write(email, link)).await;
+    let sent = mailer.send(&Template::Invite.write(email, link)).await;
     sent.context("the email could not be sent: send the link yourself")?;
     say!("It was sent by email.");
     Ok(())

@@ -16,7 +16,7 @@ use crate::http_load::read_answer;
 
 pub const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(15);
 pub const LONG_POLL: Duration = Duration::from_secs(20);
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// One connection of an agent to the API.
 pub struct Connection {
@@ -46,7 +46,7 @@ impl Connection {
         loop {
             ticks.tick().await;
             let started = Instant::now();
-            self.send("PUT /api/agents/heartbeat", "", &body, PATIENCE)
+            self.send("PUT /api/agents/heartbeat", "", &body, TIMEOUT)
                 .await;
             self.tally
                 .seen()
@@ -61,7 +61,7 @@ impl Connection {
         sleep(delay).await;
         loop {
             let key = format!("idempotency-key: {}\r\n", random::word(24));
-            let answer = self.send("POST /api/tasks/claim", &key, &body, LONG_POLL + PATIENCE);
+            let answer = self.send("POST /api/tasks/claim", &key, &body, LONG_POLL + TIMEOUT);
             let Some(answer) = answer.await else {
                 sleep(Duration::from_secs(1)).await;
                 continue;
@@ -75,7 +75,7 @@ impl Connection {
                     .push(epoch.elapsed().as_micros() as u64 - created);
                 let done = json!({"status": "DONE", "lease_token": task["lease_token"]});
                 let target = format!("PUT /api/tasks/{id}/status");
-                self.send(&target, "", &done.to_string(), PATIENCE).await;
+                self.send(&target, "", &done.to_string(), TIMEOUT).await;
             }
         }
     }
@@ -86,7 +86,7 @@ impl Connection {
         target: &str,
         headers: &str,
         body: &str,
-        patience: Duration,
+        time_limit: Duration,
     ) -> Option<Value> {
         let request = format!(
             "{target} HTTP/1.1\r\nhost: 127.0.0.1\r\nx-agent-key: {}\r\n{headers}\
@@ -94,7 +94,7 @@ impl Connection {
             self.key,
             body.len()
         );
-        let answer = timeout(patience, self.exchange(&request)).await;
+        let answer = timeout(time_limit, self.exchange(&request)).await;
         let answer = answer.ok().and_then(Result::ok);
         self.tally.seen().failed_requests += u64::from(answer.is_none());
         answer

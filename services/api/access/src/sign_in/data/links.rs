@@ -34,9 +34,10 @@ pub struct OpenedLink {
 
 /// An email that is due to be sent.
 #[derive(Deserialize)]
-pub struct DueLetter {
+pub struct DueEmail {
     /// The name of its template.
-    pub letter: String,
+    #[serde(rename = "letter")]
+    pub template: String,
     pub email: String,
     /// The URL to which its link redirects.
     pub place: String,
@@ -44,15 +45,15 @@ pub struct DueLetter {
 
 /// Queues an email that needs only an address: `recovery` or `invite`. Its link redirects to
 /// `place`. Runs as the login role.
-pub async fn post_letter(
+pub async fn queue_email(
     db: impl PgExecutor<'_>,
-    letter: &str,
+    template: &str,
     email: &str,
     place: &Url,
     code_challenge: Option<&str>,
 ) -> sqlx::Result<()> {
     sqlx::query("select devart_private.post_letter($1, $2, $3, $4)")
-        .bind(letter)
+        .bind(template)
         .bind(email)
         .bind(place.as_str())
         .bind(code_challenge)
@@ -77,14 +78,14 @@ pub async fn ask_for_sign_up(pool: &Pool, user: &NewUser, place: &Url) -> sqlx::
 
 /// Prepares an email of the outbox, and stores the hash of its link's token. Returns `None` if the
 /// email is obsolete.
-pub async fn write_letter(pool: &Pool, id: i64, token: &Secret) -> sqlx::Result<Option<DueLetter>> {
-    let letter: Option<Json<DueLetter>> =
+pub async fn prepare_email(pool: &Pool, id: i64, token: &Secret) -> sqlx::Result<Option<DueEmail>> {
+    let due: Option<Json<DueEmail>> =
         sqlx::query_scalar("select devart_private.write_letter($1, $2)")
             .bind(id)
             .bind(&token.sha256()[..])
             .fetch_one(OneTrip::Alone(pool))
             .await?;
-    Ok(letter.map(|Json(letter)| letter))
+    Ok(due.map(|Json(due)| due))
 }
 
 /// Returns a link's type, and stores `code` for the page to which it redirects.

@@ -52,11 +52,11 @@ async fn recover(
     // reveal which addresses are known to the account.
     let is_known = account.as_ref().is_some_and(|it| it.is_known_address);
     let is_wanted = is_known || attempts.count_stranger(&email).is_ok();
-    let place = issuer.place_of_letter(query.redirect_to.as_deref());
+    let place = issuer.email_redirect(query.redirect_to.as_deref());
     if let Some(place) = place.filter(|_| is_wanted) {
         // Whether the account exists is checked only when the email is sent.
         let (pool, challenge) = (&state.pools.people, code_challenge.as_deref());
-        links::post_letter(OneTrip::Alone(pool), "recovery", &email, &place, challenge).await?;
+        links::queue_email(OneTrip::Alone(pool), "recovery", &email, &place, challenge).await?;
     }
     Ok(Json(json!({})))
 }

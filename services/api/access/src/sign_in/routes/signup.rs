@@ -62,7 +62,7 @@ async fn signup(
         code_challenge: checked_challenge(request.code_challenge)?,
     };
     let answer = unconfirmed(&user)?;
-    let place = issuer.place_of_letter(query.redirect_to.as_deref());
+    let place = issuer.email_redirect(query.redirect_to.as_deref());
     if let Some(place) = place.filter(|_| is_wanted) {
         links::ask_for_sign_up(&state.pools.people, &user, &place).await?;
     }

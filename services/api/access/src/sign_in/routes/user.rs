@@ -64,7 +64,7 @@ async fn put(
         user_metadata: wanted.data,
         email,
     };
-    let place = issuer.place_of_letter(query.redirect_to.as_deref());
+    let place = issuer.email_redirect(query.redirect_to.as_deref());
     let session = (user.id, who.session_id);
     let user = accounts::change(pool, session, &changes, place.as_ref()).await?;
     Ok(Json(user))

@@ -82,7 +82,7 @@ async fn verify(
     let token = presented(&token, "otp_expired")?;
     let (pool, purpose) = (&state.pools.people, request.r#type.name());
     let (refresh, address) = (Secret::random(), from.to_string());
-    let (email, place) = (request.email.as_deref(), issuer.place_of_letter(None));
+    let (email, place) = (request.email.as_deref(), issuer.email_redirect(None));
     let place = place.as_ref();
     let session = links::use_token(pool, &token, purpose, email, &refresh, &address, place).await?;
     answer(&state, session, &refresh).map(Json)
