@@ -65,7 +65,7 @@ suites! {
     the_sdk_asks_people_before_it_acts:
         "sdk" ["tests/test_approvals.py"]
     the_sdk_reads_and_reviews_pull_requests:
-        "sdk" ["tests/test_reviews.py"]
+        "sdk" ["tests/test_reviews.py", "tests/test_proposals.py"]
     the_files_of_a_workspace_equal_those_of_a_calm_run:
         "sdk" ["tests/test_random_workspaces.py"]
     the_sdk_runs_commands_in_sandboxes:

@@ -17,6 +17,7 @@ from devart._application.connections import Connection, Connections
 from devart._application.events import Question, StreamEvent
 from devart._application.tasks import TaskHandle, Tasks
 from devart._application.workflows import WorkflowRun, Workflows
+from devart._github.proposals import Checkout
 from devart._money.gateway import GatewayOptions
 from devart._turns.files import TaskFile
 from devart._turns.turns import Turn
@@ -91,6 +92,7 @@ __all__ = [
     "BudgetRefused",
     "ChangedFile",
     "Charge",
+    "Checkout",
     "Child",
     "Client",
     "CommandResult",

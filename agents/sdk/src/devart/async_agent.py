@@ -253,6 +253,8 @@ class AsyncAgentSDK(Tools):
     review = _in_thread(AgentSDK.review)
     review_if_approved = _in_thread(AgentSDK.review_if_approved)
     conclude = _in_thread(AgentSDK.conclude)
+    checkout = _in_thread(AgentSDK.checkout)
+    propose = _in_thread(AgentSDK.propose)
     emergency_stop = _in_thread(AgentSDK.emergency_stop)
     resume_work = _in_thread(AgentSDK.resume_work)
     pause = _in_thread(AgentSDK.pause)

@@ -27,6 +27,7 @@ from devart._core.task_in_hand import task_in_hand
 from devart._core.text import storable
 from devart._core.threads import in_thread
 from devart._core.usd import estimated_usd, exact_usd
+from devart._github.proposals import Proposals
 from devart._github.reviews import Reviews
 from devart._logs.append import TaskLogs
 from devart._logs.buffer import buffers
@@ -74,6 +75,7 @@ _OUTSIDE_ACTS = frozenset({"once", "publish", "egress"})
 class Client(
     Money,
     Gateway,
+    Proposals,
     Turns,
     Streams,
     Tools,

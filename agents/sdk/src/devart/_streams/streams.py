@@ -17,7 +17,7 @@ from devart._transport.transport import Patience
 _MAX_CHUNK_BYTES = 256 * 1024
 _NEED_NO_FLUSH = ("/logs", "/extend-lease", "/gateway", "/release")
 # A refused stream stops these. It never keeps finished work or a failure from being recorded.
-_CONTINUE_THE_TASK = ("/wait", "/questions", "/approvals", "/begin", "/tool-calls")
+_CONTINUE_THE_TASK = ("/wait", "/proposal", "/questions", "/approvals", "/begin", "/tool-calls")
 
 # By process and lease token, because another client may end the attempt.
 _outputs: WeakValueDictionary[tuple[int, str], Output] = WeakValueDictionary()

@@ -1,0 +1,92 @@
+"""Reading the difference between a working tree and its commit.
+
+A model's tools can write the folder's `.git`, whose configuration and hooks name programs. So git
+runs in a new git directory here, which borrows only the objects.
+"""
+
+from __future__ import annotations
+
+import os
+from collections import Counter
+from typing import Any
+
+from devart._core.errors import TaskFailed
+from devart._github.git import Git
+
+_MAX_PATCH_BYTES = 25 * 1024 * 1024
+_SUBMODULE = "160000"
+
+
+def borrow_objects(git: Git, commit: str) -> bool:
+    """Use the folder's objects unless they lead elsewhere. Return whether they have the commit."""
+    objects = git.folder / ".git/objects"
+    if os.path.realpath(objects) != str(objects) or os.path.lexists(objects / "info/alternates"):
+        return False
+    (git.directory / "objects/info/alternates").write_bytes(os.fsencode(objects))
+    return b" commit " in git("cat-file", "--batch-check", stdin=commit.encode())
+
+
+class Change:
+    """The changed files of a working tree, without those that git ignores."""
+
+    def __init__(self, git: Git, parent: str) -> None:
+        self._git = git
+        self.parent = parent
+        self.tree = _write_tree(git, parent)
+        self.files: list[dict[str, Any]] = []
+        listed = git("diff-tree", "-r", "-z", *self._range()).decode(errors="surrogateescape")
+        fields = listed.split("\0")[:-1]
+        for entry, path in zip(fields[::2], fields[1::2], strict=True):
+            _, mode, _, blob, status = entry.split()
+            state = {"mode": mode, "blob": blob}
+            self.files.append({"path": path, **(dict.fromkeys(state) if status == "D" else state)})
+
+    def patch(self) -> bytes | None:
+        """Return the patch, or None if it is too large to store."""
+        file = self._git.directory / "proposal.patch"
+        self._git("diff-tree", "-p", "--binary", "--full-index", f"--output={file}", *self._range())
+        return file.read_bytes() if file.stat().st_size <= _MAX_PATCH_BYTES else None
+
+    def blobs(self, max_files: int, max_bytes: int) -> bytes:
+        """Return the new contents as `git cat-file --batch` prints them, if they can be sent."""
+        paths = [it["path"] for it in self.files]
+        for path in paths:
+            if (shown := path.encode(errors="replace").decode()) != path:
+                raise TaskFailed(f"the name {shown!r} is not UTF-8: rename it", retryable=False)
+        _check_limit("files", dict.fromkeys(paths, 1), max_files)
+        new = {it["blob"]: it["path"] for it in self.files if it["mode"] not in (None, _SUBMODULE)}
+        ids = "\n".join(new).encode()
+        sizes = self._git("cat-file", "--batch-check=%(objectsize)", stdin=ids).split()
+        _check_limit("bytes", dict(zip(new.values(), map(int, sizes), strict=True)), max_bytes)
+        return self._git("cat-file", "--batch", stdin=ids)
+
+    def _range(self) -> list[str]:
+        return ["--no-renames", "--ignore-submodules=none", self.parent, self.tree, "--"]
+
+
+def _write_tree(git: Git, parent: str) -> str:
+    git("read-tree", parent)
+    entries = os.fsdecode(git("ls-files", "--stage", "-z")).split("\0")
+    submodules = [it.split("\t", 1)[1] for it in entries if it.startswith(_SUBMODULE)]
+    for path in submodules:
+        if any((git.folder / path).glob("*")) and not (git.folder / path / ".git").exists():
+            raise TaskFailed(f"a proposal cannot change the submodule {path}", retryable=False)
+    # `git add` would run `git status` in each submodule, with that submodule's configuration.
+    git("update-index", "--assume-unchanged", "--", *submodules)
+    git("add", "--all")
+    git("update-index", "--no-assume-unchanged", "--", *submodules)
+    git("update-index", "--remove", "--", *submodules)
+    return git("write-tree").decode().strip()
+
+
+def _check_limit(unit: str, amounts: dict[str, int], limit: int) -> None:
+    folders: Counter[str] = Counter()
+    for path, amount in amounts.items():
+        folders[path.split("/")[0]] += amount
+    if folders.total() > limit:
+        largest = ", ".join(f"{name} ({amount})" for name, amount in folders.most_common(3))
+        raise TaskFailed(
+            f"the change has {folders.total()} {unit}, and the limit is {limit}. Most are in "
+            f"{largest}. Add generated files to .gitignore, or split the issue",
+            retryable=False,
+        )

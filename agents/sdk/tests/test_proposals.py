@@ -1,0 +1,160 @@
+"""Checkouts and proposals, with real git and a mock API."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import subprocess
+import uuid
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+from flaky_server import Answer
+from stand_in import Request, StandIn, json_answer, stand_in
+
+from devart import AgentSDK, StepRefused, Task, TaskFailed, TaskWaits
+
+
+def sh(folder: Path, script: str) -> str:
+    environment = {"PATH": os.environ["PATH"], "EMAIL": "ada@example.com"}
+    environment |= {"GIT_AUTHOR_NAME": "Ada", "GIT_COMMITTER_NAME": "Ada"}
+    command = ["sh", "-ec", script]
+    return subprocess.check_output(command, cwd=folder, env=environment, text=True).strip()
+
+
+class Repository(StandIn):
+    """Serves a repository as static files, and offers the last patch to the next turn."""
+
+    client: AgentSDK
+
+    def __init__(self, origin: Path) -> None:
+        super().__init__()
+        self.origin = origin
+        self.files: dict[str, bytes] = {}
+        self.source: dict[str, Any] = {"branch": "devart/issue-1", "prompt": "Fix it."}
+        self.source |= {"is_turn": True, "can_propose": True, "max_files": 9, "max_bytes": 999}
+
+    def push(self, script: str) -> None:
+        commit = "git add -A; git commit -qm change; git update-server-info; git rev-parse HEAD"
+        self.source["commit"] = sh(self.origin, f"{script}; {commit}")
+
+    def turn(self) -> tuple[Task, Path]:
+        self.offer()
+        return self.client.claim()[0], self.origin.parent / str(uuid.uuid4())
+
+    def edited(self, script: str) -> tuple[Task, Path]:
+        task, folder = self.turn()
+        self.client.checkout(task, folder)
+        sh(folder, script)
+        return task, folder
+
+    def proposed(self, task: Task, folder: Path) -> dict[str, str | None]:
+        self.script("proposal", json_answer(id="1", state="inspecting", error=None))
+        with pytest.raises(TaskWaits):
+            self.client.propose(task, folder, body="Fixed.")
+        return {it["path"]: it["mode"] for it in self.asked("proposal")[-1]["files"]}
+
+    def answer(self, request: Request) -> Answer:
+        path, _, name = request.path.partition("?name=")
+        patch = self.files.get("proposal.patch", b"")
+        if "/git/" in path:
+            file = self.origin / ".git" / path.split("/git/")[1].split("?")[0]
+            return Answer(200, file.read_bytes()) if file.exists() else Answer(404)
+        if request.action == "checkout":
+            return json_answer(**self.source, patch={"task_id": "1"} if patch else None)
+        if request.action == "files":
+            if name:
+                self.files[name] = request.body
+            row = {"id": "patch", "task_id": "1", "kind": "output", "name": "proposal.patch"}
+            row["content_type"] = "text/plain"
+            return json_answer(**row, size=0, items=[{**row, "size": len(patch)}], next_cursor=None)
+        if request.action == "patch":
+            return Answer(200, patch, {"Content-Type": "application/octet-stream"})
+        return super().answer(request)
+
+
+@pytest.fixture
+def repo(tmp_path: Path) -> Iterator[Repository]:
+    sh(tmp_path, "git init -q origin")
+    with stand_in(Repository(tmp_path / "origin")) as repo, AgentSDK(repo.url, "dva_key") as client:
+        repo.client = client
+        repo.push("echo a >a; echo b >b; echo '*.log' >.gitignore")
+        yield repo
+
+
+def test_a_proposal_has_the_tree_that_git_computes(repo: Repository) -> None:
+    task, folder = repo.edited(
+        r"git rm -q b; git commit -qm own; chmod +x a; ln -s a ü; printf '\0\r\n' >c; touch x.log"
+    )
+    assert repo.client.checkout(task, folder).prompt == "Fix it."
+    assert repo.proposed(task, folder) == {"a": "100755", "b": None, "c": "100644", "ü": "120000"}
+    assert repo.asked("proposal")[0]["tree"] == sh(folder, "git add -A; git write-tree")
+    assert b" blob 3\n\0\r\n\n" in repo.files["proposal.blobs"]
+    assert "dva_key" not in (folder / ".git/config").read_text()
+
+
+def test_the_folders_git_configuration_is_not_used(repo: Repository, tmp_path: Path) -> None:
+    repo.push("git init -q lib; git -C lib commit -q --allow-empty -m lib")
+    task, folder = repo.edited(
+        f"""cp -r {repo.origin}/lib .; echo '* filter=f' >.gitattributes
+        mkdir .git/info; echo new >.git/info/exclude; touch new
+        for it in . lib; do for key in core.fsmonitor filter.f.clean; do
+            git -C $it config $key 'touch {tmp_path}/ran; false'
+        done; done"""
+    )
+    assert list(repo.proposed(task, folder)) == [".gitattributes", "new"]
+    assert not (tmp_path / "ran").exists()
+
+
+def test_no_change_and_a_fork_propose_nothing(repo: Repository) -> None:
+    task, folder = repo.edited("touch x.log")
+    shutil.rmtree(folder / ".git")
+    repo.client.propose(task, folder)
+    assert not repo.files
+    repo.source["can_propose"] = False
+    repo.client.propose(*repo.edited("touch new"))
+    assert list(repo.files) == ["proposal.patch"]
+
+
+@pytest.mark.parametrize(
+    ("push", "conflicts", "note", "has_change"),
+    [
+        ("touch c", (), "already applied", True),
+        ("echo theirs >a", ("a",), "must resolve in: a", True),
+        ("rm b", ("a", "b"), "no longer applies", False),
+    ],
+)
+def test_the_next_turn_gets_an_unpublished_change(
+    repo: Repository, push: str, conflicts: tuple[str, ...], note: str, has_change: bool
+) -> None:
+    repo.proposed(*repo.edited("echo mine >a; echo mine >b"))
+    repo.push(push)
+    task, folder = repo.turn()
+    checkout = repo.client.checkout(task, folder)
+    assert checkout.conflicts == conflicts
+    assert note in checkout.prompt
+    assert ("mine" in (folder / "a").read_text()) == has_change
+
+
+@pytest.mark.parametrize(
+    ("script", "cause"),
+    [
+        ("mkdir out; cd out; touch $(seq 10)", r"10 files.*out \(10\)"),
+        ("seq 999 >a", "3888 bytes"),
+        (r"touch $(printf 'a\377')", "not UTF-8"),
+    ],
+)
+def test_a_refused_change_keeps_its_patch(repo: Repository, script: str, cause: str) -> None:
+    with pytest.raises(TaskFailed, match=cause) as failure:
+        repo.client.propose(*repo.edited(script))
+    assert not failure.value.retryable
+    assert list(repo.files) == ["proposal.patch"]
+
+
+def test_another_folder_is_refused(repo: Repository) -> None:
+    with pytest.raises(StepRefused, match="empty folder"):
+        repo.client.checkout(repo.turn()[0], repo.origin)
+    with pytest.raises(StepRefused, match="call checkout"):
+        repo.client.propose(repo.turn()[0], repo.origin)
