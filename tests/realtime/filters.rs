@@ -171,3 +171,50 @@ async fn many_conditions_are_asked_together_and_nobody_has_too_many() -> Result<
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn a_filters_first_timeout_does_not_close_it_with_anothers_last() -> Result<()> {
+    let world = World::start().await?;
+    world.sql(ROWS).await?;
+    let token = token(world.db.person("viewer").await?);
+    let slow = |end: &str| {
+        let filter = format!(r"line=match.^(a*)(a*)(a*)\1\2\3{end}$");
+        json!([{"event": "*", "schema": "public", "table": "rows", "filter": filter}])
+    };
+    let (mut early, mut late) = (world.realtime.page().await?, world.realtime.page().await?);
+    for id in 1..=3 {
+        early.follow("slow", &token, &slow("b")).await?;
+        if id == 3 {
+            late.follow("slow", &token, &slow("[bc]")).await?;
+        }
+        let row = format!("({id}, repeat('a', 2001) || 'b')");
+        let insert = format!("insert into public.rows (id, line) values {row}");
+        world.sql(&insert).await?;
+        early.hear().await?;
+    }
+    assert_eq!(late.hear().await?.event, "phx_error");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_join_that_waits_fails_unless_it_is_subscribed() -> Result<()> {
+    let world = World::start().await?;
+    let token = token(world.db.person("viewer").await?);
+    let mut page = world.realtime.page().await?;
+    for (table, filter, wait, status) in [
+        ("marks", "n=eq.1", true, "ok"),
+        ("marks", "missing=eq.1", true, "error"),
+        ("missing", "", true, "error"),
+        ("missing", "", false, "ok"),
+    ] {
+        let config = json!({
+            "postgres_changes": [{"event": "*", "table": table, "filter": filter}],
+            "postgres_changes_options": {"wait": wait, "timeout": 1e300},
+        });
+        let join = json!({"config": config, "access_token": token});
+        let reference = page.say("realtime:a", "phx_join", join).await?;
+        let answer = page.answer(&reference).await?;
+        assert_eq!(answer["status"], status, "{answer}");
+    }
+    Ok(())
+}

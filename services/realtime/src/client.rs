@@ -80,6 +80,8 @@ struct Membership {
     /// The reference of its join message, which distinguishes it from earlier joins of the topic.
     join: Option<String>,
     token: Arc<str>,
+    /// See [`Join::wait`].
+    wait: Option<Duration>,
     /// `None` until the join is admitted.
     channel: Option<Arc<Channel>>,
     /// A new token that arrived while the join was pending.
@@ -243,6 +245,7 @@ impl Client {
         let membership = Membership {
             join: message.reference.clone(),
             token,
+            wait: join.wait,
             channel: None,
             next_token: None,
         };
@@ -255,11 +258,11 @@ impl Client {
         let Some(membership) = self.channels.get(&message.topic) else {
             return;
         };
-        let token = Arc::clone(&membership.token);
+        let (token, wait) = (Arc::clone(&membership.token), membership.wait);
         let (shared, known) = (Arc::clone(&self.shared), Arc::clone(&self.known));
         let project = self.project.clone();
         self.pending.spawn(async move {
-            let admitted = admit(&shared, &known, &token, project.as_deref(), bindings).await;
+            let admitted = admit(&shared, &known, &token, project.as_deref(), bindings, wait).await;
             Outcome::Joined(message, admitted)
         });
     }

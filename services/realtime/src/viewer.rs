@@ -55,7 +55,7 @@ pub enum NotLetIn {
 impl From<AuthError> for NotLetIn {
     fn from(error: AuthError) -> Self {
         match error {
-            AuthError::Refused(_) | AuthError::KeysUnavailable => Self::Refused(error.to_string()),
+            AuthError::Refused(_) => Self::Refused(error.to_string()),
             _ => Self::Unknown,
         }
     }
@@ -171,6 +171,12 @@ mod tests {
         let another = viewer(&json!({"sub": "b"}), "admin");
         assert!(!first.is_like(&another));
         assert_eq!(first.by_role, another.by_role);
+    }
+
+    #[test]
+    fn an_unavailable_key_server_refuses_nobody() {
+        let error = NotLetIn::from(AuthError::KeysUnavailable);
+        assert!(matches!(error, NotLetIn::Unknown));
     }
 
     #[test]

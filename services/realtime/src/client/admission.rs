@@ -50,8 +50,9 @@ pub async fn admit(
     token: &Arc<str>,
     project: Option<&str>,
     bindings: Vec<Binding>,
+    wait: Option<Duration>,
 ) -> Result<Admitted, String> {
-    let admitted = tokio::time::timeout(TIMEOUT, async {
+    let admitted = tokio::time::timeout(wait.unwrap_or(TIMEOUT), async {
         let epoch = until_live(shared).await;
         let mut turn = known.0.lock().await;
         let viewer = let_in(shared, &mut turn, token, project, epoch).await;
@@ -76,6 +77,10 @@ pub async fn admit(
         }
         let said = match problems[..] {
             [] => ("ok", "Subscribed to PostgreSQL".to_owned()),
+            _ if wait.is_some() => {
+                let problems = problems.join("; ");
+                return Err(format!("RealtimeDisabledForConfiguration: {problems}"));
+            }
             _ => ("error", problems.join("; ")),
         };
         Ok(Admitted {
@@ -90,7 +95,10 @@ pub async fn admit(
     admitted.await.unwrap_or_else(|_| {
         let stream = shared.stream.borrow().clone();
         tracing::debug!(?stream, "a client could not join in time");
-        Err("the change stream is temporarily unavailable; try again".to_owned())
+        let code = wait.map_or("", |_| "PostgresChangesSubscribeTimeout: ");
+        Err(format!(
+            "{code}the change stream is temporarily unavailable; try again"
+        ))
     })
 }
 

@@ -138,13 +138,12 @@ impl<'a> Audience<'a> {
         self.answers = answered.answers;
         if !answered.slow.is_empty() {
             let (slow, reason) = (&answered.slow, "the filter of this channel takes too long");
-            match fanout.slow_filters.note(slow) {
-                true => fanout.registry.close(self.who_asks(slow), reason),
-                false => fanout.registry.interrupt(self.who_asks(slow), reason),
-            }
+            let exhausted = fanout.slow_filters.note(slow);
+            fanout.registry.close(self.who_asks(&exhausted), reason);
+            fanout.registry.interrupt(self.who_asks(slow), reason);
         }
         let unasked = self.who_asks(&answered.unasked);
-        let reason = "there are too many filters; try again later";
+        let reason = "the filters could not be evaluated in time; try again later";
         fanout.registry.interrupt(unasked, reason);
     }
 

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use crate::filter::{Answers, Asked};
 use crate::pgoutput::Row;
 use crate::table::Table;
-use devart_kit::db::Pool;
+use devart_kit::db::{self, Pool};
 
 /// Conditions per query. A hundred take barely longer than one.
 const AT_ONCE: usize = 100;
@@ -21,7 +21,7 @@ pub struct Answered {
     pub answers: Answers,
     /// Conditions that timed out or failed when evaluated alone.
     pub slow: Vec<Arc<Asked>>,
-    /// Conditions that were skipped because the time limit was reached.
+    /// Conditions that were skipped because of the time limit or an unavailable database.
     pub unasked: Vec<Arc<Asked>>,
 }
 
@@ -69,8 +69,8 @@ fn together<'a>(
 }
 
 impl Answered {
-    /// Evaluates conditions in one query, or skips them after `until`. Returns false if the query
-    /// fails.
+    /// Evaluates conditions in one query, or skips them after `until`. Returns false if they
+    /// make the query fail.
     async fn take(
         &mut self,
         pool: &Pool,
@@ -84,6 +84,13 @@ impl Answered {
         }
         let holds = match Asked::ask(asked, pool, values).await {
             Ok(holds) => holds,
+            Err(error)
+                if db::is_connection_error(&error) || error.as_database_error().is_none() =>
+            {
+                tracing::warn!(%error, "cannot evaluate clients' filters: {error}");
+                self.unasked.extend_from_slice(asked);
+                return true;
+            }
             Err(error) => {
                 tracing::debug!(%error, "clients' filters cannot be asked: {error}");
                 return false;

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use crate::filter::Asked;
 
 /// The number of timeouts at which a condition's channels are closed.
-const TIMEOUT: u32 = 3;
+const MAX_TIMEOUTS: u32 = 3;
 
 /// The maximum number of tracked conditions.
 const MOST: usize = 1_000;
@@ -16,17 +16,17 @@ const MOST: usize = 1_000;
 pub struct SlowFilters(Mutex<HashMap<Arc<Asked>, u32>>);
 
 impl SlowFilters {
-    /// Counts a timeout for each condition. Returns whether any of them has reached the limit.
-    pub fn note(&self, filters: &[Arc<Asked>]) -> bool {
+    /// Counts a timeout for each condition. Returns those that have reached the limit.
+    pub fn note(&self, filters: &[Arc<Asked>]) -> Vec<Arc<Asked>> {
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if known.len() > MOST {
             known.clear();
         }
-        let counts = filters.iter().map(|filter| {
+        let exhausted = filters.iter().filter(|filter| {
             let count = known.entry(Arc::clone(filter)).or_default();
             *count += 1;
-            *count
+            *count >= MAX_TIMEOUTS
         });
-        counts.max() >= Some(TIMEOUT)
+        exhausted.cloned().collect()
     }
 }

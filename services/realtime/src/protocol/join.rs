@@ -1,6 +1,7 @@
 //! Parses the subscriptions of a channel join.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
+use std::time::Duration;
 
 use anyhow::{Context, bail, ensure};
 use serde::Deserialize;
@@ -9,12 +10,18 @@ use serde_json::{Value, json};
 /// The limit per channel, because every change is matched against each binding.
 const MOST_BINDINGS: usize = 100;
 
+/// Supabase's default and maximum for `postgres_changes_options.timeout`, in milliseconds.
+const DEFAULT_WAIT_MS: f64 = 15_000.0;
+const MAX_WAIT_MS: f64 = 20_000.0;
+
 /// The payload of `phx_join`.
 #[derive(Debug)]
 pub struct Join {
     pub bindings: Vec<Binding>,
     /// The user's or agent's token. If absent, the connection's key is used.
     pub access_token: Option<String>,
+    /// If set, the join fails unless all bindings are subscribed within this time.
+    pub wait: Option<Duration>,
 }
 
 /// A subscription to one kind of change: an entry of `postgres_changes`.
@@ -76,6 +83,8 @@ struct Payload {
 struct Config {
     #[serde(default)]
     postgres_changes: Option<Vec<Value>>,
+    #[serde(default)]
+    postgres_changes_options: Value,
 }
 
 #[derive(Deserialize)]
@@ -95,15 +104,21 @@ impl Join {
     pub fn read(payload: &Value) -> anyhow::Result<Self> {
         let payload =
             Payload::deserialize(payload).context("the payload of phx_join is invalid")?;
-        let entries = payload.config.unwrap_or_default().postgres_changes;
-        let entries = entries.unwrap_or_default();
+        let config = payload.config.unwrap_or_default();
+        let entries = config.postgres_changes.unwrap_or_default();
         if entries.len() > MOST_BINDINGS {
             bail!("a channel may have at most {MOST_BINDINGS} postgres_changes entries");
         }
+        let options = &config.postgres_changes_options;
+        let wait = (options["wait"] == true && !entries.is_empty()).then(|| {
+            let asked = options["timeout"].as_f64().filter(|it| *it > 0.0);
+            Duration::from_secs_f64(asked.unwrap_or(DEFAULT_WAIT_MS).min(MAX_WAIT_MS) / 1000.0)
+        });
         let bindings = entries.into_iter().map(Binding::read);
         Ok(Self {
             bindings: bindings.collect::<anyhow::Result<_>>()?,
             access_token: payload.access_token,
+            wait,
         })
     }
 
