@@ -80,3 +80,10 @@ CREATE  FUNCTION devart_private."differs_only_in_time"(
 IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'differs_only_in_time_wrapper';
+
+CREATE  FUNCTION devart_private."pdf_pages"(
+	"pdf" bytea /* & [u8] */
+) RETURNS INT /* i32 */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'pdf_pages_wrapper';

@@ -636,6 +636,13 @@ IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'number_after_skipped_wrapper';
 
+CREATE  FUNCTION devart_private."pdf_pages"(
+	"pdf" bytea /* & [u8] */
+) RETURNS INT /* i32 */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'pdf_pages_wrapper';
+
 CREATE  FUNCTION devart_private."plan_tasks"(
 	"template" jsonb, /* RawJsonb */
 	"context" jsonb /* RawJsonb */

@@ -38,6 +38,7 @@ mod lease_token;
 mod marketplace;
 mod money;
 mod outliers;
+mod pdf;
 mod pg;
 mod policies;
 mod projects;

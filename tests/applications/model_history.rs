@@ -3,7 +3,7 @@
 use anyhow::Result;
 use serde_json::{Value, json};
 
-use super::world::{Attempt, World, refused, text};
+use super::world::{Attempt, World, refused, text, upload};
 
 async fn begin(world: &World, title: &str) -> Result<Attempt> {
     let turn = json!({"title": title, "conversation": "chat"});
@@ -143,5 +143,52 @@ async fn a_turn_of_any_size_fits_and_its_record_is_read_once() -> Result<()> {
         .await?;
     let last = begin(&world, "Bye").await?;
     assert_eq!(last.ok("/model-history", options).await?["turns"][0], *turn);
+    Ok(())
+}
+
+/// Completes a turn with copies of a file. Returns how many files its history shows with the
+/// default limits, and with twice those.
+async fn shown(world: &World, copies: u32, name: &str, content: &str) -> Result<Vec<usize>> {
+    let mut ids = Vec::new();
+    for number in 0..copies {
+        let file = upload(&world.app, &format!("{number}{name}"), content).await?;
+        ids.push(file.expect(201)["id"].take());
+    }
+    let turn = json!({"title": "Look", "conversation": name, "files": ids});
+    world.create(turn).await?;
+    let task = world.claim().await?;
+    let mut counts = Vec::new();
+    for options in [json!({}), json!({"max_media_bytes": 32 << 20})] {
+        let history = task.ok("/model-history", options).await?.to_string();
+        counts.push(history.matches(r#""is_shown":true"#).count());
+    }
+    task.complete("Seen").await?;
+    Ok(counts)
+}
+
+#[tokio::test]
+async fn earlier_files_leave_room_within_20_images() -> Result<()> {
+    let world = World::start().await?;
+    for (images, expected) in [(15, [0, 0]), (5, [15, 15]), (1, [5, 20]), (0, [6, 21])] {
+        assert_eq!(shown(&world, images, "a.png", "x").await?, expected);
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn earlier_files_leave_room_within_100_pages_unless_the_model_took_more() -> Result<()> {
+    let world = World::start().await?;
+    for (pages, expected) in [(60, [0, 0]), (40, [1, 1]), (60, [1, 2]), (150, [0, 0])] {
+        let pdf = "<</Type/Page>>".repeat(pages);
+        assert_eq!(shown(&world, 1, "a.pdf", &pdf).await?, expected);
+    }
+    assert_eq!(shown(&world, 0, "a.pdf", "").await?, [1, 1]);
+
+    let compressed = r"select devart_private.pdf_pages('<</Type/ObjStm>>stream '::bytea
+        || '\x789cb3b1d10fa92c48d50f484c4f2db6b3b3817015c0fc51ee2877944b772e00738516f0')";
+    let pages: i32 = sqlx::query_scalar(compressed)
+        .fetch_one(&world.db.owner)
+        .await?;
+    assert_eq!(pages, 60);
     Ok(())
 }

@@ -105,6 +105,22 @@ begin
 end
 $$;
 
+-- Counts the shown images and PDF pages in a result of short_files. Short forms that 0.8.0 saved
+-- have no `pages`.
+create or replace function devart_private.count_media(
+    p_task_id uuid, p_files jsonb, out images bigint, out pages bigint
+)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    select count(*) - count(m.n), coalesce(sum(m.n), 0) into images, pages
+    from (
+        select coalesce((f ->> 'pages')::int, devart_private.pages_of_file(p_task_id, f))
+        from jsonb_array_elements(p_files) f
+        where f @> '{"is_shown": true, "is_media": true}' offset 0) m (n);
+end
+$$;
+
 -- Chooses the first turn of the history, and the first whose images are shown. Both stay where
 -- the previous turn had them until a limit is reached, and then move by a block.
 create or replace function devart_private.choose_window(
@@ -124,9 +140,12 @@ declare
         select c.history_windows -> p_options from unnest(v_earlier) c
         where c.history_windows ? p_options order by c.turn desc limit 1);
     v_media_from constant bigint := coalesce((v_previous -> 'media_from')::bigint, 0);
-    v_media_room constant bigint := greatest(0, p_max_media_bytes - (
-        select f.media_bytes from devart.tasks t, devart_private.short_files(t, 1 << 30) f
-        where t.id = p_own.task_id));
+    -- Anthropic refuses large images above 20, and over 100 pages in its smaller context windows.
+    v_scale constant numeric := greatest(1, p_max_media_bytes::numeric / (16 << 20));
+    v_max_images bigint := 20 * v_scale;
+    v_max_pages bigint := 100 * v_scale;
+    v_left record;
+    v_count record;
     v_turn devart_private.conversation_turns;
     v_task devart.tasks;
     v_form record;
@@ -134,31 +153,55 @@ declare
     v_turns bigint[] := '{}';
     v_sizes bigint[] := '{}';
     v_media bigint[] := '{}';
+    v_images bigint[] := '{}';
+    v_pages bigint[] := '{}';
     v_first bigint;
+    v_kept int;
 begin
     foreach v_turn in array v_earlier loop
         exit when v_turn.turn < (v_previous -> 'first')::bigint or v_total > v_room;
         select t.* into v_task from devart.tasks t where t.id = v_turn.task_id;
         continue when not found;
         perform devart_private.save_short_form(v_task, p_max_bytes);
-        select f.media_bytes, f.bytes + coalesce(octet_length(
+        select f.files, f.media_bytes, f.bytes + coalesce(octet_length(
             devart_private.note_on_children(v_task, v_at, p_max_bytes)), 0) as bytes
         into v_form from json_to_record(devart_private.short_form(v_task, p_max_bytes))
-            f (bytes bigint, media_bytes bigint);
+            f (files jsonb, bytes bigint, media_bytes bigint);
         v_total := v_total + v_form.bytes;
         v_turns := v_turns || v_turn.turn;
         v_sizes := v_sizes || v_form.bytes;
         v_media := v_media
             || case when v_turn.turn >= v_media_from then v_form.media_bytes else 0 end;
+        v_count := devart_private.count_media(
+            v_task.id, case when v_turn.turn >= v_media_from then v_form.files end);
+        v_images := v_images || v_count.images;
+        v_pages := v_pages || v_count.pages;
+        -- The model has accepted this many, so the next question about them still shows them.
+        if v_task.status = 'DONE' then
+            v_max_images := greatest(v_max_images, v_count.images);
+            v_max_pages := greatest(v_max_pages, v_count.pages);
+        end if;
     end loop;
     v_first := greatest(coalesce(v_turns[cardinality(v_turns)], p_own.turn),
         devart_private.start_of_block(p_own.turn, v_turns, v_sizes, v_room, v_room / 2),
         case when p_max_turns is null and cardinality(v_turns) > 50 then v_turns[40] end);
     v_turns := array(select t from unnest(v_turns) t where t >= v_first);
+    v_kept := cardinality(v_turns);
+    select greatest(0, p_max_media_bytes - f.media_bytes) as bytes,
+        greatest(0, v_max_images - c.images) as images, greatest(0, v_max_pages - c.pages) as pages
+    into v_left
+    from devart.tasks t, devart_private.short_files(t, 1 << 30) f,
+        devart_private.count_media(t.id, f.files) c
+    where t.id = p_own.task_id;
     return jsonb_build_object(
         'at', v_at, 'max_turns', p_max_turns, 'max_bytes', p_max_bytes, 'first', v_first,
-        'media_from', greatest(v_media_from, devart_private.start_of_block(
-            p_own.turn, v_turns, v_media[:cardinality(v_turns)], v_media_room, v_media_room / 2)));
+        'media_from', greatest(v_media_from,
+            devart_private.start_of_block(
+                p_own.turn, v_turns, v_media[:v_kept], v_left.bytes, v_left.bytes / 2),
+            devart_private.start_of_block(
+                p_own.turn, v_turns, v_images[:v_kept], v_left.images, v_left.images / 2),
+            devart_private.start_of_block(
+                p_own.turn, v_turns, v_pages[:v_kept], v_left.pages, v_left.pages)));
 end
 $$;
 
@@ -255,7 +298,7 @@ begin
         v_items := array_append(v_items, json_build_object(
             'task_id', v_task.id, 'message', v_form.message, 'parts', v_form.parts,
             'files', array(
-                select f - 'is_media' || case
+                select f - 'is_media' - 'pages' || case
                     when f -> 'is_media' = 'true'
                         and v_turn.turn < (v_window -> 'media_from')::bigint
                     then '{"is_shown": false}' else '{}' end::jsonb

@@ -213,6 +213,22 @@ begin
 end
 $$;
 
+-- The pages of a PDF that files_of has listed. Null for other types.
+create or replace function devart_private.pages_of_file(p_task_id uuid, p_file jsonb)
+returns int language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    if p_file ->> 'content_type' !~* '^ *application/pdf' then
+        return null;
+    end if;
+    return (
+        select devart_private.pdf_pages(string_agg(p.content, '' order by p.start))
+        from devart_private.files f join devart_private.file_parts p on p.upload_id = f.upload_id
+        where f.task_id = p_task_id and f.id = (p_file ->> 'id')::uuid);
+end
+$$;
+
 -- A turn's input files with is_shown, and how much of p_room and of the limit for media they use.
 -- An image or PDF counts as 4 KiB of text, which is about what a model is paid for an image.
 create or replace function devart_private.short_files(
@@ -243,7 +259,8 @@ begin
             + case when v_is_shown then v_cost else 0 end;
         media_bytes := media_bytes + case when v_is_shown and v_is_media then v_size else 0 end;
         files := files || (v_file || jsonb_build_object(
-            'is_shown', v_is_shown, 'is_media', v_is_media));
+            'is_shown', v_is_shown, 'is_media', v_is_media, 'pages',
+            case when v_is_shown then devart_private.pages_of_file(p_task.id, v_file) end));
     end loop;
 end
 $$;
