@@ -241,3 +241,22 @@ async fn backends_get_their_settings_the_names_that_they_price_and_no_images() -
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn a_turn_and_its_child_have_their_conversation_as_the_session() -> Result<()> {
+    let db = Database::create().await?;
+    let tasks = "
+        select devart.create_task('alone');
+        select devart.create_task('child',
+            parent_task_id => (devart.create_task('turn', conversation => 'chat')).id);
+        update devart.tasks set status = 'CANCELLED', finished_at = now()";
+    sql(&db, tasks).await?;
+    let sessions = "select jsonb_object_agg(t.title, s.attributes -> 'session.id')
+        from devart.tasks t, devart_private.trace_spans('task', t.id, null, false) s";
+    let sessions: Value = sqlx::query_scalar(sessions).fetch_one(&db.owner).await?;
+    assert_eq!(
+        sessions,
+        json!({"alone": null, "turn": "chat", "child": "chat"})
+    );
+    Ok(())
+}

@@ -16,6 +16,7 @@ const TEXT: fn() -> RefOr<Schema> = <String as PartialSchema>::schema;
 const TEXT_OR_NULL: fn() -> RefOr<Schema> = <Option<String> as PartialSchema>::schema;
 const NUMBER: fn() -> RefOr<Schema> = <f64 as PartialSchema>::schema;
 const NUMBER_OR_NULL: fn() -> RefOr<Schema> = <Option<f64> as PartialSchema>::schema;
+const BOOLEAN: fn() -> RefOr<Schema> = <bool as PartialSchema>::schema;
 const TEXTS: fn() -> RefOr<Schema> = <Vec<String> as PartialSchema>::schema;
 
 const COMMON: &[Member] = &[("message", TEXT), ("project", TEXT), ("url", TEXT)];
@@ -35,6 +36,7 @@ const EVENTS: &[(&[&str], &str, &[Member])] = &[
             ("run_id", TEXT_OR_NULL),
             ("parent_task_id", TEXT_OR_NULL),
             ("trust", TEXT),
+            ("is_fork", BOOLEAN),
         ],
     ),
     (
@@ -45,6 +47,7 @@ const EVENTS: &[(&[&str], &str, &[Member])] = &[
             ("workflow", TEXT),
             ("status", TEXT),
             ("reason", TEXT_OR_NULL),
+            ("is_fork", BOOLEAN),
         ],
     ),
     (

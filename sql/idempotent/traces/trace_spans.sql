@@ -214,7 +214,11 @@ begin
     end if;
     v_shared := jsonb_build_object(
         'devart.project', (select p.name from devart.projects p where p.id = v_project_id),
-        'devart.task.id', v_task_id, 'session.id', v_task.workflow_run_id);
+        'devart.task.id', v_task_id,
+        'session.id', coalesce(v_task.workflow_run_id::text, v_task.conversation, (
+            select t.conversation from devart.tasks t
+            where v_task.parent_task_id is not null
+              and t.id = (select (devart_private.turn_of_task(v_task.parent_task_id)).task_id))));
     return query
     select coalesce(substr(v_task.traceparent, 4, 32)::uuid, v_task_id, p_id),
         devart_private.span_id(s.key),

@@ -35,6 +35,27 @@ set search_path = pg_catalog, pg_temp as $$
         else 'was ' || lower(p_status) end
 $$;
 
+-- Whether a task or one of its ancestors is a fork, or belongs to a forked run.
+create or replace function devart_private.is_part_of_fork(p_task_id uuid)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp set enable_seqscan = off
+set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return exists (
+        with recursive line (id, parent_id, run_id) as (
+            select t.id, t.parent_task_id, t.workflow_run_id
+            from devart.tasks t where t.id = p_task_id
+            union
+            select t.id, t.parent_task_id, t.workflow_run_id
+            from line l join devart.tasks t on t.id = l.parent_id
+        )
+        select from line l
+        where devart_private.root_of_forks(l.id) <> l.id
+           or (select r.forked_from is not null from devart.workflow_runs r where r.id = l.run_id));
+end
+$$;
+
 create or replace function devart_private.emit_task_events(p_ids uuid[])
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
@@ -47,7 +68,9 @@ begin
         'task_id', t.id, 'title', t.title, 'status', t.status, 'attempt', t.attempt,
         'agent', (select a.name from devart.agents a where a.id = t.agent_id),
         'error', case when t.status <> 'DONE' then left(t.last_error, 1000) end,
-        'run_id', t.workflow_run_id, 'parent_task_id', t.parent_task_id, 'trust', t.trust)
+        'run_id', t.workflow_run_id, 'parent_task_id', t.parent_task_id, 'trust', t.trust,
+        'is_fork', coalesce(t.replay_of, t.parent_task_id, t.workflow_run_id) is not null
+            and devart_private.is_part_of_fork(t.id))
     from devart.tasks t
     cross join lateral (select 'task.' || lower(t.status::text)) k (type)
     cross join lateral devart_private.webhook_subscribers(t.project_id, k.type) s
@@ -69,7 +92,7 @@ begin
             'message', format('A run of the workflow "%s" %s.',
                 w.name, devart_private.outcome_in_words(new.status::text)),
             'run_id', new.id, 'workflow', w.name, 'status', new.status,
-            'reason', left(new.reason, 1000)))
+            'reason', left(new.reason, 1000), 'is_fork', new.forked_from is not null))
     from devart.workflows w
     where w.id = new.workflow_id
       and exists (select from devart_private.webhook_subscribers(new.project_id, v_type));

@@ -145,3 +145,22 @@ async fn an_original_and_its_other_forks_do_not_repeat_the_effect_of_a_fork() ->
     assert_eq!(original.counts().await?, json!([2, 0, 1, 0]));
     Ok(())
 }
+
+#[tokio::test]
+async fn the_webhooks_of_a_fork_and_its_child_say_so() -> Result<()> {
+    let world = start().await?;
+    let (attempt, _) = finished(&world).await?;
+    let id = attempt.claim.task_id;
+    let copies = format!(
+        "select devart.create_webhook_endpoint('http://hook.invalid', array['task.cancelled']);
+         select devart.replay_task('{id}');
+         select devart.create_task('child', parent_task_id => (devart.fork_task('{id}', 1)).id);
+         update devart.tasks set status = 'CANCELLED', finished_at = now() where status = 'TODO'"
+    );
+    crate::support::statements::sql(&world.db, &copies).await?;
+    let flags =
+        "select (data -> 'is_fork')::boolean from devart_private.webhook_messages order by 1";
+    let flags: Vec<bool> = sqlx::query_scalar(flags).fetch_all(&world.db.owner).await?;
+    assert_eq!(flags, [false, true, true]);
+    Ok(())
+}
