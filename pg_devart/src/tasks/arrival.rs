@@ -251,7 +251,9 @@ fn set_lane(trigger: &PgTrigger, row: &mut NewRow, project: Uuid, is_parked: boo
         row.set(c"lane_id", sign * lane);
         return;
     }
-    let (sorted, lane) = spi::as_owner(trigger, || lane_of(required, project));
+    let (sorted, lane) = lanes::resolve(project, required, |required| {
+        spi::as_owner(trigger, || lane_of(required, project))
+    });
     row.set(c"required_capabilities", sorted);
     row.set(c"lane_id", sign * lane);
 }

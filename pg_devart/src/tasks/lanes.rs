@@ -19,6 +19,11 @@ const ALL: Index = Index {
 
 type ByProject = RefCell<BTreeMap<Uuid, Rc<[Lane]>>>;
 
+/// The sorted capabilities and the lane, by project and capabilities as a task gave them.
+type Resolved = RefCell<BTreeMap<(Uuid, Vec<String>), (Vec<String>, i32)>>;
+
+const MAX_RESOLVED: usize = 100;
+
 pub struct Lane {
     pub id: i32,
     pub required: Vec<String>,
@@ -39,6 +44,30 @@ pub fn of(session: &Session, project: Uuid) -> Rc<[Lane]> {
         known.borrow_mut().insert(project, Rc::clone(&lanes));
     }
     lanes
+}
+
+/// Returns a task's sorted capabilities and its lane, calling `look_up` unless they are cached.
+pub fn resolve(
+    project: Uuid,
+    required: Vec<String>,
+    look_up: impl FnOnce(Vec<String>) -> (Vec<String>, i32),
+) -> (Vec<String>, i32) {
+    if snapshot::is_for_the_whole_transaction() {
+        return look_up(required);
+    }
+    let known = cached::get_by(&ALL, "resolved", Resolved::default);
+    let key = (project, required);
+    if let Some(found) = known.borrow().get(&key) {
+        return found.clone();
+    }
+    // If this creates the lane, `known` is no longer the cached map.
+    let found = look_up(key.1.clone());
+    let mut known = known.borrow_mut();
+    if known.len() >= MAX_RESOLVED {
+        known.clear();
+    }
+    known.insert(key, found.clone());
+    found
 }
 
 fn read(session: &Session, index: &Index, keys: &[Key]) -> Rc<[Lane]> {

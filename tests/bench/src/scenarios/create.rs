@@ -1,4 +1,6 @@
-//! What a wake-up costs an insert.
+//! What a wake-up costs an insert, and how long a large batch takes.
+
+use std::time::Instant;
 
 use anyhow::Result;
 use sqlx::postgres::PgListener;
@@ -33,6 +35,20 @@ pub async fn run(cluster: &BenchCluster, seconds: u32, report: &mut Report) -> R
     report.note(
         "the same with plain NOTIFY, as without preloading",
         format!("{notified:.0} rows/s, {:.2} of bare", notified / woken.bare),
+    );
+    large_batch(cluster, report)
+}
+
+fn large_batch(cluster: &BenchCluster, report: &mut Report) -> Result<()> {
+    cluster.fill(0)?;
+    let began_at = Instant::now();
+    cluster.sql(
+        r#"select count(*) from devart.create_tasks(to_jsonb(array_fill(
+               '{"title": "bench", "required_capabilities": ["a"]}'::jsonb, array[100000])))"#,
+    )?;
+    report.note(
+        "`create_tasks` with 100,000 tasks that have a capability",
+        format!("{:.1} s", began_at.elapsed().as_secs_f64()),
     );
     Ok(())
 }
