@@ -211,7 +211,8 @@ services:
     secrets: [kubeconfig]
 
   rabbitmq:
-    image: docker.io/library/rabbitmq:4.2
+    # A series starts only on the volume of certain earlier ones. 4.3 accepts that of 4.2.
+    image: docker.io/library/rabbitmq:4.3
     # The node's data directory is named after the host.
     hostname: rabbitmq
     restart: unless-stopped
