@@ -21,9 +21,12 @@ def _section(text: str) -> Iterator[str]:
         description = re.sub(r"(?m)^# ", "", comment)
         if description and not variables:
             yield paragraph(description)
+        by_default: dict[str, list[str]] = {}
         for line in variables.splitlines():
             name, _, default = line[1:].partition("=")
-            rows.append([f"`{name}`", default and f"`{default}`", description])
+            by_default.setdefault(default, []).append(f"`{name}`")
+        for default, names in by_default.items():
+            rows.append([", ".join(names), default and f"`{default}`", description])
     if rows:
         yield table(["variable", "default or example", "description"], rows)
 
