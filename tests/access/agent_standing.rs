@@ -30,6 +30,8 @@ const ACTS: &[&str] = &[
     "select devart.earlier_transcripts('{own}', '{token}')",
     "select devart.model_history('{own}', '{token}')",
     "select devart.open_workspace('{own}', '{token}', 'w')",
+    "select devart.task_checkout('{own}', '{token}')",
+    "select devart.propose_change('{own}', '{token}', 'parent', repeat('a', 40), '[{\"path\": \"a\"}]')",
     "select devart.report_lost_state('{own}', '{token}')",
     "select devart.save_workspace('{own}', '{token}', 'w') from devart.open_workspace('{own}', '{token}', 'w')",
     "select devart.upload_workspace_archive('{own}', '{token}', 'w', 'x') from devart.open_workspace('{own}', '{token}', 'w')",
@@ -149,6 +151,9 @@ impl Work {
             .bind(own)
             .bind(agent.id)
             .fetch_one(&db.owner)
+            .await?;
+        sqlx::query(crate::support::github::ISSUE_TURNS)
+            .execute(&db.owner)
             .await?;
         let replacements = vec![
             ("{own}", own.to_string()),

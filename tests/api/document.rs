@@ -239,6 +239,10 @@ fn the_document_describes_every_endpoint_of_this_version() {
         ("/api/webhooks/deliveries/{delivery_id}/redelivery", "post"),
         ("/api/integrations/github/pr-feedback", "post"),
         ("/api/tasks/{id}/pull-request", "get"),
+        ("/api/tasks/{id}/checkout", "post"),
+        ("/api/tasks/{id}/proposal", "post"),
+        ("/api/tasks/{id}/issue", "get"),
+        ("/api/proposals/{id}", "get"),
         ("/api/github/rules", "get post"),
         ("/api/github/rules/{id}", "delete"),
     ] {

@@ -77,7 +77,7 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
         DEFINER,
         "devart.acts_to_approve devart.child_of_earlier_attempt devart.task_pull_request
          devart.export_task devart.may_repeat_child devart.model_call_bodies devart.waits_for
-         devart.is_replaced devart.why",
+         devart.is_replaced devart.why devart.task_issue devart.proposal",
         "answers only who may see the task, or works on it",
     ),
     (

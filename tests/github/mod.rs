@@ -9,6 +9,7 @@ mod feedback;
 mod files;
 mod installations;
 mod intake;
+mod issues;
 mod merge_queues;
 mod missed;
 mod outages;

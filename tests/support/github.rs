@@ -11,6 +11,9 @@ use super::http::{Answer, send};
 /// A delivery as GitHub documents it.
 pub const PAYLOAD: &str = include_str!("../../dev/demo/src/pull_request.opened.json");
 
+/// Makes each running task the turn of an issue.
+pub const ISSUE_TURNS: &str = include_str!("issue_turns.sql");
+
 /// What the bridge to GitHub delivers.
 pub fn topics() -> &'static [&'static str] {
     let bridge = BRIDGES.iter().find(|it| it.name == "github");

@@ -95,7 +95,7 @@ mod devart_private {
         let check = check(from, to);
         match check {
             Check::Question => ask_something(trigger, &mut row, from),
-            Check::Wait if !was_left(&row, from) => refuse_without_wait(),
+            Check::Wait if !was_left(trigger, &row, from) => refuse_without_wait(),
             Check::Wait => (),
             Check::Nothing => (),
             Check::Place | Check::PlaceAgain => {
@@ -179,15 +179,21 @@ fn ask_something(trigger: &PgTrigger, row: &mut NewRow, from: TaskStatus) {
     let task_id: Uuid = row.required(c"id");
     if !row.get::<bool>(c"needs_approval").unwrap_or(false)
         && !waits_for_money(trigger, task_id)
-        && !was_left(row, from)
+        && !was_left(trigger, row, from)
     {
         row.set(c"needs_approval", true);
     }
 }
 
 /// Whether the agent is suspending the task and has registered a wait. A wait from an earlier
-/// status does not count, because it ends with this change.
-fn was_left(row: &NewRow, from: TaskStatus) -> bool {
+/// status does not count, because it ends with this change, unless it was moved along.
+fn was_left(trigger: &PgTrigger, row: &NewRow, from: TaskStatus) -> bool {
+    if matches!(from, TaskStatus::Waiting | TaskStatus::AwaitingApproval) {
+        let is_for_approval = from == TaskStatus::Waiting;
+        return spi::as_owner(trigger, || {
+            spi::connect(|session| waits::has_moved(session, row.required(c"id"), is_for_approval))
+        });
+    }
     from == TaskStatus::InProgress
         && spi::connect(|session| waits::any(session, row.required(c"id")))
 }

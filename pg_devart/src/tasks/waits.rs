@@ -14,6 +14,12 @@ const WAITS: Index = Index {
 
 statement!(END, "select devart_private.end_agents_wait($1)", [UUIDOID]);
 statement!(
+    HAS_MOVED,
+    "select w.approval_id is not null from devart.task_waits w
+     where w.task_id operator(pg_catalog.=) $1",
+    [UUIDOID]
+);
+statement!(
     CHILD_ENDED,
     "select devart_private.child_ended($1, $2)",
     [UUIDOID, UUIDOID]
@@ -23,6 +29,16 @@ statement!(
 pub fn any(session: &Session, task_id: Uuid) -> bool {
     // During an upgrade, the older schema may not have this index yet.
     WAITS.exists() && WAITS.any(session, &[Key::equals(task_id)])
+}
+
+/// Whether a waiting task's wait already fits its new status. Only the wait for a proposal changes
+/// its kind (sql/idempotent/proposals/proposal_decisions.sql).
+pub fn has_moved(session: &Session, task_id: Uuid, is_for_approval: bool) -> bool {
+    any(session, task_id)
+        && HAS_MOVED.with(|statement| {
+            let rows = statement.rows(session, &[task_id.into()]);
+            rows.first().map(|row| row.required(1)) == Some(is_for_approval)
+        })
 }
 
 /// Ends the wait of a task that resumes or finishes.

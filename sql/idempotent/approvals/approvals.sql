@@ -18,7 +18,7 @@
 --
 -- A subject without handlers is an exact action that an agent requests (approval_action.sql).
 -- The questions of replay have the subject command, and a kind whose handlers take precedence
--- (approval_answers.sql).
+-- (approval_answers.sql). So do proposals (proposals/proposal_decisions.sql).
 --
 -- Handlers are looked up by a name built from the enum value. Only the owner can create functions
 -- in their schema, so a caller cannot substitute a function of their own.
@@ -54,7 +54,8 @@ declare
     v_prefix constant text := format('devart_private.approval_%s_', p_event);
 begin
     return coalesce(
-        to_regproc(v_prefix || devart_private.kind_of_question(p_approval)),
+        to_regproc(v_prefix || case when p_approval.detail ? 'proposal_id' then 'proposal'
+            else devart_private.kind_of_question(p_approval) end),
         to_regproc(v_prefix || case when devart_private.has_own_handlers(p_approval.subject)
             then p_approval.subject::text else 'action' end));
 end

@@ -71,7 +71,13 @@ comment on column devart.events.task_id is
 comment on column devart.events.is_waking is
     'Whether the scheduler still has waiting tasks to wake.';
 comment on column devart.github_rules.event is
-    'pull_request, or another GitHub event with an optional action: issues.opened, push.';
+    'pull_request, work, or another GitHub event with an optional action: issues.opened, push.';
+comment on column devart.github_rules.label is 'For work, the label that starts it.';
+comment on column devart.github_rules.budget_usd is 'For work, the budget of each turn.';
+comment on column devart.github_rules.needs_approval is
+    'For work, whether each proposal needs approval. Policies apply regardless.';
+comment on column devart.github_rules.checkout is
+    'For pull requests, whether a review may fetch the repository.';
 comment on column devart.github_rules.priority is
     'The priority of the task, or of workflow tasks whose template sets none.';
 comment on column devart.github_rules.repository is

@@ -24,6 +24,17 @@ comment on function devart.github_feedback is
     'their current task. With approved, the exact text must have been approved.';
 comment on function devart.task_pull_request is
     'Returns the pull request of a task or its run, with the changed files once they are fetched.';
+comment on function devart.task_checkout is
+    'Returns the repository, commit and prompt of a task, or null if it has no checkout. The '
+    'commit is null until the bridge has fetched it.';
+comment on function devart.git_ticket is
+    'Returns the proof that the git proxy needs to serve a running task its repository.';
+comment on function devart.propose_change is
+    'Stores a turn''s change and ends the attempt. Upload its blobs first as the output file '
+    'proposal.blobs, in the format of git cat-file --batch, and its patch as proposal.patch.';
+comment on function devart.task_issue is
+    'Returns the issue of a task with its pull request, turns and cost, or null.';
+comment on function devart.proposal is 'Returns a proposal with its diff.';
 comment on function devart.webhook_deliveries is
     'Lists GitHub webhook deliveries, newest first, with the reason for any that started no work.';
 comment on function devart.redeliver_github is

@@ -65,11 +65,17 @@ create or replace function devart_private.take_github_event(
 )
 returns jsonb language plpgsql
 set search_path = pg_catalog, pg_temp as $$
+declare
+    v_of_issue jsonb;
+    v_answer jsonb;
 begin
     if p_event in ('pull_request', 'issue_comment', 'check_run', 'check_suite') then
         perform devart_private.lock_check_names(devart_private.github_repository(p_payload));
     end if;
-    return case
+    if p_problem is null then
+        v_of_issue := devart_private.take_issue_event(p_delivery_id, p_event, p_payload);
+    end if;
+    v_answer := case
         when p_event = 'ping'
             then devart_private.github_answer('accepted', 'GitHub reaches devart')
         when p_event = 'merge_group' and p_problem is null
@@ -89,6 +95,8 @@ begin
             then devart_private.follow_repository(p_payload)
         else devart_private.follow_installation(p_event, p_payload)
     end;
+    return case when v_answer ->> 'status' in ('accepted', 'duplicate') then v_answer
+        else coalesce(v_of_issue, v_answer) end;
 exception when others then
     if devart_private.is_transient_error(sqlstate) then
         raise;

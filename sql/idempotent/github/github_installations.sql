@@ -11,6 +11,18 @@ set search_path = pg_catalog, pg_temp as $$
     on conflict (id) do nothing
 $$;
 
+-- Stores the permissions and events of an installation, as GitHub describes it, for devart doctor.
+create or replace function devart_private.record_github_grants(installation jsonb)
+returns void language sql security definer
+set search_path = pg_catalog, pg_temp as $$
+    update devart_private.github_installations i
+    set permissions = installation -> 'permissions', events = installation -> 'events'
+    where i.id = devart_private.github_integer(installation -> 'id', 18)
+      and jsonb_typeof(installation -> 'permissions') = 'object'
+      and (i.permissions, i.events)
+          is distinct from (installation -> 'permissions', installation -> 'events')
+$$;
+
 -- Makes the next maintain() retry the posts that were held during a suspension or that GitHub
 -- refused. Called when the App may have gained write access. Superseded posts are not sent again
 -- (discard_superseded_posts).
@@ -89,6 +101,7 @@ begin
     if not found then
         return devart_private.github_answer('ignored', 'the installation has changed since');
     end if;
+    perform devart_private.record_github_grants(p_payload -> 'installation');
     if v_state = 'removed' or p_event = 'installation_repositories' then
         v_lost := array(
             select p.id from devart_private.pull_requests p

@@ -34,7 +34,8 @@ begin
         values (v_id, devart_private.github_name(concat_ws(' ', p_topic, p_key, case
             when p_topic = 'github.comment' then p_message ->> 'kind'
             -- A COMMENT review does not supersede an earlier verdict.
-            when p_message ->> 'event' = 'COMMENT' then 'COMMENT' end)));
+            when p_message ->> 'event' = 'COMMENT' then 'COMMENT'
+            else p_message ->> 'id' end)));
     end if;
     if v_state is not null then
         update devart_private.outbox o

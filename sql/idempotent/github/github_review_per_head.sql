@@ -2,14 +2,15 @@
 -- link. A head has one review at a time. A new head, or closing the pull request, cancels it.
 
 -- Returns the trust level of a pull request's work: that of its rule for a branch of the
--- repository, and always external for a fork.
+-- repository, and always external for a fork or an agent's branch.
 create or replace function devart_private.trust_of_pull_request(
     p_rule devart.github_rules, p_about jsonb
 )
 returns devart.task_trust language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select case
-        when devart_private.is_from_fork(p_about) then 'external'
+        when devart_private.is_from_fork(p_about)
+            or devart_private.is_agents_branch(p_about ->> 'head_ref') then 'external'
         else coalesce(p_rule.trust, 'external') end
 $$;
 
@@ -220,7 +221,7 @@ end
 $$;
 
 -- Links a replayed task or forked run (tasks/replays.sql, workflows/run_forks.sql) to the pull
--- request of its original.
+-- request or the issue of its original.
 create or replace function devart_private.link_as(p_before uuid, p_task_id uuid, p_run_id uuid)
 returns void language sql
 set search_path = pg_catalog, pg_temp as $$
@@ -228,5 +229,10 @@ set search_path = pg_catalog, pg_temp as $$
     select l.pull_request_id, p_task_id, p_run_id, l.head_sha, l.kind
     from devart_private.github_links l
     where p_task_id is not null and l.task_id = p_before
-       or p_run_id is not null and l.run_id = p_before
+       or p_run_id is not null and l.run_id = p_before;
+    insert into devart_private.issue_turns (
+        task_id, issue_id, created_at, kind, event_at, is_on_issue, commit_id, continues)
+    select p_task_id, u.issue_id, u.created_at, u.kind, u.event_at, u.is_on_issue, u.commit_id,
+        u.continues
+    from devart_private.issue_turns u where u.task_id = p_before and p_task_id is not null;
 $$;

@@ -21,6 +21,13 @@ set search_path = pg_catalog, pg_temp as $$
     order by r.repository = '*', r.repository like '%/*', r.event = p_event limit 1
 $$;
 
+-- Whether devart publishes agents' changes on this branch or ref. No rule trusts it.
+create or replace function devart_private.is_agents_branch(p_ref text)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce(p_ref ~ '^(refs/heads/)?devart/issue-[0-9]+-[0-9a-f]{6}$', false)
+$$;
+
 -- The project that a repository's event goes to: that of the event's rule, else that of the rule
 -- for pull requests, else "default".
 create or replace function devart_private.project_of_repository(
@@ -30,6 +37,8 @@ returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select coalesce(
         (devart_private.rule_of_repository(p_repository, p_event, p_action)).project_id,
+        case when p_event in ('issues', 'pull_request_review', 'status')
+            then (devart_private.rule_of_repository(p_repository, 'work')).project_id end,
         (devart_private.rule_of_repository(p_repository, 'pull_request')).project_id,
         devart.default_project())
 $$;
@@ -37,21 +46,27 @@ $$;
 -- Sets the rule for an event of one repository (owner/name), of an owner's other repositories
 -- (owner/*), or of all others (*).
 --
--- - event: pull_request, or GitHub's name of an event without built-in handling, optionally with an
---   action (issues.opened).
+-- - event: pull_request, work (issue_events.sql), or GitHub's name of an event without built-in
+--   handling, optionally with an action (issues.opened).
 -- - workflow: the workflow to start. Alternatively, required_capabilities creates a single task.
--- - priority: for that task, or for the workflow's tasks whose templates set none.
+-- - priority: for that task, or for the workflow's tasks whose templates set none. The default is
+--   CRITICAL, and MEDIUM for work.
 -- - trust: internal to trust users with push access. Events that others can cause are always
 --   external.
+-- - label, budget_usd, needs_approval, checkout: see the columns of github_rules.
 --
 -- The work is created in the current project. Only admins of the installation may call this, since
 -- a rule gives its project access to the repository.
 -- Errors: 22023 naming the argument, 23514 required_capabilities, P0002 no such workflow, 23505
 -- another project has this rule, 42501.
+drop function if exists
+    devart.set_github_rule(text, text, text, text[], devart.task_priority, devart.task_trust);
 create or replace function devart.set_github_rule(
     repository text, event text default 'pull_request', workflow text default null,
-    required_capabilities text[] default null, priority devart.task_priority default 'CRITICAL',
-    trust devart.task_trust default 'external'
+    required_capabilities text[] default null, priority devart.task_priority default null,
+    trust devart.task_trust default 'external', label text default null,
+    budget_usd numeric default null, needs_approval boolean default true,
+    checkout boolean default false
 )
 returns devart.github_rules language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -73,8 +88,19 @@ begin
     ) then
         perform devart_private.refuse_argument(
             'event',
-            'must be pull_request or an event that has no built-in handling, such as '
+            'must be pull_request, work or an event that has no built-in handling, such as '
             'issues.opened or push');
+    elsif v_event = 'work' and v_capabilities is null then
+        perform devart_private.refuse_argument('required_capabilities',
+            'are required for the event work, which cannot start a workflow');
+    elsif v_event = 'work' and trust = 'internal' then
+        perform devart_private.refuse_argument(
+            'trust', 'must be external for the event work, because anybody can write an issue');
+    elsif v_event <> 'work' and (num_nonnulls(label, budget_usd) > 0 or not needs_approval) then
+        perform devart_private.refuse_argument(
+            'event', 'must be work for a rule with a label, a budget or no approval');
+    elsif checkout and v_event not in ('pull_request', 'work') then
+        perform devart_private.refuse_argument('checkout', 'requires the event pull_request');
     elsif num_nonnulls(set_github_rule.workflow, v_capabilities) <> 1 then
         perform devart_private.refuse_argument(
             'workflow', 'Specify exactly one of workflow and required_capabilities.');
@@ -85,20 +111,32 @@ begin
             format('No active workflow has the name %s.',
                    left(set_github_rule.workflow, 100)), 'P0002');
     end if;
+    perform devart_private.check_length('label', label, 50);
+    if budget_usd is not null then
+        budget_usd := devart_private.validated_amount('budget_usd', budget_usd);
+    end if;
     v_capabilities := case when v_capabilities is not null
         then devart_private.canonical_capabilities(v_capabilities) end;
     -- Validate here, so that the error does not wait for the first pull request.
     perform devart_private.lane_of(v_capabilities, 'required_capabilities')
     where v_capabilities <> '{}';
     insert into devart.github_rules as r (
-        repository, event, workflow, required_capabilities, priority, trust)
+        repository, event, workflow, required_capabilities, priority, trust, label, budget_usd,
+        needs_approval, checkout)
     values (
         set_github_rule.repository, v_event, set_github_rule.workflow, v_capabilities,
-        coalesce(set_github_rule.priority, 'CRITICAL'), coalesce(set_github_rule.trust, 'external'))
+        coalesce(set_github_rule.priority,
+            case v_event when 'work' then 'MEDIUM' else 'CRITICAL' end::devart.task_priority),
+        coalesce(set_github_rule.trust, 'external'),
+        case v_event when 'work' then coalesce(set_github_rule.label, 'devart') end,
+        set_github_rule.budget_usd, set_github_rule.needs_approval is not false,
+        set_github_rule.checkout is true)
     on conflict (lower(repository), event) do update
         set repository = excluded.repository, workflow = excluded.workflow,
             required_capabilities = excluded.required_capabilities, priority = excluded.priority,
-            trust = excluded.trust, updated_at = now()
+            trust = excluded.trust, label = excluded.label, budget_usd = excluded.budget_usd,
+            needs_approval = excluded.needs_approval, checkout = excluded.checkout,
+            updated_at = now()
     where r.project_id = excluded.project_id
     returning r.* into v_rule;
     if not found then
@@ -160,6 +198,7 @@ declare
     v_answer jsonb := devart_private.answer_to_replay(p_subject);
     v_about jsonb;
     v_trust devart.task_trust := case
+        when devart_private.is_agents_branch(p_payload ->> 'ref') then 'external'
         when p_event in ('push', 'release') then v_rule.trust else 'external' end;
     v_run record;
 begin

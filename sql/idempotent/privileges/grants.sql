@@ -191,8 +191,7 @@ grant execute on function
     devart.set_user_suspended(uuid, boolean), devart.suspended_users(),
     devart.user_projects(), devart.admins_to_ask(),
     devart.set_group_role(text, text, devart.app_role), devart.group_roles(),
-    devart.set_github_rule(
-        text, text, text, text[], devart.task_priority, devart.task_trust),
+    devart.set_github_rule,
     devart.delete_github_rule(uuid), devart.redeliver_github(text)
     to authenticated;
 
@@ -354,6 +353,7 @@ grant execute on function
 -- The GitHub bridge reports changed files, repository permissions and missed deliveries
 grant execute on function
     devart_private.store_github_files(text, int, text, jsonb, boolean, text),
+    devart_private.record_github_grants(jsonb),
     devart_private.answer_for_asker(text, text, text, text),
     devart_private.github_missed(jsonb), devart_private.begin_redelivery(text)
     to devart_bridge_github;
@@ -390,6 +390,16 @@ grant select on devart.task_logs to authenticated, devart_agent;
 grant execute on function devart.append_task_logs to devart_agent;
 grant execute on function devart_private.issue_task_token, devart_private.authenticate_task_token
     to authenticator;
+
+-- Issues and proposals
+grant execute on function devart.task_checkout, devart.propose_change, devart.git_ticket
+    to devart_agent;
+grant execute on function devart.task_issue, devart.proposal to authenticated;
+grant execute on function
+    devart_private.start_issue_turn, devart_private.set_turn_commit, devart_private.git_source,
+    devart_private.proposal_for_bridge, devart_private.store_proposal_diff,
+    devart_private.keep_proposal_commit, devart_private.finish_proposal,
+    devart_private.abandon_proposal to devart_bridge_github;
 
 -- Workspaces
 grant execute on function

@@ -222,7 +222,11 @@ set max_parallel_workers_per_gather = 0 as $$
 declare
     v_approval_id uuid;
 begin
-    delete from devart.task_waits w where w.task_id = p_task_id
+    delete from devart.task_waits w
+    -- The wait for a proposal continues when its task moves between those two.
+    where w.task_id = p_task_id and (w.proposal_id is null or not exists (
+        select from devart.tasks t
+        where t.id = p_task_id and t.status in ('WAITING', 'AWAITING_APPROVAL')))
     returning w.approval_id into v_approval_id;
     if not found then
         return;

@@ -327,7 +327,10 @@ set search_path = pg_catalog, pg_temp as $$
                 when devart_private.waits_for_itself(p_task.id)
                     then ' One of them depends on this task, so neither can continue before '
                         'then.' else '' end
-            else case when w.question_id is null then 'Sleeping until %3$s.'
+            else case when w.proposal_id is not null
+                    then 'Waiting for the GitHub bridge to check or publish its change. If this '
+                        'lasts, see `devart status` and `devart outbox list`.'
+                when w.question_id is null then 'Sleeping until %3$s.'
                 when w.connection_id is not null
                     then 'Waiting for an account at %4$s to be connected, until %3$s.'
                 else 'Waiting for the answer to its question, until %3$s.' end end,
@@ -482,7 +485,8 @@ begin
         return 'question';
     end if;
     return coalesce((
-        select w.kind from devart.task_waits w
+        select case when w.proposal_id is null then w.kind else 'event' end
+        from devart.task_waits w
         where w.task_id = p_task_id and w.kind <> 'approval' and w.connection_id is null
     )::text, 'people');
 end

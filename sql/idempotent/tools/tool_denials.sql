@@ -89,7 +89,9 @@ begin
         devart_private.not_run_in_words(p_call) || ': ' || v_reason) || '{"denied": true}';
     if (select count(*) from devart.tool_calls c
         where c.task_id = p_call.task_id and c.attempt = p_call.attempt and c.denied
-          and c.replay_of is null) < 20 then
+          and c.replay_of is null) < 20
+       -- The task of a proposal has no attempt to fail.
+       or exists (select from devart.task_waits w where w.task_id = p_call.task_id) then
         return v_decision;
     end if;
     v_error := format('Policies denied 20 tool calls in this attempt, the last of them a call of '

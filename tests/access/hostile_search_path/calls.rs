@@ -553,11 +553,27 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticator", "select devart_private.receive_github_delivery('1', 'pull_request', '{pull_request}')"),
     ("service_role", "select devart_private.store_github_files('a/b', 1, 'f', '[]', false, null),
         devart_private.github_missed('{\"a\": 1}'), devart_private.begin_redelivery('a'),
+        devart_private.record_github_grants('{}'),
         devart_private.answer_for_asker('1', 'a', 'write')"),
     ("authenticated", "select devart.task_pull_request(t.id), devart.github_feedback(
             'a/b', 1, '{\"body\": \"b\"}', '{\"conclusion\": \"success\"}', null, t.id)
         from devart.tasks t where t.title = 'Code Review: a/b#1 t'"),
     ("authenticated", "select devart.redeliver_github('1')"),
+    ("authenticated", "select devart.set_github_rule('a/*', 'work', null, '{}')"),
+    ("service_role", r#"select devart_private.start_issue_turn('{"id": "1", "kind": "label", "issue": {},
+        "repository": "a/b", "repository_key": "1", "issue_number": 2}', 't', 'm', null)"#),
+    ("devart_owner", "select devart_private.set_turn_commit(u.task_id, 'c', 'main', false, null, false)
+        from devart_private.issue_turns u"),
+    ("devart_agent", "select devart.start_task('{turn}')"),
+    ("devart_agent", "select devart.git_ticket('{turn}')"),
+    ("devart_owner", r#"select devart.task_checkout(t.id, l), devart.upload_file('proposal.blobs', '', null, t.id, l),
+        devart.propose_change(t.id, l, 'c', pg_catalog.repeat('a', 40), '[{"path": "a"}]')
+        from devart.tasks t, devart_private.unseal_lease_token(t.lease_token) l
+        where t.id operator(pg_catalog.=) '{turn}'"#),
+    ("devart_owner", "select devart.task_issue(p.task_id), devart.proposal(p.id), devart_private.git_source('t'),
+        (select 1 from devart_private.proposal_for_bridge(p.id)), devart_private.store_proposal_diff(p.id, '[]'),
+        devart_private.keep_proposal_commit(p.id, 'c'), devart_private.finish_proposal(p.id, 'c', 1, 'u'),
+        devart_private.abandon_proposal(p.id, 'closed', null, false) from devart_private.proposals p"),
     ("devart_owner", "insert into devart_private.github_changed_runs (run_id) values (gen_random_uuid())"),
     ("authenticator", "select devart_private.is_ready()"),
     ("authenticator", "select devart_private.can_grow()"),

@@ -87,6 +87,8 @@ impl World {
         .fetch_optional(&self.db.owner)
         .await?;
         let (message, token) = message.unwrap_or_default();
+        let turn = sqlx::query_scalar("select task_id from devart_private.issue_turns");
+        let turn: Option<Uuid> = turn.fetch_optional(&self.db.owner).await?;
         let pull_request = json!({
             "action": "opened", "number": 1,
             "pull_request": {
@@ -104,6 +106,7 @@ impl World {
             )
             .replace("{third}", &self.third.id().unwrap_or_default().to_string())
             .replace("{message}", &message.to_string())
+            .replace("{turn}", &turn.unwrap_or_default().to_string())
             .replace("{token}", &token.unwrap_or_default().to_string())
             .replace("{pull_request}", &pull_request.to_string()))
     }

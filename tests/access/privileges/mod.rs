@@ -178,6 +178,9 @@ impl World {
         )
         .execute(&db.owner)
         .await?;
+        sqlx::query(crate::support::github::ISSUE_TURNS)
+            .execute(&db.owner)
+            .await?;
         let approval: sqlx::types::Uuid =
             sqlx::query_scalar("select id from devart.approvals where subject_id = $1")
                 .bind(asking)
@@ -582,19 +585,28 @@ async fn nothing_private_is_granted_beyond_what_each_login_is_for() -> Result<()
         "write_letter",
     ];
     let github = [
+        "abandon_proposal",
         "acknowledge_outbox",
         "answer_for_asker",
         "begin_redelivery",
         "claim_outbox",
         "extend_outbox",
         "fail_outbox",
+        "finish_proposal",
+        "git_source",
         "github_missed",
         "is_ready",
+        "keep_proposal_commit",
         "outbox_depth",
+        "proposal_for_bridge",
         "readiness",
+        "record_github_grants",
         "register_topic",
         "return_outbox",
+        "set_turn_commit",
+        "start_issue_turn",
         "store_github_files",
+        "store_proposal_diff",
     ];
     let kubernetes = [
         "acknowledge_outbox",

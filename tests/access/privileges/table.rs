@@ -94,6 +94,17 @@ pub const MAY: &[(&str, &str)] = &[
         "select devart.upload_workspace_archive('{own}', '{token}', 'w', 'x')",
         "----+--+---",
     ),
+    (
+        "select devart.task_checkout('{own}', '{token}')",
+        "----+--+---",
+    ),
+    (
+        "select devart.propose_change('{own}', '{token}', 'parent', repeat('a', 40), '[{\"path\": \"a\"}]')",
+        "----+--+---",
+    ),
+    ("select devart.git_ticket('{own}')", "----+--+---"),
+    ("select devart.task_issue('{own}')", "-+++----++-"),
+    ("select devart.proposal('{own}')", "-+++----++-"),
     ("select devart.task_workspaces('{own}')", "-++++--+++-"),
     (
         "select devart.read_workspace_archive('{own}', '{own}')",

@@ -427,6 +427,21 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
         "--++-------",
     ),
     ("GET", "/api/tasks/{own}/outside", "", "-++++--+++-"),
+    (
+        "POST",
+        "/api/tasks/{own}/checkout",
+        r#"{"lease_token": "{token}"}"#,
+        "----+--+---",
+    ),
+    (
+        "POST",
+        "/api/tasks/{own}/proposal",
+        r#"{"lease_token": "{token}", "parent": "parent", "files": [{"path": "a"}],
+            "tree": "4b825dc642cb6eb9a060e54bf8d69288fbee4904"}"#,
+        "----+--+---",
+    ),
+    ("GET", "/api/tasks/{own}/issue", "", "-+++----++-"),
+    ("GET", "/api/proposals/{own}", "", "-+++----++-"),
     ("GET", "/api/tasks/{own}/pull-request", "", "-++++--+++-"),
     // Who manages tasks speaks without one: tests/api/github.rs.
     (

@@ -39,6 +39,11 @@ pub async fn make(db: &Database, agent_id: Uuid, line: &str) -> Result<Things> {
     if names(&["/pull-request", "/pr-feedback"]) {
         pull_request(db, own).await?;
     }
+    if names(&["/checkout", "/proposal", "/issue"]) {
+        sqlx::query(crate::support::github::ISSUE_TURNS)
+            .execute(&db.owner)
+            .await?;
+    }
     // Something waits for whoever claims.
     if names(&["{task}", "/claim"]) {
         let task = create(&db.owner, json!({"title": "waiting"})).await?;

@@ -271,6 +271,10 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
         ],
     ),
     (
+        "act on the claimed turn of an issue, which only a webhook creates (github::issues)",
+        &["propose_change", "task_checkout"],
+    ),
+    (
         "record the files of a claimed task, and change no status (applications::workspaces)",
         &[
             "open_workspace",

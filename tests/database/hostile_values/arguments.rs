@@ -48,6 +48,12 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("create_webhook_endpoint.format", "'json'"),
     ("update_webhook_endpoint.url", "'http://hook.invalid'"),
     ("update_webhook_endpoint.events", "'{task.done}'"),
+    // proposals
+    ("propose_change.parent", "'parent'"),
+    ("propose_change.tree", "repeat('a', 40)"),
+    ("propose_change.files", r#"'[{"path": "a"}]'"#),
+    ("git_ticket.task_id", "<workspace.id>"),
+    ("proposal.id", "<workspace.id>"),
     // workspaces
     ("open_workspace.name", "'w'"),
     ("upload_workspace_archive.name", "'w'"),
@@ -162,6 +168,9 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("delete_github_rule.id", "<github rule.id>"),
     ("set_github_rule.repository", "'acme/app'"),
     ("set_github_rule.event", "'pull_request'"),
+    ("set_github_rule.label", "null"),
+    ("set_github_rule.budget_usd", "null"),
+    ("set_github_rule.needs_approval", "true"),
     ("set_github_rule.workflow", "null"),
     ("set_github_rule.required_capabilities", "'{a}'"),
     ("redeliver_github.delivery_id", "'12345678901'"),

@@ -36,7 +36,7 @@ with named (kind, thing) as (
     from devart_private.rate_limits l
     union all
     select 'file', jsonb_build_object('id', f.task_id, 'file_id', f.id) from devart_private.files f
-    where f.kind <> 'workspace'
+    where f.kind <> 'workspace' and f.name <> 'proposal.blobs'
     union all
     select 'workspace', jsonb_build_object(
         'id', t.id, 'name', f.name, 'file_id', f.id, 'step', 'saved',

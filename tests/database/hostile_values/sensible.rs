@@ -57,6 +57,8 @@ const ABOUT: &[(&str, &str, &str)] = &[
     ("/api/tasks/{id}/tool-calls", "", "task with a tool call"),
     ("/api/tasks/{id}/steps", "/confirm", "asked step"),
     ("/api/tasks/{id}/steps", "", "step"),
+    ("/api/tasks/{id}/issue", "", "workspace"),
+    ("/api/proposals", "", "workspace"),
     ("/api/tasks/{id}/workspace", "", "workspace"),
     ("/api/tasks/{id}/files/", "", "file"),
     ("/api/tasks/", "/answer", "question"),
@@ -135,6 +137,9 @@ pub fn value(things: &Things, path: &str, name: &str, number: usize) -> Value {
                 "items": [{"chunk": "a"}],
             }])
         }
+        "parent" if path.ends_with("/proposal") => json!("parent"),
+        "tree" => json!("a".repeat(40)),
+        "files" if path.ends_with("/proposal") => json!([{"path": "a"}]),
         "files" if path.contains("/tool-calls") => json!({"digest": "d"}),
         "files" => json!([]),
         "eligible_people" => json!([id_of("person", number)]),

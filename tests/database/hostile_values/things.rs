@@ -23,6 +23,9 @@ impl Things {
         let make = include_str!("things.sql");
         let make = make.replace("{password_hash}", &password::hash(PASSWORD)?);
         run_sql(&mut db.session().await?, make).await?;
+        sqlx::query(crate::support::github::ISSUE_TURNS)
+            .execute(&db.owner)
+            .await?;
         let named: Vec<(String, Value)> = sqlx::query_as(include_str!("named.sql"))
             .fetch_all(&db.owner)
             .await?;

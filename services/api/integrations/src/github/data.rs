@@ -11,7 +11,7 @@ use super::model::{FeedbackTaken, GithubRule, NewGithubRule, PullRequest, PullRe
 macro_rules! rule_columns {
     () => {
         "id, repository, event, workflow, required_capabilities, priority::text as priority,
-         trust::text as trust, created_at, updated_at"
+         trust::text as trust, label, budget_usd, needs_approval, checkout, created_at, updated_at"
     };
 }
 
@@ -26,7 +26,8 @@ const SET_RULE: &str = concat!(
     rule_columns!(),
     " from devart.set_github_rule(
         repository => $1, event => $2, workflow => $3, required_capabilities => $4,
-        priority => $5::text::devart.task_priority, trust => $6::text::devart.task_trust)"
+        priority => $5::text::devart.task_priority, trust => $6::text::devart.task_trust,
+        label => $7, budget_usd => $8, needs_approval => $9, checkout => $10)"
 );
 
 const FEEDBACK: &str = r#"
@@ -90,8 +91,12 @@ pub async fn set_rule(db: &mut PgConnection, rule: &NewGithubRule) -> sqlx::Resu
         .bind(&rule.event)
         .bind(&rule.workflow)
         .bind(&rule.required_capabilities)
-        .bind(rule.priority.as_str())
+        .bind(rule.priority.map(|it| it.as_str()))
         .bind(rule.trust.as_str())
+        .bind(&rule.label)
+        .bind(rule.budget_usd)
+        .bind(rule.needs_approval)
+        .bind(rule.checkout)
         .fetch_one(db)
         .await
 }

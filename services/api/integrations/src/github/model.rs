@@ -2,10 +2,8 @@
 
 use devart_api_base::model::Validate;
 use devart_api_base::model::json::StorableText;
-use devart_api_base::model::label::Label;
-use devart_api_base::model::scalar::Timestamp;
+use devart_api_base::model::scalar::{Timestamp, Usd};
 use devart_api_base::model::task::{TaskPriority, Trust};
-use devart_core::status;
 use serde::{Deserialize, Deserializer, Serialize};
 use sqlx::FromRow;
 use utoipa::ToSchema;
@@ -257,6 +255,14 @@ pub struct GithubRule {
     /// `internal` trusts authors with push access. Forks and events that others can trigger are
     /// never trusted.
     pub trust: Trust,
+    /// For `work`: the label that starts it.
+    pub label: Option<String>,
+    /// For `work`: the budget of each turn.
+    pub budget_usd: Option<Usd>,
+    /// For `work`: whether each proposal needs approval.
+    pub needs_approval: bool,
+    /// For `pull_request`: whether a review may fetch the repository.
+    pub checkout: bool,
     pub created_at: Timestamp,
     pub updated_at: Timestamp,
 }
@@ -268,8 +274,8 @@ pub struct NewGithubRule {
     /// `owner/name`, `owner/*` or `*`.
     #[schema(example = "octocat/*", min_length = 1, max_length = 200)]
     pub repository: String,
-    /// `pull_request`, or GitHub's name for another event that devart does not handle itself, such
-    /// as `push`. Add an action to match only that action: `issues.opened`.
+    /// `pull_request`, `work`, or GitHub's name for an event that devart does not handle itself,
+    /// such as `push`. Add an action to match only that action: `issues.opened`.
     #[serde(default = "pull_request")]
     #[schema(default = "pull_request")]
     pub event: String,
@@ -277,15 +283,23 @@ pub struct NewGithubRule {
     pub workflow: Option<String>,
     /// The task's required capabilities.
     pub required_capabilities: Option<Vec<String>>,
-    /// Priority of the task, or of the workflow's task templates that set none.
-    #[serde(default = "critical")]
-    #[schema(default = "CRITICAL")]
-    pub priority: TaskPriority,
+    /// Priority of the task, or of the workflow's task templates that set none. The default is
+    /// CRITICAL, and MEDIUM for `work`.
+    pub priority: Option<TaskPriority>,
     /// `internal` trusts authors with push access. Forks and events that others can trigger are
     /// never trusted.
     #[serde(default = "external")]
     #[schema(default = "external")]
     pub trust: Trust,
+    /// For `work`: the label that starts it, by default `devart`.
+    #[schema(max_length = 50)]
+    pub label: Option<String>,
+    /// For `work`: the budget of each turn.
+    pub budget_usd: Option<Usd>,
+    /// For `work`: false publishes proposals without approval. Policies still apply.
+    pub needs_approval: Option<bool>,
+    /// For `pull_request`: true lets a review fetch the repository.
+    pub checkout: Option<bool>,
 }
 
 /// Deserializes a count, treating null as 0.
@@ -295,10 +309,6 @@ fn count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<i64, D::Error> {
 
 fn pull_request() -> String {
     "pull_request".to_owned()
-}
-
-fn critical() -> TaskPriority {
-    Label(status::TaskPriority::Critical)
 }
 
 fn external() -> Trust {

@@ -1,0 +1,184 @@
+//! An issue's conversation, the checkout of a task, and the changes that turns propose.
+
+use devart_api_base::model::Validate;
+use devart_api_base::model::json::StorableText;
+use devart_api_base::model::scalar::{Timestamp, Usd};
+use devart_api_base::model::task::TaskStatus;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+/// The attempt that needs a checkout.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CheckoutRequest {
+    pub lease_token: Uuid,
+}
+
+/// The commit that a task works on. Fetch it from the git remote `/api/tasks/{id}/git`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct Checkout {
+    pub repository: String,
+    /// Null until the bridge has fetched it. It is the same in every attempt.
+    pub commit: Option<String>,
+    pub branch: Option<String>,
+    pub issue_number: Option<i32>,
+    /// False for a review.
+    pub is_turn: bool,
+    /// False for a review, a fork and a replay.
+    pub can_propose: bool,
+    /// The issue, the earlier turns and this turn's message.
+    pub prompt: Option<String>,
+    pub patch: Option<EarlierPatch>,
+    /// The limit on a proposal's changed files.
+    pub max_files: i64,
+    /// The limit on their total size.
+    pub max_bytes: i64,
+}
+
+/// The unpublished change that a turn continues, as a file of an earlier turn.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct EarlierPatch {
+    pub task_id: Uuid,
+    pub file_id: Uuid,
+    /// The commit that it was made for.
+    pub parent: String,
+}
+
+/// A change to the task's checkout.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewProposal {
+    pub lease_token: Uuid,
+    /// The commit of the checkout.
+    pub parent: String,
+    /// The id of the changed tree.
+    pub tree: String,
+    pub files: Vec<ProposedFile>,
+    /// The title of the commit, and of a new pull request.
+    #[schema(max_length = 200)]
+    pub title: Option<String>,
+    /// The text of a new pull request. It is cut at 20,000 characters.
+    #[schema(value_type = Option<String>)]
+    pub body: Option<StorableText>,
+}
+
+/// A changed path. A deletion has no mode and no blob.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ProposedFile {
+    pub path: String,
+    #[schema(example = "100644")]
+    pub mode: Option<String>,
+    pub blob: Option<String>,
+}
+
+/// The first three states are open. A later turn continues a returned or outdated proposal.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum ProposalState {
+    Inspecting,
+    Pending,
+    Publishing,
+    Published,
+    Returned,
+    Outdated,
+    Rejected,
+    Refused,
+    Withdrawn,
+}
+
+/// A stored proposal. If it is refused, its task has failed with `error`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct StoredProposal {
+    pub id: Uuid,
+    pub state: ProposalState,
+    pub error: Option<String>,
+}
+
+/// An issue with its pull request and the turns of their conversation.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct Issue {
+    pub repository: String,
+    pub number: i32,
+    pub title: String,
+    pub url: Option<String>,
+    pub conversation: String,
+    pub branch: String,
+    pub pull_number: Option<i32>,
+    pub pull_url: Option<String>,
+    /// `open`, `closed` or `merged`.
+    pub pull_state: Option<String>,
+    /// The cost of all turns.
+    pub cost_usd: Usd,
+    /// Oldest first.
+    pub turns: Vec<IssueTurn>,
+}
+
+/// A turn of an issue's conversation, with its last proposal.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct IssueTurn {
+    pub task_id: Uuid,
+    /// Its cause: `label`, `comment`, `review`, `checks`, `revision` or `outdated`.
+    pub kind: String,
+    pub sender: Option<String>,
+    pub status: TaskStatus,
+    pub created_at: Timestamp,
+    pub cost_usd: Usd,
+    pub proposal_id: Option<Uuid>,
+    pub proposal_state: Option<ProposalState>,
+}
+
+/// A stored change to a repository.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct Proposal {
+    pub id: Uuid,
+    pub task_id: Uuid,
+    pub state: ProposalState,
+    /// Why it was not published.
+    pub error: Option<String>,
+    pub title: String,
+    /// The agent's summary.
+    pub body: String,
+    /// The message of its turn.
+    pub message: Option<String>,
+    /// The message of the first turn.
+    pub issue_text: Option<String>,
+    pub parent: String,
+    pub commit: Option<String>,
+    /// The SHA-256 of the change, its title and its body.
+    pub digest: String,
+    pub approval_id: Option<Uuid>,
+    pub opens_pull_request: bool,
+    pub additions: i64,
+    pub deletions: i64,
+    /// The cost of its turn.
+    pub cost_usd: Usd,
+    /// The task's file with the agent's own patch.
+    pub patch_file_id: Option<Uuid>,
+    pub created_at: Timestamp,
+    pub issue: Issue,
+    /// The diff against GitHub's parent. Null until the bridge has derived it.
+    pub files: Option<Vec<DiffFile>>,
+}
+
+/// The change to one file.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct DiffFile {
+    pub path: String,
+    pub previous_path: Option<String>,
+    /// `added`, `modified`, `deleted` or `renamed`.
+    pub status: String,
+    pub old_mode: Option<String>,
+    pub mode: Option<String>,
+    pub size: Option<i64>,
+    pub additions: i64,
+    pub deletions: i64,
+    /// The hunks of a unified diff. Null if they are omitted, or the content is unchanged.
+    pub patch: Option<String>,
+    /// `binary` or `too_large`. Added text is never omitted.
+    pub omitted: Option<String>,
+}
+
+impl Validate for CheckoutRequest {}
+impl Validate for NewProposal {}

@@ -1,0 +1,77 @@
+//! From an issue to a pull request.
+
+use axum::Json;
+use axum::response::Response;
+use devart_api_base::auth::Session;
+use devart_api_base::error::{ApiError, ApiResult};
+use devart_api_base::http::change::Change;
+use devart_api_base::http::reply::Reply;
+use devart_api_base::http::url::Id;
+use devart_api_base::openapi::Problems;
+use devart_api_base::routes;
+use devart_api_base::state::AppState;
+use utoipa_axum::router::OpenApiRouter;
+
+use super::data;
+use super::model::{Checkout, CheckoutRequest, Issue, NewProposal, Proposal, StoredProposal};
+
+pub fn router() -> OpenApiRouter<AppState> {
+    routes![task_checkout, propose_change, task_issue, proposal]
+}
+
+/// Get a task's checkout
+///
+/// Repeat the request until it has a commit. Returns 404 if the task has no checkout.
+#[utoipa::path(
+    post, path = "/api/tasks/{id}/checkout", tag = "agent work", params(("id" = Uuid, Path)),
+    request_body = CheckoutRequest, responses((status = 200, body = Checkout), Problems),
+)]
+async fn task_checkout(Id(id): Id, change: Change<CheckoutRequest>) -> ApiResult<Response> {
+    change
+        .run(async |db, request| {
+            let found = data::checkout(db, id, request.lease_token).await?;
+            Reply::ok(&found.ok_or_else(|| ApiError::not_found("the task has no checkout"))?)
+        })
+        .await
+}
+
+/// Propose a change
+///
+/// First upload two output files: `proposal.blobs`, the new blobs from `git cat-file --batch`, and
+/// `proposal.patch`. The attempt ends, and the task is done once devart has published the change.
+#[utoipa::path(
+    post, path = "/api/tasks/{id}/proposal", tag = "agent work", params(("id" = Uuid, Path)),
+    request_body = NewProposal, responses((status = 201, body = StoredProposal), Problems),
+)]
+async fn propose_change(Id(id): Id, change: Change<NewProposal>) -> ApiResult<Response> {
+    change
+        .run(async |db, new| Reply::created(&data::propose(db, id, &new).await?))
+        .await
+}
+
+/// Get a task's issue
+///
+/// Returns 404 if the task is no turn of an issue.
+#[utoipa::path(
+    get, path = "/api/tasks/{id}/issue", tag = "github", params(("id" = Uuid, Path)),
+    responses((status = 200, body = Issue), Problems),
+)]
+async fn task_issue(session: Session, Id(id): Id) -> ApiResult<Json<Issue>> {
+    let found = data::issue(&mut *session.begin().await?, id).await?;
+    found
+        .map(Json)
+        .ok_or_else(|| ApiError::not_found("the task has no issue"))
+}
+
+/// Get a proposal
+///
+/// For approvers, and for members who may read prompts.
+#[utoipa::path(
+    get, path = "/api/proposals/{id}", tag = "github", params(("id" = Uuid, Path)),
+    responses((status = 200, body = Proposal), Problems),
+)]
+async fn proposal(session: Session, Id(id): Id) -> ApiResult<Json<Proposal>> {
+    Ok(Json(
+        data::proposal(&mut *session.begin().await?, id).await?,
+    ))
+}

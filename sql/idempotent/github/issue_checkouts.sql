@@ -1,0 +1,190 @@
+-- The checkout of a turn or a review: its commit, its prompt, and its access to the git proxy.
+
+create or replace function devart_private.proposal_limits()
+returns jsonb language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object('max_files', 500, 'max_bytes', 20 << 20)
+$$;
+
+-- The only repository that a task may fetch, or null.
+create or replace function devart_private.repository_of_task(p_task devart.tasks)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object('repository', i.name, 'installation_id', i.installation_id)
+    from devart_private.issue_of_task(p_task.id) i where i.id is not null
+    union all
+    select jsonb_build_object('repository', p.name, 'installation_id', p.installation_id)
+    from devart_private.link_of_task(p_task.id) l
+    join devart_private.pull_requests p on p.id = l.pull_request_id,
+        devart_private.rule_of_repository(p.name, 'pull_request') r
+    where r.checkout and r.project_id = p_task.project_id
+$$;
+
+-- How an earlier turn ended, for the agent.
+create or replace function devart_private.outcome_of_turn(p_task devart.tasks)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select concat_ws(e'\n\n', case
+            when p.state = 'published' then 'Your change was published as ' || p.commit_id || '.'
+            when p_task.status = 'DONE' then 'You made no change.'
+            when p.id is not null then concat('Your change was not published. ', p.error)
+            else concat('The turn did not finish. ', left(p_task.last_error, 500)) end,
+        'Your reply was: ' || left(nullif(coalesce(p.body, p_task.result #>> '{}'), ''), 4000))
+    from devart_private.last_proposal(p_task.id) l
+    left join devart_private.proposals p on p.id = l.id
+$$;
+
+-- The first turn has the issue, so it stays when a long conversation is shortened.
+create or replace function devart_private.prompt_of_turn(
+    p_task devart.tasks, p_turn devart_private.issue_turns
+)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    with earlier as (
+        select row_number() over (order by u.created_at) as place,
+            concat_ws(e'\n\n', t.description, '### Outcome', devart_private.outcome_of_turn(t))
+                as text
+        from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+        where u.issue_id = p_turn.issue_id and u.created_at < p_turn.created_at
+          and u.subject is not null
+    ), sized as (
+        select e.*, sum(octet_length(e.text)) over (order by e.place desc) as bytes from earlier e
+    )
+    select concat_ws(e'\n\n', '# ' || p_task.title,
+        string_agg(format(e'## Earlier turn %s\n\n%s', s.place,
+            case when s.place = 1 or s.bytes <= 120000 then s.text else '(Omitted.)' end),
+            e'\n\n' order by s.place) || e'\n\n## This turn',
+        p_task.description)
+    from sized s
+$$;
+
+-- The proposal whose files a turn starts with: the conversation's last, if it was sent back.
+create or replace function devart_private.proposal_to_continue(p_turn devart_private.issue_turns)
+returns uuid language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case when p.state in ('returned', 'outdated')
+        or p.state = 'refused' and p_turn.kind <> 'checks' then p.id end
+    from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id,
+        devart_private.last_proposal(u.task_id) p
+    where u.issue_id = p_turn.issue_id and u.created_at < p_turn.created_at
+      and u.subject is not null and (p.state <> 'withdrawn' or t.status = 'DONE')
+    order by u.created_at desc limit 1
+$$;
+
+-- Errors: those of lock_lease.
+create or replace function devart.task_checkout(task_id uuid, lease_token uuid)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_task devart.tasks;
+    v_checkout jsonb;
+    v_turn devart_private.issue_turns;
+    v_issue devart_private.issues;
+    v_patch jsonb;
+begin
+    perform devart_private.lock_lease(task_id, lease_token);
+    select t.* into v_task from devart.tasks t where t.id = task_id;
+    select u.* into v_turn from devart_private.issue_turns u where u.task_id = task_id;
+    v_checkout := (devart_private.repository_of_task(v_task) - 'installation_id')
+        || devart_private.proposal_limits() || jsonb_build_object(
+            'is_turn', v_turn.task_id is not null, 'can_propose', v_turn.subject is not null);
+    if v_turn.task_id is null then
+        return v_checkout
+            || jsonb_build_object('commit', (devart_private.link_of_task(task_id)).head_sha);
+    end if;
+    v_issue := devart_private.issue_of_task(task_id);
+    if v_turn.commit_id is null and not exists (
+        select from devart_private.outbox o
+        where o.topic = 'github.checkout' and o.key = v_issue.name || '#' || v_issue.number
+          and o.buried_at is null and o.payload ->> 'id' = task_id::text
+    ) then
+        if not devart_private.message_about_issue(
+            'github.checkout', v_issue, jsonb_build_object('id', task_id)
+        ) then
+            perform devart_private.fail_turn(task_id, devart_private.why_github_is_unavailable());
+        end if;
+    end if;
+    select jsonb_build_object('task_id', p.task_id, 'file_id', f.id, 'parent', p.parent)
+    into v_patch from devart_private.proposals p
+    join devart_private.files f on f.task_id = p.task_id and f.id = p.patch_file_id
+    where p.id = v_turn.continues;
+    return v_checkout || jsonb_build_object(
+        'commit', v_turn.commit_id, 'branch', v_issue.branch, 'issue_number', v_issue.number,
+        'patch', v_patch, 'prompt', concat_ws(e'\n\n',
+            devart_private.prompt_of_turn(v_task, v_turn),
+            case when v_turn.continues is not null and v_patch is null
+                then 'Your unpublished change is not available, so the checkout lacks it.' end));
+end
+$$;
+
+-- For the bridge: fixes the commit that a turn starts from. The agent cannot choose it, because the
+-- diff that approvers see is relative to it.
+create or replace function devart_private.set_turn_commit(
+    task_id uuid, commit_id text, base_ref text, is_on_branch boolean, problem text,
+    is_closed boolean
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_turn devart_private.issue_turns;
+begin
+    perform devart_private.lock_task_trees(array[task_id]);
+    select u.* into v_turn from devart_private.issue_turns u
+    where u.task_id = task_id and u.commit_id is null;
+    if not found then
+        return;
+    elsif is_closed then
+        perform devart_private.cancel_turns(
+            array[task_id], 'The issue or its pull request is closed.');
+    elsif commit_id is null or problem is not null then
+        perform devart_private.fail_turn(task_id, concat('The checkout failed: ', problem));
+    elsif v_turn.checked_commit <> commit_id then
+        perform devart_private.cancel_turns(
+            array[task_id], 'The commit whose checks failed is no longer the head.');
+    else
+        update devart_private.issue_turns u
+        set commit_id = commit_id, base_ref = base_ref, is_on_branch = is_on_branch,
+            continues = devart_private.proposal_to_continue(v_turn)
+        where u.task_id = task_id;
+    end if;
+end
+$$;
+
+-- Lets the bridge serve a task's repository for as long as the task has this lease.
+create or replace function devart_private.ticket_of_task(p_task devart.tasks)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p_task.id || '.' || encode(sha256(
+        k.secret || sha256('git'::bytea || k.secret || uuid_send(p_task.lease_token))), 'hex')
+    from devart_private.lease_key k where p_task.status = 'IN_PROGRESS'
+$$;
+
+-- Errors: 42501.
+create or replace function devart.git_ticket(task_id uuid)
+returns text language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task constant devart.tasks := (select t from devart.tasks t where t.id = git_ticket.task_id);
+begin
+    if not devart.is_my_task_in_progress(task_id) then
+        raise exception 'Only the agent that runs a task may fetch its repository.'
+            using errcode = '42501';
+    elsif devart_private.repository_of_task(v_task) is null then
+        raise exception 'This task has no checkout. That needs a work rule, or a rule for pull '
+            'requests with checkout.' using errcode = '42501';
+    end if;
+    return devart_private.ticket_of_task(v_task);
+end
+$$;
+
+-- For the bridge: the repository of a valid ticket, or null.
+create or replace function devart_private.git_source(ticket text)
+returns jsonb language sql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.repository_of_task(t) from devart.tasks t
+    where t.id = substring(ticket from '^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}')::uuid
+      and sha256(convert_to(devart_private.ticket_of_task(t), 'UTF8'))
+          = sha256(convert_to(ticket, 'UTF8'))
+$$;

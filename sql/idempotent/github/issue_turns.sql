@@ -1,0 +1,293 @@
+-- The turns of an issue's conversation: starting and cancelling them, and the comment on the issue
+-- that shows their state.
+
+create or replace function devart_private.issue_of_task(p_task_id uuid)
+returns devart_private.issues language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select i.* from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id
+    where u.task_id = p_task_id
+$$;
+
+create or replace function devart_private.open_turns(p_issue_id uuid)
+returns setof devart_private.issue_turns language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select u.* from devart_private.issue_turns u
+    where u.issue_id = p_issue_id and u.subject is not null
+      and (select t.status from devart.tasks t where t.id = u.task_id)
+          <> all (devart_private.finished_statuses())
+$$;
+
+-- The work rule that covers a conversation now, or null.
+create or replace function devart_private.rule_of_issue(p_issue devart_private.issues)
+returns devart.github_rules language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select r.* from devart_private.rule_of_repository(p_issue.name, 'work') r
+    where r.project_id = p_issue.project_id and r.label is not null
+      and not devart_private.is_archived(r.project_id)
+$$;
+
+-- The columns that callers need to decide, without the change itself, which can be large.
+create or replace function devart_private.last_proposal(
+    p_task_id uuid, out id uuid, out state text
+)
+language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select p.id, p.state from devart_private.proposals p where p.task_id = p_task_id
+    order by p.created_at desc limit 1
+$$;
+
+-- Cancels these turns and their child tasks.
+create or replace function devart_private.cancel_turns(p_task_ids uuid[], p_reason text)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.cancel_unfinished(devart_private.lock_task_trees(p_task_ids), p_reason)
+$$;
+
+create or replace function devart_private.fail_turn(p_task_id uuid, p_error text)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    update devart.tasks t
+    set status = 'FAILED', finished_at = now(), lease_token = null, lease_expires_at = null,
+        last_error = left(p_error, 10000)
+    where t.id = p_task_id and t.status <> all (devart_private.finished_statuses())
+$$;
+
+-- Creates a turn. p_turn has its message, and the columns of issue_turns that describe its event.
+create or replace function devart_private.insert_issue_turn(p_turn jsonb)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_turn devart_private.issue_turns :=
+        jsonb_populate_record(null::devart_private.issue_turns, p_turn);
+    v_issue constant devart_private.issues :=
+        (select i from devart_private.issues i where i.id = v_turn.issue_id);
+    v_rule constant devart.github_rules := devart_private.rule_of_issue(v_issue);
+    v_task devart.tasks;
+begin
+    insert into devart.tasks as t (
+        title, description, priority, required_capabilities, payload, trust, repository,
+        project_id, conversation)
+    values (
+        left(format('%s#%s: %s', v_issue.name, v_issue.number, v_issue.title), 500),
+        p_turn ->> 'message', v_rule.priority, v_rule.required_capabilities,
+        jsonb_build_object(
+            'source', 'github', 'event', 'work', 'kind', v_turn.kind, 'repository', v_issue.name,
+            'issue_number', v_issue.number, 'url', v_issue.url, 'sender', v_turn.sender),
+        'external', devart_private.github_name(v_issue.name), v_issue.project_id,
+        v_issue.conversation)
+    returning t.* into v_task;
+    v_turn.task_id := v_task.id;
+    v_turn.created_at := clock_timestamp();
+    v_turn.event_at := coalesce(v_turn.event_at, now());
+    v_turn.is_on_issue := v_turn.is_on_issue is true;
+    insert into devart_private.issue_turns values (v_turn.*);
+    perform devart_private.give_task_budget(v_task.id, v_rule.budget_usd);
+    perform devart_private.report_turn(v_task);
+    return to_jsonb(v_task.id);
+end
+$$;
+
+-- devart is the creator, because an approver who requests changes must be able to approve them.
+create or replace function devart_private.add_issue_turn(p_turn jsonb)
+returns uuid language sql
+set search_path = pg_catalog, pg_temp as $$
+    select (devart_private.as_devart('select devart_private.insert_issue_turn($1)', p_turn)
+        #>> '{}')::uuid
+$$;
+
+-- Finds or begins the conversation of a message from request_turn. Null if it has ended.
+create or replace function devart_private.issue_for_request(
+    p_project_id uuid, p_event jsonb, p_title text
+)
+returns devart_private.issues language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key constant text := p_event ->> 'repository_key';
+    v_number constant int := p_event ->> 'issue_number';
+    v_issue devart_private.issues := devart_private.open_issue(p_project_id, v_key, v_number);
+begin
+    if p_event ->> 'issue' is null then
+        return (
+            select i from devart_private.issues i
+            where i.repository = v_key and i.branch = p_event ->> 'branch'
+              and i.project_id = p_project_id);
+    elsif v_issue.id is null then
+        insert into devart_private.issues as i (
+            project_id, repository, name, number, title, url, conversation, branch)
+        values (
+            p_project_id, v_key, p_event ->> 'repository', v_number,
+            coalesce(p_title, 'Untitled'), p_event #>> '{issue,url}',
+            format('github:%s#%s', left(p_event ->> 'repository', 180), v_number),
+            -- The random part keeps it apart from every branch of a user.
+            format('devart/issue-%s-%s', v_number, left(gen_random_uuid()::text, 6)))
+        returning i.* into v_issue;
+    end if;
+    return v_issue;
+end
+$$;
+
+-- Starts the turn of a message that the bridge has checked. Returns the outcome of its delivery.
+create or replace function devart_private.take_turn_request(
+    p_event jsonb, p_title text, p_message text
+)
+returns jsonb language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_rule constant devart.github_rules :=
+        devart_private.rule_of_repository(p_event ->> 'repository', 'work');
+    v_is_for_checks constant boolean := p_event ->> 'kind' = 'checks';
+    v_issue devart_private.issues;
+    v_task_id uuid;
+begin
+    perform devart_private.lock_check_names(p_event ->> 'repository_key');
+    select u.task_id into v_task_id from devart_private.issue_turns u
+    where u.subject = p_event ->> 'id';
+    if found then
+        return devart_private.github_answer('duplicate', 'it already has a turn', v_task_id);
+    elsif v_rule.label is null or devart_private.is_archived(v_rule.project_id) then
+        return devart_private.github_answer(
+            'ignored', 'its rule was removed, or the project of its rule is archived');
+    end if;
+    v_issue := devart_private.issue_for_request(v_rule.project_id, p_event, p_title);
+    if v_issue.id is null then
+        return devart_private.github_answer('ignored', 'its conversation was deleted');
+    elsif v_is_for_checks and '{checks,checks,checks}' = array(
+        select u.kind from devart_private.issue_turns u
+        where u.issue_id = v_issue.id and u.subject is not null order by u.created_at desc limit 3
+    ) then
+        return devart_private.github_answer(
+            'ignored', 'checks have started three turns in a row: comment /devart to continue');
+    end if;
+    perform devart_private.lock_task_trees(
+        array(select u.task_id from devart_private.open_turns(v_issue.id) u));
+    perform devart_private.return_to_next_turn(p.id)
+    from devart_private.open_turns(v_issue.id) u, devart_private.last_proposal(u.task_id) p
+    where p.state = 'pending' and not v_is_for_checks;
+    update devart_private.issues i
+    set name = p_event ->> 'repository', title = coalesce(p_title, i.title),
+        installation_id = (p_event ->> 'installation_id')::bigint
+    where i.id = v_issue.id;
+    return devart_private.github_answer('accepted', null, devart_private.add_issue_turn(
+        jsonb_build_object(
+            'issue_id', v_issue.id, 'kind', p_event -> 'kind', 'subject', p_event -> 'id',
+            'sender', p_event -> 'login', 'event_at', p_event -> 'at', 'message', p_message,
+            'is_on_issue', p_event ->> 'issue' is not null,
+            'checked_commit', p_event -> 'head_sha')));
+end
+$$;
+
+-- For the bridge. event is the message from request_turn. problem says why no turn starts.
+create or replace function devart_private.start_issue_turn(
+    event jsonb, title text, message text, problem text
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_answer jsonb;
+begin
+    perform from devart_private.webhook_deliveries d
+    where d.source = 'github' and d.delivery_id = event ->> 'delivery_id' for no key update;
+    v_answer := case when message is null or problem is not null
+        then devart_private.github_answer('ignored', left(problem, 1000))
+        else devart_private.take_turn_request(event, nullif(left(btrim(title), 300), ''), message)
+    end;
+    update devart_private.webhook_deliveries d
+    set status = case v_answer ->> 'status' when 'accepted' then 'accepted' else 'ignored' end,
+        task_id = (v_answer ->> 'task_id')::uuid, reason = v_answer ->> 'reason', subject = null
+    where d.source = 'github' and d.delivery_id = event ->> 'delivery_id' and d.status = 'ignored'
+      and d.task_id is null;
+end
+$$;
+
+-- Updates the comment on the issue. It is public, so it has no costs and no errors.
+create or replace function devart_private.report_turn(p_task devart.tasks)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_issue constant devart_private.issues := devart_private.issue_of_task(p_task.id);
+    v_state constant text := (devart_private.last_proposal(p_task.id)).state;
+    v_text constant text := case
+        when p_task.status = 'TODO' and p_task.attempt = 0 then 'devart has queued this issue.'
+        when p_task.status = 'IN_PROGRESS' then 'An agent is working on this issue.'
+        when v_state = 'pending' then 'The agent''s change is waiting for approval.'
+        when p_task.status = 'AWAITING_APPROVAL' then 'The agent is waiting for an approval.'
+        when v_state = 'published' then 'The agent''s change is published.'
+        when p_task.status = 'DONE' then 'The agent finished without a change.'
+        when p_task.status = 'FAILED'
+            then 'The work failed, and devart has the details. Comment `/devart` to try again.'
+        when p_task.status <> 'CANCELLED' then null
+        when v_state in ('returned', 'outdated') then 'The change has gone back to the agent.'
+        when v_state = 'rejected' then 'The agent''s change was not approved.'
+        else 'The work was cancelled.'
+    end || coalesce(' Pull request: #' || v_issue.pull_number, '');
+begin
+    update devart_private.issue_turns u set reported = v_text
+    where u.task_id = p_task.id and v_text <> coalesce(u.reported, '') and not exists (
+        select from devart_private.open_turns(u.issue_id) e where e.created_at < u.created_at);
+    if found then
+        perform devart_private.message_about_issue('github.comment', v_issue, jsonb_build_object(
+            'pull_number', v_issue.number, 'kind', 'devart/work', 'body', v_text));
+    end if;
+end
+$$;
+
+-- Posts the comment in a turn's result, where its message was written.
+create or replace function devart_private.post_reply(p_task devart.tasks)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.message_about_issue('github.comment', i, jsonb_build_object(
+        'pull_number',
+            case when u.is_on_issue then i.number else coalesce(i.pull_number, i.number) end,
+        'kind', 'devart/reply/' || p_task.id, 'body', r.body))
+    from devart_private.issue_turns u join devart_private.issues i on i.id = u.issue_id,
+        left(devart_private.decoded_result(p_task.result) #>> '{comment,body}', 60000) r (body)
+    where u.task_id = p_task.id and r.body <> ''
+$$;
+
+-- A proposal lasts only while its task waits for it.
+create or replace function devart_private.follow_issue_turn()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    if new.status = old.status then
+        return null;
+    elsif new.status not in ('WAITING', 'AWAITING_APPROVAL') then
+        perform devart_private.close_proposal(p.id, 'withdrawn', new.last_error)
+        from devart_private.last_proposal(new.id) p
+        where p.state in ('inspecting', 'pending', 'publishing');
+    end if;
+    perform devart_private.offer_slots(
+        devart_private.concurrency_key_id(new.project_id, new.concurrency_key))
+    where old.status in ('WAITING', 'AWAITING_APPROVAL')
+      and new.status = any (devart_private.finished_statuses());
+    perform devart_private.report_turn(new);
+    perform devart_private.post_reply(new) where new.status = 'DONE';
+    return null;
+end
+$$;
+create or replace trigger tasks_follow_issue_turn after update of status on devart.tasks
+    for each row when (new.conversation ^@ 'github:')
+    execute function devart_private.follow_issue_turn();
+
+-- A conversation is deleted with its last turn.
+create or replace function devart_private.forget_issue_turns()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_ids uuid[];
+begin
+    with deleted as (
+        delete from devart_private.issue_turns u
+        where u.task_id = any (array(select o.id from old_tasks o)) returning u.issue_id
+    )
+    select array_agg(d.issue_id) into v_ids from deleted d;
+    delete from devart_private.issues i
+    where i.id = any (v_ids)
+      and not exists (select from devart_private.issue_turns u where u.issue_id = i.id);
+    return null;
+end
+$$;
+create or replace trigger tasks_forget_issue_turns after delete on devart.tasks
+    referencing old table as old_tasks
+    for each statement execute function devart_private.forget_issue_turns();

@@ -1,0 +1,168 @@
+-- Decides whether a proposal is published. That is a call of the tool publish_change, which devart
+-- makes in the task's place. Only the proposal's own approval counts for it, and no grant.
+
+-- Makes the proposal's task wait for this approval, or for the bridge if it is null.
+create or replace function devart_private.move_proposal_wait(
+    p_task_id uuid, p_approval devart.approvals
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    update devart.task_waits w
+    set kind = case when p_approval.id is null then 'time' else 'approval' end::devart.wait_kind,
+        approval_id = p_approval.id, waiting_since = now(),
+        expires_at = coalesce(p_approval.expires_at, now()) + interval '31 days'
+    where w.task_id = p_task_id;
+    update devart.tasks t
+    set status = case when p_approval.id is null then 'WAITING' else 'AWAITING_APPROVAL' end
+        ::devart.task_status
+    where t.id = p_task_id;
+end
+$$;
+
+create or replace function devart_private.call_of_proposal(p_id uuid)
+returns devart.tool_calls language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_call devart.tool_calls;
+begin
+    select t.id, p.agent_id, t.attempt, t.retry_count, t.project_id, p.arguments::text
+    into v_call.task_id, v_call.agent_id, v_call.attempt, v_call.retry_count, v_call.project_id,
+        v_call.arguments
+    from devart_private.proposals p join devart.tasks t on t.id = p.task_id where p.id = p_id;
+    v_call.tool := 'publish_change';
+    v_call.effect := 'once';
+    v_call.occurrence := 1;
+    v_call.had_untrusted_input := true;
+    v_call.digest := devart_private.tool_digest(v_call);
+    return v_call;
+end
+$$;
+
+-- p_kind is approval or policies, as for tool_approval_request.
+create or replace function devart_private.ask_about_proposal(
+    p_id uuid, p_call devart.tool_calls, p_kind text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_request devart.approvals;
+begin
+    p_call.id := devart.uuid_v7();
+    v_request := devart_private.tool_approval_request(p_call, p_kind);
+    insert into devart.approvals as a (
+        subject, subject_id, digest, action, key, summary, quorum, requested_by, detail, expires_at,
+        trust)
+    values (
+        v_request.subject, p_call.task_id, v_request.digest, v_request.action, v_request.key,
+        concat('Publish a change to ', p_call.arguments::jsonb ->> 'repository',
+            '. The push runs its code in CI, with the repository''s secrets.',
+            case when devart_private.ends_in_doubt(p_call.task_id)
+                then ' The agent did not make a tool call that it had asked about.' end),
+        v_request.quorum, p_call.agent_id,
+        v_request.detail || jsonb_build_object('proposal_id', p_id),
+        now() + make_interval(secs => greatest(
+            devart_private.setting_number('approval_expiry_seconds'), 14 * 86400)::float8),
+        'external')
+    returning a.* into v_request;
+    p_call.approval_id := v_request.id;
+    perform devart_private.record_tool_call(p_call, 'waiting', 'waiting');
+    update devart_private.proposals p set state = 'pending', approval_id = v_request.id
+    where p.id = p_id;
+    perform devart_private.move_proposal_wait(p_call.task_id, v_request);
+end
+$$;
+
+-- Runs when the diff is known, and again with its approval, since policies and their counts may
+-- have changed. The caller has locked the task.
+create or replace function devart_private.decide_proposal(p_id uuid, p_approval devart.approvals)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_call devart.tool_calls := devart_private.call_of_proposal(p_id);
+    v_issue constant devart_private.issues := devart_private.issue_of_task(v_call.task_id);
+    v_verdicts constant jsonb := devart_private.lock_counts(
+        v_call.project_id, devart_private.policy_verdicts(
+            v_call, devart_private.policies_for(v_call), clock_timestamp()));
+    v_answer constant jsonb := jsonb_build_object(
+        'id', p_approval.id, 'is_approved', p_approval.status = 'APPROVED',
+        'objections', p_approval.detail -> 'policies');
+    v_decision constant jsonb := jsonb_strip_nulls(devart_private.judge_tool_call(
+        jsonb_strip_nulls('{"task": {}, "grant": {}}' || jsonb_build_object(
+            'call', jsonb_build_object(
+                'has_task', true, 'is_once', true, 'is_under_policy', true, 'needs_approval',
+                (devart_private.rule_of_issue(v_issue)).needs_approval is not false
+                    or devart_private.restored_at(v_call.task_id) is not null
+                    or devart_private.ends_in_doubt(v_call.task_id)),
+            'approval', v_answer, 'policies', jsonb_build_object('answer', v_answer),
+            'objections', devart_private.objections_among(v_verdicts)))));
+begin
+    v_call.policies := v_decision -> 'objections';
+    update devart.approvals a set consumed_at = clock_timestamp(), consumed_by = 'devart'
+    where a.id = p_approval.id;
+    if v_decision ->> 'verdict' = 'run' then
+        v_call.approval_id := p_approval.id;
+        v_call.id := devart_private.record_tool_call(v_call, 'run', 'running') ->> 'call_id';
+        perform devart_private.count_tool_call(v_call.id, null, v_verdicts);
+        update devart_private.proposals p set state = 'publishing', call_id = v_call.id
+        where p.id = p_id;
+        perform devart_private.move_proposal_wait(v_call.task_id, null);
+        perform devart_private.send_proposal('github.publish', p_id, v_call.task_id);
+    elsif v_decision ->> 'verdict' = 'deny' then
+        perform devart_private.end_proposal(
+            p_id, 'refused', devart_private.deny_tool_call(v_call) ->> 'error');
+    elsif exists (
+        select from devart_private.open_turns(v_issue.id) u, devart_private.issue_turns own
+        where own.task_id = v_call.task_id and u.created_at > own.created_at
+          and u.kind <> 'checks' and u.commit_id is null
+    ) then
+        perform devart_private.return_to_next_turn(p_id);
+    else
+        perform devart_private.ask_about_proposal(p_id, v_call, v_decision ->> 'kind');
+    end if;
+end
+$$;
+
+-- The handlers of a proposal's approval (approvals/approvals.sql).
+
+create or replace function devart_private.approval_is_current_proposal(p_approval devart.approvals)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select exists (
+        select from devart_private.proposals p
+        where p.task_id = p_approval.subject_id and p.approval_id = p_approval.id
+          and p.state = 'pending')
+$$;
+
+create or replace function devart_private.approval_granted_proposal(
+    p_approval devart.approvals, p_substitute uuid
+)
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.decide_proposal((p_approval.detail ->> 'proposal_id')::uuid, p_approval)
+    where devart_private.approval_is_current_proposal(p_approval)
+$$;
+
+create or replace function devart_private.approval_rejected_proposal(
+    p_approval devart.approvals, p_why text
+)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id constant uuid := p_approval.detail ->> 'proposal_id';
+begin
+    if not devart_private.approval_is_current_proposal(p_approval) then
+        return;
+    elsif p_approval.decision = 'revise' then
+        perform devart_private.return_to_new_turn(
+            v_id, 'revision', 'The approver requested changes.',
+            concat(e'The approver requested changes:\n\n', p_approval.note));
+    elsif p_approval.decision = 'expire' then
+        perform devart_private.end_proposal(
+            v_id, 'refused', 'The approval request expired. Retry the task to ask again.');
+    else
+        perform devart_private.end_proposal(
+            v_id, 'rejected', concat('The approver rejected the change: ', p_approval.note));
+    end if;
+end
+$$;

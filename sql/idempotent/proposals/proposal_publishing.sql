@@ -1,0 +1,150 @@
+-- The bridge's calls while it inspects and publishes a proposal. Each can be repeated.
+
+-- Locks the proposal's task, and returns the proposal's state.
+create or replace function devart_private.lock_proposal(p_id uuid)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.lock_task_trees(
+        array(select p.task_id from devart_private.proposals p where p.id = p_id));
+    return (select p.state from devart_private.proposals p where p.id = p_id);
+end
+$$;
+
+-- Returns no row if there is nothing to do. A withdrawn proposal with a commit may be on GitHub.
+-- Errors: 55000 the work is stopped.
+create or replace function devart_private.proposal_for_bridge(id uuid)
+returns table (proposal jsonb, blobs bytea) language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+begin
+    perform devart_private.begin_action(p.agent_id, p.task_id) from devart_private.proposals p
+    where p.id = id and p.state = 'publishing';
+    return query
+    select jsonb_build_object(
+            'state', p.state, 'parent', p.parent, 'tree', p.tree, 'files', p.files,
+            'title', p.title, 'body', p.body, 'branch', i.branch, 'base_ref', u.base_ref,
+            'is_on_branch', u.is_on_branch, 'pull_number', i.pull_number,
+            'issue_number', i.number, 'commit', p.commit_id),
+        coalesce(p.blobs, '')
+    from devart_private.proposals p
+    join devart_private.issue_turns u on u.task_id = p.task_id
+    join devart_private.issues i on i.id = u.issue_id
+    where p.id = id and (p.state in ('inspecting', 'publishing')
+        or p.state = 'withdrawn' and p.commit_id is not null);
+end
+$$;
+
+-- files is the diff against GitHub's parent, as devart.proposal returns it.
+create or replace function devart_private.store_proposal_diff(id uuid, files jsonb)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+begin
+    if devart_private.lock_proposal(id) is distinct from 'inspecting' then
+        return;
+    end if;
+    update devart_private.proposals p set diff = files, arguments = (
+        select jsonb_build_object(
+            'repository', i.name, 'branch', i.branch,
+            'paths', jsonb_path_query_array(p.files, '$[*].path'),
+            'added_lines', l.added, 'deleted_lines', l.deleted,
+            'opens_pull_request', p.opens_pull_request, 'digest', p.digest)
+        from devart_private.issue_of_task(p.task_id) i, (
+            select sum((f ->> 'additions')::int) as added, sum((f ->> 'deletions')::int) as deleted
+            from jsonb_array_elements(files) f) l)
+    where p.id = id;
+    perform devart_private.decide_proposal(id, null);
+end
+$$;
+
+-- Called right before the ref is moved. Returns the first commit that was made for the proposal, or
+-- null if the ref must not be moved. Errors: 55000 the work is stopped.
+create or replace function devart_private.keep_proposal_commit(id uuid, commit_id text)
+returns text language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_kept record;
+begin
+    if devart_private.lock_proposal(id) is distinct from 'publishing' then
+        return null;
+    end if;
+    update devart_private.proposals p set commit_id = coalesce(p.commit_id, commit_id)
+    where p.id = id returning p.agent_id, p.task_id, p.commit_id into v_kept;
+    perform devart_private.begin_action(v_kept.agent_id, v_kept.task_id);
+    return v_kept.commit_id;
+end
+$$;
+
+-- GitHub has the commit. A task that was cancelled meanwhile stays cancelled.
+create or replace function devart_private.finish_proposal(
+    id uuid, commit_id text, pull_number int, pull_url text
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_state constant text := devart_private.lock_proposal(id);
+    v_proposal record;
+    v_result jsonb;
+begin
+    update devart_private.proposals p set commit_id = commit_id
+    where p.id = id and v_state in ('publishing', 'withdrawn') and p.call_id is not null
+    returning p.task_id, p.call_id, p.body into v_proposal;
+    if not found then
+        return;
+    end if;
+    update devart_private.issues i
+    set pull_number = coalesce(pull_number, i.pull_number),
+        pull_url = coalesce(pull_url, i.pull_url),
+        pull_state = coalesce(i.pull_state, case when pull_number is not null then 'open' end)
+    where i.id = (devart_private.issue_of_task(v_proposal.task_id)).id
+    returning jsonb_build_object('commit', commit_id, 'branch', i.branch,
+        'pull_number', i.pull_number, 'pull_url', i.pull_url) into v_result;
+    perform devart_private.close_proposal(id, 'published', null, true);
+    update devart.tool_calls c set result = v_result::text where c.id = v_proposal.call_id;
+    update devart.tasks t
+    set status = 'DONE', finished_at = now(),
+        result = v_result || jsonb_build_object('summary', v_proposal.body)
+    where t.id = v_proposal.task_id and v_state = 'publishing';
+    perform devart_private.report_turn(t) from devart.tasks t where t.id = v_proposal.task_id;
+end
+$$;
+
+-- outcome is refused, outdated (the branch is no longer at the parent) or closed.
+create or replace function devart_private.abandon_proposal(
+    id uuid, outcome text, problem text, is_pushed boolean
+)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_state constant text := devart_private.lock_proposal(id);
+begin
+    if v_state = 'withdrawn' then
+        perform devart_private.close_proposal(id, v_state, p.error, is_pushed)
+        from devart_private.proposals p where p.id = id;
+    elsif coalesce(v_state, '') not in ('inspecting', 'publishing') then
+        return;
+    elsif outcome = 'closed' then
+        perform devart_private.end_proposal(
+            id, 'withdrawn', 'The issue or its pull request is closed.', is_pushed);
+    elsif outcome is distinct from 'outdated' then
+        perform devart_private.end_proposal(id, 'refused', concat(case when is_pushed
+            then 'The commit was pushed, but it has no pull request. Retry the task to open one: '
+            else 'The change was refused: ' end, problem), is_pushed);
+    elsif exists (
+        select from devart_private.proposals p
+        join devart_private.issue_turns u on u.task_id = p.task_id
+        where p.id = id and u.kind = 'checks'
+    ) then
+        perform devart_private.end_proposal(
+            id, 'withdrawn', 'The commit whose checks failed is no longer the head.');
+    else
+        perform devart_private.return_to_new_turn(id, 'outdated', 'The branch has changed.',
+            'The branch changed before your change was published. Adapt your change to its new '
+            'head, and keep the work of others.');
+    end if;
+end
+$$;

@@ -1,0 +1,65 @@
+-- Conversations and proposals as users see them.
+
+create or replace function devart_private.issue_json(p_issue devart_private.issues)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'repository', p_issue.name, 'number', p_issue.number, 'title', p_issue.title,
+        'url', p_issue.url, 'conversation', p_issue.conversation, 'branch', p_issue.branch,
+        'pull_number', p_issue.pull_number, 'pull_url', p_issue.pull_url,
+        'pull_state', p_issue.pull_state, 'cost_usd', coalesce(sum(c.total_usd), 0),
+        'turns', coalesce(jsonb_agg(jsonb_build_object(
+            'task_id', t.id, 'kind', u.kind, 'sender', u.sender, 'status', t.status,
+            'created_at', t.created_at, 'cost_usd', coalesce(c.total_usd, 0),
+            'proposal_id', p.id, 'proposal_state', p.state) order by u.created_at), '[]'))
+    from devart_private.issue_turns u join devart.tasks t on t.id = u.task_id
+    cross join devart_private.last_proposal(t.id) p
+    left join devart.task_costs(t.id) c on true
+    where u.issue_id = p_issue.id and u.subject is not null
+$$;
+
+-- Errors: those of visible_task.
+create or replace function devart.task_issue(task_id uuid)
+returns jsonb language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_issue constant devart_private.issues :=
+        devart_private.issue_of_task((devart_private.visible_task(task_id)).id);
+begin
+    return case when v_issue.id is not null then devart_private.issue_json(v_issue) end;
+end
+$$;
+
+-- A change is as private as a task's files, except that those who can approve it can read it.
+-- Errors: P0002, 42501.
+create or replace function devart.proposal(id uuid)
+returns jsonb language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_task_id constant uuid := (select p.task_id from devart_private.proposals p where p.id = id);
+    v_issue constant devart_private.issues := devart_private.issue_of_task(v_task_id);
+begin
+    if v_task_id is null or not devart_private.may_see_task(v_task_id) then
+        perform devart_private.refuse_argument(
+            'id', format('No proposal has the id %s.', id), 'P0002');
+    elsif devart_private.is_api_caller() and not devart.may_write('people') then
+        perform devart.check_content_access(v_task_id);
+    end if;
+    return (
+        select jsonb_build_object(
+            'id', p.id, 'task_id', t.id, 'state', p.state, 'error', p.error, 'title', p.title,
+            'body', p.body, 'message', t.description, 'issue_text', (
+                select f.description
+                from devart_private.issue_turns u join devart.tasks f on f.id = u.task_id
+                where u.issue_id = v_issue.id order by u.created_at, u.task_id limit 1),
+            'parent', p.parent, 'commit', p.commit_id, 'digest', p.digest,
+            'approval_id', p.approval_id, 'opens_pull_request', p.opens_pull_request,
+            'additions', coalesce((p.arguments ->> 'added_lines')::bigint, 0),
+            'deletions', coalesce((p.arguments ->> 'deleted_lines')::bigint, 0),
+            'cost_usd', coalesce((select c.total_usd from devart.task_costs(t.id) c), 0),
+            'patch_file_id', p.patch_file_id, 'created_at', p.created_at,
+            'issue', devart_private.issue_json(v_issue), 'files', p.diff)
+        from devart_private.proposals p join devart.tasks t on t.id = p.task_id where p.id = id);
+end
+$$;
