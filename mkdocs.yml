@@ -60,6 +60,7 @@ nav:
       - guides/config.md
   - Connect other systems:
       - guides/github.md
+      - guides/issues.md
       - guides/slack.md
       - guides/telegram.md
       - guides/webhooks.md
