@@ -3,7 +3,9 @@
 
 use std::sync::LazyLock;
 
-use serde_json::Value;
+use serde_json::{Value, json};
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
 
 static KINDS: LazyLock<Value> = LazyLock::new(|| {
     serde_json::from_str(include_str!("answers.json")).expect("answers.json is JSON")
@@ -28,6 +30,23 @@ pub fn answer(kind: &str, about: &str, known: Value) -> Value {
     let mut answer = filled(&KINDS[kind], &names);
     lay_over(&mut answer, known);
     answer
+}
+
+/// The current time, in whole seconds as on GitHub.
+pub fn now() -> String {
+    OffsetDateTime::now_utc()
+        .truncate_to_second()
+        .format(&Rfc3339)
+        .unwrap_or_default()
+}
+
+pub fn user(login: &str) -> Value {
+    let kind = if login.ends_with("[bot]") {
+        "Bot"
+    } else {
+        "User"
+    };
+    answer("user", "", json!({"login": login, "type": kind}))
 }
 
 fn filled(part: &Value, names: &[(&str, &str)]) -> Value {
@@ -62,8 +81,6 @@ fn lay_over(answer: &mut Value, known: Value) {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     #[test]

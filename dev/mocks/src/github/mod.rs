@@ -2,32 +2,43 @@
 //! what a person would see on a pull request, and misbehaves when it is told to.
 //!
 //! It hears of a pull request as devart does: `POST /_deliveries` with the body of GitHub's delivery.
-//! `GET /_seen` lists what is on the pull requests.
+//! `GET /_seen` lists what is on the pull requests. `POST /_actions` acts as a user: see `actions`.
 
+mod actions;
 mod answers;
+mod bare;
+mod git_data;
+mod grants;
+mod hosted;
 mod lines;
 mod pull;
 mod seen;
+mod smart_http;
 mod world;
 
 use std::io;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-use anyhow::Result;
+use anyhow::{Context, Result};
+use axum::response::IntoResponse;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use http_body_util::Full;
 use hyper::body::{Bytes, Incoming};
 use hyper::header::{AUTHORIZATION, CONTENT_TYPE, HeaderValue};
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
 use hyper::{HeaderMap, Request, Response};
+use hyper_util::rt::TokioIo;
 use rsa::RsaPrivateKey;
 use rsa::pkcs1::EncodeRsaPrivateKey;
 use rsa::rand_core::OsRng;
 use serde_json::Value;
+use tokio::net::TcpStream;
 
 use self::world::{Asked, Reply, World};
-use super::server::{Answer, AnswersHttp, Server, lock, read_body, remember};
+use super::server::{Answer, Server, lock, read_body, remember};
 
 /// The stand-in of an installation.
 pub const STAND_IN: super::StandIn = super::StandIn {
@@ -40,7 +51,7 @@ pub const STAND_IN: super::StandIn = super::StandIn {
     serve: |port| Box::pin(serve(port)),
 };
 
-const LONGEST_REQUEST: usize = 4 << 20;
+const LONGEST_REQUEST: usize = 56 << 20;
 
 /// What becomes of a request instead of a proper answer.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -137,7 +148,8 @@ impl StandIn {
             troubles: Mutex::default(),
             tells,
         });
-        let server = Server::http(port, Arc::clone(&book)).await?;
+        let served = Arc::clone(&book);
+        let server = Server::open(port, move |stream| Arc::clone(&served).serve(stream)).await?;
         Ok(Self { server, book })
     }
 
@@ -151,6 +163,34 @@ impl StandIn {
     pub fn plan(&self, requests: &str, troubles: impl IntoIterator<Item = Trouble>) {
         let troubles = troubles.into_iter().map(|it| (requests.to_owned(), it));
         lock(&self.book.troubles).extend(troubles);
+    }
+
+    /// Acts as a user or as CI, and returns the webhook as `{event, payload}`.
+    pub fn act(&self, action: Value) -> Result<Value> {
+        lock(&self.book.world).act(&action)
+    }
+
+    /// Runs git in a hosted repository, and returns its trimmed output.
+    pub fn git(&self, repository: &str, arguments: &[&str]) -> Result<String> {
+        let output = self.git_with_input(repository, arguments, b"")?;
+        Ok(String::from_utf8_lossy(&output).trim().to_owned())
+    }
+
+    /// Like [`Self::git`], with standard input and the exact output.
+    pub fn git_with_input(
+        &self,
+        repository: &str,
+        arguments: &[&str],
+        input: &[u8],
+    ) -> Result<Vec<u8>> {
+        let world = lock(&self.book.world);
+        let hosted = world.hosted.get(repository).context("no such repository")?;
+        hosted.bare.run(arguments, input)
+    }
+
+    /// Replaces GitHub's limits on writes to hosted repositories.
+    pub fn limit_writes(&self, most: usize, period: Duration) {
+        lock(&self.book.world).grants.limits = vec![(most, period)];
     }
 
     /// From now on every request is answered properly.
@@ -220,7 +260,35 @@ impl StandIn {
     }
 }
 
-impl AnswersHttp for Book {
+impl Book {
+    async fn serve(self: Arc<Self>, stream: TcpStream) {
+        let _ = stream.set_nodelay(true);
+        let service = service_fn(|request| Arc::clone(&self).route(request));
+        // An error is a connection that broke off, or that a test wanted dropped.
+        let _ = http1::Builder::new()
+            .serve_connection(TokioIo::new(stream), service)
+            .await;
+    }
+
+    async fn route(
+        self: Arc<Self>,
+        request: Request<Incoming>,
+    ) -> io::Result<axum::response::Response> {
+        let path = request.uri().path();
+        if let Some(job) = path.strip_prefix("/_logs/") {
+            let log = job.parse().ok().and_then(|it| lock(&self.world).log(it));
+            // The storage refuses GitHub's tokens.
+            let log = log.filter(|_| !request.headers().contains_key(AUTHORIZATION));
+            return Ok(log.ok_or(hyper::StatusCode::FORBIDDEN).into_response());
+        }
+        if !path.contains(".git/") {
+            return Ok(self.answer(request).await?.into_response());
+        }
+        let (head, body) = request.into_parts();
+        let body = read_body(body, LONGEST_REQUEST).await?;
+        smart_http::serve(&lock(&self.world), &head, &body)
+    }
+
     async fn answer(&self, request: Request<Incoming>) -> Answer {
         let (head, body) = request.into_parts();
         let body = read_body(body, LONGEST_REQUEST).await?;
@@ -228,7 +296,9 @@ impl AnswersHttp for Book {
         let path = head.uri.path().trim_start_matches("/api/v3");
         let asked = Asked {
             method: head.method.to_string(),
-            path: path.to_owned(),
+            path: path.replace("%2F", "/"),
+            host: text(&head.headers, "host"),
+            token: text(&head.headers, "authorization").replace("Bearer ", ""),
             query: head.uri.query().unwrap_or_default().to_owned(),
             body: serde_json::from_slice(&body).unwrap_or_default(),
         };
@@ -255,9 +325,7 @@ impl AnswersHttp for Book {
             (None, None) => Err(io::Error::other("it has no answer")),
         }
     }
-}
 
-impl Book {
     fn do_it(&self, asked: &Asked, authorization: &str) -> Reply {
         if !authorization.starts_with("Bearer ") {
             return Reply::refusal(401, "Requires authentication");
@@ -274,6 +342,10 @@ impl Book {
         let mut world = lock(&self.world);
         response(match asked.path.as_str() {
             "/_seen" => Reply::new(200, world.seen()),
+            "/_actions" => match world.act(&asked.body) {
+                Ok(webhook) => Reply::new(200, webhook),
+                Err(error) => Reply::refusal(422, &format!("{error:#}")),
+            },
             "/_deliveries" => world.hear(&asked.body, &text(headers, "x-github-delivery")),
             _ => Reply::refusal(404, "Not Found"),
         })

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::answers::{AT, answer};
+use super::answers::{AT, answer, now, user};
 
 /// A comment, without what is hidden in it.
 #[derive(Clone, Serialize)]
@@ -16,6 +16,8 @@ pub struct Comment {
     pub id: u64,
     #[serde(skip)]
     pub author: String,
+    #[serde(skip)]
+    pub written_at: String,
     /// With what is hidden.
     #[serde(skip)]
     pub source: String,
@@ -89,13 +91,17 @@ impl Comment {
             edits: 0,
             id,
             author: author.to_owned(),
+            written_at: now(),
             source,
         }
     }
 
     /// On this pull request.
     pub fn json(&self, pull: &str) -> Value {
-        let known = json!({"id": self.id, "body": self.source, "user": {"login": self.author}});
+        let known = json!({
+            "id": self.id, "body": self.source, "user": user(&self.author),
+            "created_at": self.written_at, "updated_at": self.written_at,
+        });
         answer("comment", pull, known)
     }
 }

@@ -6,6 +6,8 @@ use serde_json::{Value, json};
 use url::form_urlencoded;
 
 use super::answers::{AT, answer};
+use super::grants::Grants;
+use super::hosted::Hosted;
 use super::pull::Pull;
 use super::seen::{Check, Comment};
 
@@ -21,6 +23,8 @@ pub struct Asked {
     pub method: String,
     pub path: String,
     pub query: String,
+    pub host: String,
+    pub token: String,
     pub body: Value,
 }
 
@@ -34,6 +38,8 @@ pub struct Reply {
 /// All that there is.
 #[derive(Default)]
 pub struct World {
+    pub hosted: BTreeMap<String, Hosted>,
+    pub grants: Grants,
     pulls: BTreeMap<String, Pull>,
     /// By repository.
     checks: BTreeMap<String, Vec<Check>>,
@@ -90,7 +96,7 @@ impl Reply {
 }
 
 impl Asked {
-    fn parameter(&self, name: &str) -> Option<String> {
+    pub fn parameter(&self, name: &str) -> Option<String> {
         let mut pairs = form_urlencoded::parse(self.query.as_bytes());
         pairs.find_map(|(key, value)| (key == name).then(|| value.into_owned()))
     }
@@ -101,7 +107,7 @@ impl Asked {
     }
 
     /// One page of a list.
-    fn page(&self, items: Vec<Value>) -> Reply {
+    pub fn page(&self, items: Vec<Value>) -> Reply {
         let (size, page) = (self.number("per_page", 30), self.number("page", 1));
         let items = items.into_iter().skip(size * (page - 1)).take(size);
         Reply::new(200, items.collect())
@@ -117,7 +123,7 @@ impl World {
     pub fn answer(&mut self, asked: &Asked) -> Reply {
         let parts: Vec<&str> = asked.path.trim_matches('/').split('/').collect();
         match (asked.method.as_str(), &parts[..]) {
-            ("POST", ["app", "installations", _, "access_tokens"]) => self.token(),
+            ("POST", ["app", "installations", _, "access_tokens"]) => self.token(asked),
             ("GET", ["app"]) => {
                 let known = json!({"id": APP, "slug": SLUG, "name": SLUG});
                 Reply::new(200, answer("app", "", known))
@@ -136,6 +142,9 @@ impl World {
     }
 
     fn answer_about(&mut self, repository: &str, rest: &[&str], asked: &Asked) -> Reply {
+        if let Some(reply) = self.answer_hosted(repository, rest, asked) {
+            return reply;
+        }
         let sha = match rest {
             ["commits" | "statuses", sha, ..] => Some((*sha).to_owned()),
             _ => asked.body["head_sha"].as_str().map(str::to_owned),
@@ -144,12 +153,9 @@ impl World {
             self.named.insert(repository.to_owned(), sha);
         }
         match (asked.method.as_str(), rest) {
-            ("GET", ["installation"]) => {
-                let known = json!({"id": 1, "app_id": APP});
-                Reply::new(200, answer("installation", repository, known))
-            }
+            ("GET", ["installation"]) => Reply::new(200, self.installation(repository)),
             ("GET", ["collaborators", login, "permission"]) => {
-                let is_reader = self.readers.iter().any(|it| it == login);
+                let is_reader = *login == "stranger" || self.readers.iter().any(|it| it == login);
                 let permission = if is_reader { "read" } else { "write" };
                 let known = json!({
                     "permission": permission, "role_name": permission, "user": null,
@@ -257,7 +263,14 @@ impl World {
         let checks = checks.filter(|it| !self.lists_lag && !it.is_status && it.head_sha == sha);
         let checks = checks.filter(|it| name.as_ref().is_none_or(|name| it.name == *name));
         let checks = latest(checks.collect()).into_iter();
-        let checks: Vec<Value> = checks.map(|it| it.json(repository)).collect();
+        let mut checks: Vec<Value> = checks.map(|it| it.json(repository)).collect();
+        let jobs = self
+            .hosted
+            .get(repository)
+            .into_iter()
+            .flat_map(|it| &it.jobs);
+        let jobs = jobs.filter(|(run, _)| name.is_none() && run["head_sha"] == sha);
+        checks.extend(jobs.map(|(run, _)| run.clone()));
         Reply::new(
             200,
             json!({"total_count": checks.len(), "check_runs": checks}),
@@ -353,13 +366,26 @@ impl World {
         Reply::new(201, told)
     }
 
-    fn token(&mut self) -> Reply {
+    pub fn installation(&self, repository: &str) -> Value {
+        let known = json!({
+            "id": 1, "app_id": APP, "permissions": self.grants.permissions,
+            "account": {"login": repository.split('/').next()},
+        });
+        answer("installation", repository, known)
+    }
+
+    fn token(&mut self, asked: &Asked) -> Reply {
         let life = self.life_of_tokens.unwrap_or(time::Duration::HOUR);
         let end = time::OffsetDateTime::now_utc() + life;
         let rfc3339 = time::format_description::well_known::Rfc3339;
         let expires_at = end.format(&rfc3339).unwrap_or_default();
         let token = format!("token-of-the-stand-in-{:06}", self.next_id());
-        let permissions = json!({"checks": "write", "pull_requests": "write", "metadata": "read"});
+        let Some(permissions) = self.grants.issue(&token, &asked.body) else {
+            return Reply::refusal(
+                422,
+                "The permissions requested are not granted to this installation.",
+            );
+        };
         Reply::new(
             201,
             json!({"token": token, "expires_at": expires_at, "permissions": permissions}),
@@ -415,10 +441,12 @@ impl World {
         }
     }
 
-    pub fn comment_by(&mut self, repository: &str, number: u64, author: &str, body: &str) {
+    pub fn comment_by(&mut self, repository: &str, number: u64, author: &str, body: &str) -> Value {
         let comment = Comment::new(self.next_id(), author, body.to_owned());
         let pull = self.pulls.entry(format!("{repository}#{number}"));
+        let described = comment.json(pull.key());
         pull.or_default().comments.push(comment);
+        described
     }
 
     pub fn delivered(&mut self, guid: &str, status: &str, status_code: u16) -> u64 {
@@ -459,10 +487,18 @@ impl World {
             });
             (name.clone(), seen)
         };
-        self.pulls.iter().map(seen).collect()
+        let mut all: serde_json::Map<_, _> = self.pulls.iter().map(seen).collect();
+        for (repository, hosted) in &self.hosted {
+            for (number, issue) in &hosted.issues {
+                let empty = json!({"comments": [], "reviews": [], "checks": []});
+                all.entry(format!("{repository}#{number}")).or_insert(empty)["issue"] =
+                    json!(issue);
+            }
+        }
+        all.into()
     }
 
-    fn next_id(&mut self) -> u64 {
+    pub fn next_id(&mut self) -> u64 {
         self.last_id += 1;
         self.last_id
     }

@@ -1,0 +1,224 @@
+//! The actions of users and CI on the mock. Each returns the webhook that GitHub would send.
+
+use anyhow::{Context, Result, bail};
+use serde_json::{Value, json};
+
+use super::answers::{answer, now, user};
+use super::bare::NO_OBJECT;
+use super::hosted::Hosted;
+use super::world::World;
+
+type Webhook = (&'static str, Value);
+
+struct Action<'a> {
+    fields: &'a Value,
+    sender: &'a str,
+    /// The id of the object that the action creates.
+    id: u64,
+}
+
+impl World {
+    pub fn act(&mut self, fields: &Value) -> Result<Value> {
+        let name = fields["repository"]
+            .as_str()
+            .context("repository is missing")?;
+        let sender = fields["sender"].as_str().unwrap_or("octocat");
+        let action = Action {
+            fields,
+            sender,
+            id: self.next_id(),
+        };
+        let kind = action.text("action", "");
+        if kind == "push" && !self.hosted.contains_key(name) {
+            self.hosted.insert(name.to_owned(), Hosted::create(name)?);
+        }
+        let hosted = self.hosted.get_mut(name);
+        let hosted = hosted.with_context(|| format!("{name} does not exist: push to it first"))?;
+        let repository = hosted.json();
+        let (event, mut payload) = match kind {
+            "push" => action.push(hosted)?,
+            "open_issue" | "open_pull" => {
+                let number = hosted.open(sender, fields, fields["branch"].as_str())?;
+                changed(hosted, number, "opened")
+            }
+            "label" => action.label(hosted)?,
+            "close" => action.close(hosted)?,
+            "review" => action.review(hosted)?,
+            "check" => action.check(hosted)?,
+            "status" => action.status(hosted)?,
+            "comment" => {
+                let issue = hosted
+                    .describe("issue", action.number())
+                    .context(NO_ISSUE)?;
+                let comment =
+                    self.comment_by(name, action.number(), sender, action.text("body", ""));
+                (
+                    "issue_comment",
+                    json!({"action": "created", "issue": issue, "comment": comment}),
+                )
+            }
+            "permissions" => self.accept(name, &fields["permissions"]),
+            _ => bail!(
+                "action must be push, open_issue, open_pull, label, comment, close, review, check, \
+                 status or permissions"
+            ),
+        };
+        payload["repository"] = repository;
+        payload["sender"] = user(sender);
+        payload["installation"]["id"] = json!(1);
+        Ok(json!({"event": event, "payload": payload}))
+    }
+
+    fn accept(&mut self, repository: &str, changes: &Value) -> Webhook {
+        if let Some(permissions) = self.grants.permissions.as_object_mut() {
+            permissions.extend(changes.as_object().cloned().unwrap_or_default());
+            permissions.retain(|_, level| !level.is_null());
+        }
+        let installation = self.installation(repository);
+        (
+            "installation",
+            json!({"action": "new_permissions_accepted", "installation": installation}),
+        )
+    }
+}
+
+const NO_ISSUE: &str = "no issue or pull request has this number";
+
+fn changed(hosted: &Hosted, number: u64, action: &str) -> Webhook {
+    match hosted.describe("pull", number) {
+        Some(pull) => (
+            "pull_request",
+            json!({"action": action, "number": number, "pull_request": pull}),
+        ),
+        None => (
+            "issues",
+            json!({"action": action, "issue": hosted.describe("issue", number)}),
+        ),
+    }
+}
+
+impl Action<'_> {
+    fn text(&self, name: &str, default: &'static str) -> &str {
+        self.fields[name].as_str().unwrap_or(default)
+    }
+
+    fn number(&self) -> u64 {
+        self.fields["number"].as_u64().unwrap_or_default()
+    }
+
+    fn push(&self, hosted: &Hosted) -> Result<Webhook> {
+        let (bare, branch) = (&hosted.bare, self.text("branch", "main"));
+        let before = bare.head(branch);
+        let parent = before.clone().or_else(|| bare.head("main"));
+        let mut entries = Vec::new();
+        for (path, text) in self.fields["files"]
+            .as_object()
+            .context("files is missing")?
+        {
+            let blob = text.as_str().map(|it| bare.write_blob(it.as_bytes()));
+            entries.push((path.as_str(), "100644", blob.transpose()?));
+        }
+        let tree = bare.write_tree(parent.as_deref(), &entries)?;
+        let after = bare.write_commit(
+            &tree,
+            parent.as_deref(),
+            self.text("message", "Change files"),
+        )?;
+        let name = format!("refs/heads/{branch}");
+        bare.git(&["update-ref", &name, &after])?;
+        let before = before.as_deref().unwrap_or(NO_OBJECT);
+        Ok((
+            "push",
+            json!({"ref": name, "before": before, "after": after}),
+        ))
+    }
+
+    fn label(&self, hosted: &mut Hosted) -> Result<Webhook> {
+        let label = json!({"name": self.text("label", "devart")});
+        let issue = hosted.issues.get_mut(&self.number()).context(NO_ISSUE)?;
+        issue.labels.retain(|it| *it != label);
+        issue.labels.push(label.clone());
+        let (event, mut payload) = changed(hosted, self.number(), "labeled");
+        payload["label"] = label;
+        Ok((event, payload))
+    }
+
+    fn close(&self, hosted: &mut Hosted) -> Result<Webhook> {
+        let issue = hosted.issues.get_mut(&self.number()).context(NO_ISSUE)?;
+        (issue.state, issue.merged) = ("closed", self.fields["merged"] == true);
+        Ok(changed(hosted, self.number(), "closed"))
+    }
+
+    fn review(&self, hosted: &mut Hosted) -> Result<Webhook> {
+        let pull = hosted.describe("pull", self.number()).context(NO_ISSUE)?;
+        let (about, head) = (
+            format!("{}#{}", hosted.name, self.number()),
+            &pull["head"]["sha"],
+        );
+        let comments = self.fields["comments"].as_array().into_iter().flatten();
+        for (id, it) in (self.id * 1000..).zip(comments) {
+            let known = json!({
+                "id": id, "pull_request_review_id": self.id, "user": user(self.sender),
+                "path": it["path"], "line": it["line"], "body": it["body"], "position": 1,
+                "original_position": 1, "commit_id": head, "original_commit_id": head,
+            });
+            hosted
+                .line_comments
+                .push(answer("line_comment", &about, known));
+        }
+        let known = json!({
+            "id": self.id, "body": self.fields["body"], "user": user(self.sender),
+            "state": self.text("state", "changes_requested"), "commit_id": head,
+            "submitted_at": now(),
+        });
+        let review = answer("review", &about, known);
+        Ok((
+            "pull_request_review",
+            json!({"action": "submitted", "review": review, "pull_request": pull}),
+        ))
+    }
+
+    fn check(&self, hosted: &mut Hosted) -> Result<Webhook> {
+        let (branch, name) = (self.text("branch", "main"), self.text("name", "test"));
+        let head = hosted
+            .bare
+            .head(branch)
+            .context("the branch does not exist")?;
+        let mut known = json!({
+            "id": self.id, "name": name, "head_sha": head, "status": "completed",
+            "conclusion": self.text("conclusion", "failure"),
+            "app": {"id": 15368, "slug": "github-actions"},
+        });
+        let run = answer("check_run", &hosted.name, known.clone());
+        hosted
+            .jobs
+            .retain(|(it, _)| it["name"] != name || it["head_sha"] != head);
+        hosted.jobs.push((run, self.text("log", "").to_owned()));
+        known["head_branch"] = json!(branch);
+        known["updated_at"] = json!(now());
+        known["pull_requests"] = json!(hosted.pulls_from(branch));
+        Ok((
+            "check_suite",
+            json!({"action": "completed", "check_suite": known}),
+        ))
+    }
+
+    fn status(&self, hosted: &mut Hosted) -> Result<Webhook> {
+        let (branch, name) = (self.text("branch", "main"), self.text("name", "test"));
+        let head = hosted
+            .bare
+            .head(branch)
+            .context("the branch does not exist")?;
+        let known = json!({
+            "id": self.id, "sha": head, "context": name, "state": self.text("state", "failure"),
+            "description": self.fields["description"], "target_url": null, "updated_at": now(),
+            "branches": [{"name": branch, "commit": {"sha": head}}],
+        });
+        let status = answer("status", &hosted.name, known);
+        hosted
+            .statuses
+            .retain(|it| it["context"] != name || it["sha"] != head);
+        hosted.statuses.push(status.clone());
+        Ok(("status", status))
+    }
+}

@@ -1,0 +1,214 @@
+//! A repository that was pushed to the mock, with its issues, pull requests and CI jobs.
+
+use std::collections::BTreeMap;
+
+use anyhow::{Context, Result, ensure};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::answers::{answer, now, user};
+use super::bare::Bare;
+use super::git_data;
+use super::grants::forbidden;
+use super::world::{Asked, Reply, World, author};
+
+pub struct Hosted {
+    pub name: String,
+    pub bare: Bare,
+    pub issues: BTreeMap<u64, Issue>,
+    /// The line comments of users' reviews.
+    pub line_comments: Vec<Value>,
+    /// The check runs of GitHub Actions, with their logs.
+    pub jobs: Vec<(Value, String)>,
+    pub statuses: Vec<Value>,
+}
+
+/// An issue, or a pull request if it has a branch.
+#[derive(Default, Serialize)]
+pub struct Issue {
+    pub title: String,
+    pub body: String,
+    pub author: String,
+    pub state: &'static str,
+    pub labels: Vec<Value>,
+    pub branch: Option<String>,
+    pub draft: bool,
+    pub merged: bool,
+}
+
+impl Hosted {
+    pub fn create(name: &str) -> Result<Self> {
+        Ok(Self {
+            name: name.to_owned(),
+            bare: Bare::create()?,
+            issues: BTreeMap::new(),
+            line_comments: Vec::new(),
+            jobs: Vec::new(),
+            statuses: Vec::new(),
+        })
+    }
+
+    pub fn json(&self) -> Value {
+        let id = self
+            .name
+            .bytes()
+            .fold(0_u32, |id, it| id.wrapping_mul(31) ^ u32::from(it));
+        let known = json!({"id": id, "owner": {"login": self.name.split('/').next()}});
+        answer("repository", &self.name, known)
+    }
+
+    /// Opens an issue, or a pull request from `branch`, and returns its number.
+    pub fn open(&mut self, author: &str, fields: &Value, branch: Option<&str>) -> Result<u64> {
+        let next = self.issues.keys().last().map_or(1, |it| it + 1);
+        let number = fields["number"].as_u64().unwrap_or(next);
+        let title = fields["title"].as_str().context("title is missing")?;
+        if let Some(branch) = branch {
+            let head = self.bare.head(branch).context("head is invalid")?;
+            let mut open = self.issues.values().filter(|it| it.state == "open");
+            let exists = open.any(|it| it.branch.as_deref() == Some(branch));
+            ensure!(!exists, "A pull request already exists for {branch}.");
+            ensure!(
+                !self.bare.is_ancestor(&head, "main"),
+                "No commits between main and {branch}"
+            );
+            self.bare
+                .git(&["update-ref", &format!("refs/pull/{number}/head"), &head])?;
+        }
+        let issue = Issue {
+            title: title.to_owned(),
+            body: fields["body"].as_str().unwrap_or_default().to_owned(),
+            author: author.to_owned(),
+            state: "open",
+            branch: branch.map(str::to_owned),
+            draft: fields["draft"] == true,
+            ..Issue::default()
+        };
+        self.issues.insert(number, issue);
+        Ok(number)
+    }
+
+    /// Describes a number as an `issue` or as a `pull`.
+    pub fn describe(&self, kind: &str, number: u64) -> Option<Value> {
+        let it = self.issues.get(&number)?;
+        let about = format!("{}#{number}", self.name);
+        let mut known = json!({
+            "id": number, "number": number, "title": it.title, "body": it.body, "state": it.state,
+            "user": user(&it.author), "labels": it.labels, "draft": it.draft, "updated_at": now(),
+        });
+        if kind == "pull" {
+            for (side, branch) in [("head", it.branch.as_deref()?), ("base", "main")] {
+                let sha = self.bare.head(branch).unwrap_or_default();
+                known[side] = json!({"ref": branch, "sha": sha, "repo": self.json()});
+            }
+            known["merged"] = json!(it.merged);
+        } else if it.branch.is_some() {
+            known["pull_request"] = answer("pull_links", &about, json!({}));
+        }
+        Some(answer(kind, &about, known))
+    }
+
+    pub fn pulls_from(&self, branch: &str) -> Vec<Value> {
+        let pulls = self
+            .issues
+            .iter()
+            .filter(|(_, it)| it.branch.as_deref() == Some(branch));
+        pulls
+            .filter_map(|(number, _)| self.describe("pull", *number))
+            .collect()
+    }
+
+    fn permission_for(&self, path: &[&str]) -> Option<&'static str> {
+        let is_issue = |number: &str| {
+            let issue = number.parse().ok().and_then(|it| self.issues.get(&it));
+            issue.is_some_and(|it| it.branch.is_none())
+        };
+        Some(match path {
+            ["git" | "compare", ..] => "contents",
+            ["issues", number, ..] if is_issue(number) => "issues",
+            ["issues" | "pulls", ..] => "pull_requests",
+            ["actions", ..] => "actions",
+            ["commits", _, "status"] => "statuses",
+            ["commits" | "check-runs", ..] => "checks",
+            _ => return None,
+        })
+    }
+
+    fn respond(&mut self, path: &[&str], asked: &Asked) -> Option<Reply> {
+        let ok = |body| Reply::new(200, body);
+        Some(match (asked.method.as_str(), path) {
+            (_, ["git" | "compare", ..]) => git_data::respond(&self.bare, path, asked),
+            ("GET", []) => ok(self.json()),
+            ("GET", ["issues", number]) => ok(self.describe("issue", number.parse().ok()?)?),
+            ("GET", ["pulls", number]) => ok(self.describe("pull", number.parse().ok()?)?),
+            ("GET", ["pulls"]) => {
+                let mut pulls = self.pulls_from(asked.parameter("head")?.split_once(':')?.1);
+                let state = asked
+                    .parameter("state")
+                    .unwrap_or_else(|| "open".to_owned());
+                pulls.retain(|it| state == "all" || it["state"] == state);
+                asked.page(pulls)
+            }
+            ("POST", ["pulls"]) if self.bare.head(&asked.text("base")).is_none() => {
+                Reply::invalid("base is invalid")
+            }
+            ("POST", ["pulls"]) => {
+                match self.open(&author(), &asked.body, Some(&asked.text("head"))) {
+                    Ok(number) => Reply::new(201, self.describe("pull", number)?),
+                    Err(error) => Reply::invalid(&error.to_string()),
+                }
+            }
+            ("GET", ["pulls", _, "reviews", id, "comments"]) => {
+                let (id, all) = (id.parse::<u64>().ok()?, self.line_comments.iter());
+                asked.page(
+                    all.filter(|it| it["pull_request_review_id"] == id)
+                        .cloned()
+                        .collect(),
+                )
+            }
+            ("GET", ["commits", sha, "status"]) => {
+                let statuses: Vec<_> = self
+                    .statuses
+                    .iter()
+                    .filter(|it| it["sha"] == *sha)
+                    .collect();
+                let repository = self.json();
+                ok(json!({
+                    "state": statuses.last().map_or(&json!("pending"), |it| &it["state"]),
+                    "sha": sha, "total_count": statuses.len(), "statuses": statuses,
+                    "url": repository["url"], "commit_url": repository["url"],
+                    "repository": repository,
+                }))
+            }
+            ("GET", ["actions", "jobs", id, "logs"]) => {
+                // Another host name, because GitHub keeps logs outside its API.
+                let storage = asked.host.replace("127.0.0.1", "localhost");
+                Reply::new(302, Value::Null)
+                    .with("location", format!("http://{storage}/_logs/{id}"))
+            }
+            _ => return None,
+        })
+    }
+}
+
+impl World {
+    /// Enforces permissions and rate limits in a hosted repository, and serves its own routes.
+    pub fn answer_hosted(
+        &mut self,
+        repository: &str,
+        path: &[&str],
+        asked: &Asked,
+    ) -> Option<Reply> {
+        let hosted = self.hosted.get_mut(repository)?;
+        let (permission, writes) = (hosted.permission_for(path), asked.method != "GET");
+        if permission.is_some_and(|it| !self.grants.allows(&asked.token, repository, it, writes)) {
+            return Some(forbidden());
+        }
+        let throttled = writes.then(|| self.grants.throttle()).flatten();
+        throttled.or_else(|| hosted.respond(path, asked))
+    }
+
+    pub fn log(&self, job: u64) -> Option<String> {
+        let mut jobs = self.hosted.values().flat_map(|it| &it.jobs);
+        jobs.find(|it| it.0["id"] == job).map(|it| it.1.clone())
+    }
+}
