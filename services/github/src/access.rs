@@ -5,19 +5,20 @@ use std::sync::Arc;
 
 use chrono::TimeDelta;
 use http_body_util::BodyExt;
+use hyper::header::LOCATION;
 use hyper::http::request::Builder;
-use hyper::{HeaderMap, Method};
+use hyper::{HeaderMap, Method, StatusCode};
 use octocrab::{Octocrab, map_github_error};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, MutexGuard};
 
 use crate::health::Health;
 use crate::limit::Limit;
 use crate::refusal::{Kind, Refusal};
 
 /// How long before its expiry an installation token is renewed. Tokens are valid for an hour.
-const RENEWED_BEFORE_END: TimeDelta = TimeDelta::minutes(5);
+const RENEWAL_MARGIN: TimeDelta = TimeDelta::minutes(5);
 
 /// GitHub's maximum page size.
 pub const PAGE: usize = 100;
@@ -33,7 +34,7 @@ pub struct Access {
 }
 
 /// A successful response from GitHub.
-pub struct Answer {
+pub struct Response {
     pub headers: HeaderMap,
     body: Vec<u8>,
 }
@@ -71,16 +72,14 @@ impl Access {
         }
         self.limit.check()?;
         let _renewing = self.renewing.lock().await;
-        let token = self
-            .client
-            .installation_token_with_buffer(RENEWED_BEFORE_END);
+        let token = self.client.installation_token_with_buffer(RENEWAL_MARGIN);
         let outcome = token.await.map(drop).map_err(Refusal::from);
         outcome.map_err(|refusal| self.refused(refusal.of("logging in as an installation")))
     }
 
     /// Sends a GET request and parses the response.
     pub async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, Refusal> {
-        self.ask(Method::GET, path, None).await?.json()
+        self.send(Method::GET, path, None).await?.json()
     }
 
     /// Reads a list page by page, until `take` returns false.
@@ -104,28 +103,42 @@ impl Access {
 
     /// Sends a write request and discards the response.
     pub async fn change(&self, method: Method, path: &str, body: &Value) -> Result<(), Refusal> {
-        self.in_turn(method, path, Some(body)).await.map(drop)
+        self.send_write(method, path, Some(body)).await.map(drop)
     }
 
     /// Sends a write request once no other write is in progress.
-    pub async fn in_turn(
+    pub async fn send_write(
         &self,
         method: Method,
         path: &str,
         body: Option<&Value>,
-    ) -> Result<Answer, Refusal> {
+    ) -> Result<Response, Refusal> {
         self.limit.check()?;
-        let _turn = self.limit.turn_to_change().await;
-        self.ask(method, path, body).await
+        let _turn = self.limit.lock_writes().await;
+        self.send(method, path, body).await
+    }
+
+    /// Keeps other writes waiting, for a caller that checks something right before its own.
+    pub async fn lock_writes(&self) -> MutexGuard<'_, ()> {
+        self.limit.lock_writes().await
+    }
+
+    /// Returns the URL outside the API to which a download redirects.
+    pub async fn location(&self, path: &str) -> Result<String, Refusal> {
+        let headers = self.send(Method::GET, path, None).await?.headers;
+        let location = headers.get(LOCATION).and_then(|it| it.to_str().ok());
+        location
+            .map(str::to_owned)
+            .ok_or_else(|| Refusal::invalid("GitHub named no download."))
     }
 
     /// Sends a request, and records its outcome in the metrics, rate limit and health.
-    pub async fn ask(
+    pub async fn send(
         &self,
         method: Method,
         path: &str,
         body: Option<&Value>,
-    ) -> Result<Answer, Refusal> {
+    ) -> Result<Response, Refusal> {
         self.limit.check()?;
         let request = format!("{method} {path}");
         match self.exchange(method, path, body).await {
@@ -144,12 +157,16 @@ impl Access {
         method: Method,
         path: &str,
         body: Option<&Value>,
-    ) -> octocrab::Result<Answer> {
+    ) -> octocrab::Result<Response> {
         let request = Builder::new().method(method).uri(path);
         let request = self.client.build_request(request, body)?;
-        let response = map_github_error(self.client.execute(request).await?).await?;
+        let mut response = self.client.execute(request).await?;
+        let is_download = response.status() == StatusCode::FOUND && path.ends_with("/logs");
+        if !is_download {
+            response = map_github_error(response).await?;
+        }
         let (head, body) = response.into_parts();
-        Ok(Answer {
+        Ok(Response {
             headers: head.headers,
             body: body.collect().await?.to_bytes().to_vec(),
         })
@@ -158,8 +175,8 @@ impl Access {
     fn refused(&self, refusal: Refusal) -> Refusal {
         count(match refusal.kind {
             Kind::Limited(_) => "limited",
-            Kind::Never(_) => "refused",
-            Kind::Unknown | Kind::Failed => "failed",
+            Kind::Permanent(_) => "refused",
+            Kind::Unauthenticated | Kind::Failed => "failed",
         });
         self.health.refused(&refusal);
         self.limit.refused(refusal)
@@ -170,7 +187,7 @@ fn count(outcome: &'static str) {
     metrics::counter!("devart_github_requests_total", "outcome" => outcome).increment(1);
 }
 
-impl Answer {
+impl Response {
     /// Parses the body.
     pub fn json<T: DeserializeOwned>(&self) -> Result<T, Refusal> {
         serde_json::from_slice(&self.body).map_err(Refusal::unreadable)

@@ -15,6 +15,7 @@ use octocrab::models::AppId;
 use octocrab::{AuthState, EncodingKey};
 use secrecy::{ExposeSecret, SecretString};
 
+use crate::downloads::Downloads;
 use crate::github::{Github, Identity};
 use crate::transport;
 
@@ -22,7 +23,7 @@ use crate::transport;
 const OFFICIAL: &str = "https://api.github.com";
 
 /// The response size limit. One page has up to 100 changed files with their patches.
-const LARGEST_ANSWER: usize = 16 << 20;
+const LARGEST_RESPONSE: usize = 16 << 20;
 
 /// Fetches pull request diffs from GitHub and posts agents' reviews.
 #[derive(Debug, Clone, Parser)]
@@ -88,9 +89,11 @@ impl Config {
         let Some((identity, login)) = self.login(url)? else {
             return Ok(None);
         };
+        let token = given(&self.github_bridge_token).filter(|_| identity == Identity::Token);
         let client = transport::client(url, self.http_options(), login)
             .context("GITHUB_API_URL or GITHUB_PROXY_URL cannot be used")?;
-        Ok(Some(Github::new(identity, client)))
+        let downloads = Downloads::new(url, &self.http_options())?;
+        Ok(Some(Github::new(identity, client, token, downloads)))
     }
 
     fn login(&self, url: &str) -> anyhow::Result<Option<(Identity, AuthState)>> {
@@ -119,7 +122,7 @@ impl Config {
         HttpOptions {
             timeout: self.github_timeout,
             proxy: given(&self.github_proxy_url),
-            largest_answer: LARGEST_ANSWER,
+            largest_answer: LARGEST_RESPONSE,
             ..HttpOptions::default()
         }
     }

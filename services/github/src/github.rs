@@ -2,18 +2,29 @@
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
 
+use hyper::Method;
 use octocrab::models::InstallationId;
+use secrecy::SecretString;
 use serde::Deserialize;
+use serde_json::json;
 use tokio::sync::OnceCell;
 
 use crate::access::Access;
+use crate::downloads::Downloads;
 use crate::health::Health;
 use crate::refusal::Refusal;
 use crate::repository::Repository;
 
 /// At this size, unused installations are evicted. They only cache a token and rate limits.
 const MOST_INSTALLATIONS: usize = 1000;
+
+/// Half the lifetime of an installation token.
+const READ_TOKEN_REUSE: Duration = Duration::from_mins(30);
+
+pub const NOT_CONFIGURED: &str =
+    "The GitHub bridge has no credentials. Set GITHUB_APP_ID and GITHUB_APP_PRIVATE_KEY.";
 
 /// How the bridge authenticates to GitHub.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,6 +38,10 @@ pub enum Identity {
 /// The bridge's GitHub clients: its own and one per installation.
 pub struct Github {
     pub identity: Identity,
+    pub downloads: Downloads,
+    /// The configured token, if there is no App.
+    token: Option<SecretString>,
+    read_tokens: Mutex<HashMap<Repository, (SecretString, Instant)>>,
     own: Arc<Access>,
     installations: Mutex<HashMap<u64, Arc<Access>>>,
     /// Installation IDs looked up for repositories whose messages had none, or a deleted one.
@@ -41,6 +56,11 @@ struct Installation {
 }
 
 #[derive(Deserialize)]
+struct Token {
+    token: String,
+}
+
+#[derive(Deserialize)]
 struct App {
     slug: String,
 }
@@ -51,10 +71,18 @@ struct User {
 }
 
 impl Github {
-    pub fn new(identity: Identity, client: octocrab::Octocrab) -> Self {
+    pub fn new(
+        identity: Identity,
+        client: octocrab::Octocrab,
+        token: Option<SecretString>,
+        downloads: Downloads,
+    ) -> Self {
         let health = Arc::new(Health::default());
         Self {
             identity,
+            downloads,
+            token,
+            read_tokens: Mutex::default(),
             own: Arc::new(Access::own(client, Arc::clone(&health))),
             installations: Mutex::default(),
             found: Mutex::default(),
@@ -94,6 +122,41 @@ impl Github {
         let Installation { id } = self.own.get(&path).await?;
         self.remember(repository, id);
         self.installation(id).await
+    }
+
+    /// Discards an installation's token, which lacks the permissions accepted after it was issued.
+    pub fn log_out(&self, access: &Arc<Access>) {
+        lock(&self.installations).retain(|_, it| !Arc::ptr_eq(it, access));
+    }
+
+    /// A token for git. An App's token can only read this repository's contents.
+    pub async fn read_token(&self, repository: &Repository) -> Result<SecretString, Refusal> {
+        lock(&self.read_tokens).retain(|_, (_, issued)| issued.elapsed() < READ_TOKEN_REUSE);
+        let cached = lock(&self.read_tokens)
+            .get(repository)
+            .map(|it| it.0.clone());
+        if let Some(token) = self.token.clone().or(cached) {
+            return Ok(token);
+        }
+        let Installation { id } = self
+            .own
+            .get(&format!("/repos/{repository}/installation"))
+            .await?;
+        let path = format!("/app/installations/{id}/access_tokens");
+        let scope =
+            json!({"repositories": [repository.name()], "permissions": {"contents": "read"}});
+        let Token { token } = self
+            .own
+            .send(Method::POST, &path, Some(&scope))
+            .await?
+            .json()?;
+        let token = SecretString::from(token);
+        lock(&self.read_tokens).insert(repository.clone(), (token.clone(), Instant::now()));
+        Ok(token)
+    }
+
+    pub fn forget_read_token(&self, repository: &Repository) {
+        lock(&self.read_tokens).remove(repository);
     }
 
     fn remember(&self, repository: &Repository, installation_id: u64) {

@@ -24,7 +24,7 @@ impl Health {
     /// Only authentication failures and outages affect health. Other errors concern one
     /// installation.
     pub fn refused(&self, refusal: &Refusal) {
-        let is_trouble = matches!(refusal.kind, Kind::Unknown | Kind::Failed);
+        let is_trouble = matches!(refusal.kind, Kind::Unauthenticated | Kind::Failed);
         self.set(is_trouble.then(|| refusal.words.clone()));
     }
 

@@ -1,5 +1,5 @@
 //! The GitHub bridge. Fetches pull request diffs for reviewing agents, and posts comments, reviews
-//! and check runs from the outbox.
+//! and check runs from the outbox. Publishes proposals, and serves a read-only git proxy.
 //!
 //! `topics` handles outbox messages and calls GitHub through `access` (an installation's token and
 //! rate limits) and `transport`. `store` writes changed files and failed deliveries to the
@@ -13,14 +13,19 @@ mod access;
 mod code_fence;
 pub mod config;
 mod diff;
+mod downloads;
 mod files;
+mod git_proxy;
 mod github;
 mod health;
+mod hidden_text;
 mod limit;
 mod markdown;
+mod proposal;
 mod pull;
 mod recent_ids;
 mod refusal;
+mod remote;
 mod repository;
 mod store;
 mod topics;
@@ -54,6 +59,7 @@ async fn run(config: &Config, mut sidecar: Sidecar) -> anyhow::Result<()> {
     let bridge = Arc::new(Bridge {
         github: config.github()?,
         store: Store::new(sidecar.database.pool.clone()),
+        max_attempts: config.sidecar.outbox.max_attempts,
     });
     if bridge.github.is_none() {
         tracing::warn!(
@@ -65,6 +71,8 @@ async fn run(config: &Config, mut sidecar: Sidecar) -> anyhow::Result<()> {
         let trouble = asked.github.as_ref().and_then(|github| github.trouble());
         Box::pin(async move { trouble }) as _
     });
+    sidecar.routes = git_proxy::router(Arc::clone(&bridge));
+    sidecar.places = git_proxy::CONNECTIONS;
     let _endpoint = sidecar.open(trouble).await?;
     let watching =
         topics::deliveries::watch(Arc::clone(&bridge), config.github_deliveries_interval);

@@ -13,10 +13,10 @@ use tokio::time::Instant;
 use crate::refusal::{Kind, Refusal};
 
 /// The primary limit resets within an hour.
-const LONGEST_SILENCE: Duration = Duration::from_secs(3600);
+const LONGEST_PAUSE: Duration = Duration::from_secs(3600);
 
 /// The first pause when GitHub specifies no delay.
-const SHORTEST_SILENCE: Duration = Duration::from_secs(60);
+const SHORTEST_PAUSE: Duration = Duration::from_secs(60);
 /// Repeated pauses double up to this length.
 const LONGEST_BACKOFF: Duration = Duration::from_secs(960);
 /// A limit counts as repeated until this long after a pause. Successful requests prove nothing,
@@ -34,13 +34,13 @@ const THROTTLED: [&str; 4] = [
 /// The rate limit state of one installation.
 #[derive(Debug, Default)]
 pub struct Limit {
-    silence: Mutex<Silence>,
+    state: Mutex<Pause>,
     /// GitHub requires writes to be sent serially.
     changing: tokio::sync::Mutex<()>,
 }
 
 #[derive(Debug, Default)]
-struct Silence {
+struct Pause {
     until: Option<Instant>,
     /// The length of the last pause after an error.
     backoff: Duration,
@@ -64,7 +64,7 @@ impl Limit {
     }
 
     /// Waits until no other write is in progress.
-    pub async fn turn_to_change(&self) -> tokio::sync::MutexGuard<'_, ()> {
+    pub async fn lock_writes(&self) -> tokio::sync::MutexGuard<'_, ()> {
         self.changing.lock().await
     }
 
@@ -84,12 +84,12 @@ impl Limit {
         refusal
     }
 
-    fn lock(&self) -> MutexGuard<'_, Silence> {
-        self.silence.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> MutexGuard<'_, Pause> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Silence {
+impl Pause {
     /// Starts a pause of at least the requested length, and returns its length.
     fn pause(&mut self, asked: Option<Duration>, now: Instant) -> Duration {
         let at_least = match self.until {
@@ -98,7 +98,7 @@ impl Silence {
             Some(until) if now < until + RECOVERY => (self.backoff * 2).min(LONGEST_BACKOFF),
             _ => Duration::ZERO,
         };
-        self.backoff = asked.unwrap_or(SHORTEST_SILENCE).max(at_least);
+        self.backoff = asked.unwrap_or(SHORTEST_PAUSE).max(at_least);
         self.until = Some(now + self.backoff);
         self.backoff
     }
@@ -120,7 +120,7 @@ pub fn asked(status: StatusCode, headers: &HeaderMap, words: &str) -> Option<Opt
 
 /// Parses `Retry-After` in seconds. Other formats are ignored.
 fn retry_after(headers: &HeaderMap) -> Option<Duration> {
-    Some(silence(number(headers, RETRY_AFTER.as_str())?))
+    Some(pause_length(number(headers, RETRY_AFTER.as_str())?))
 }
 
 /// The time until the primary limit resets, if it is exhausted.
@@ -129,7 +129,7 @@ fn until_reset(headers: &HeaderMap) -> Option<Duration> {
         return None;
     }
     let reset = number(headers, "x-ratelimit-reset")?;
-    Some(silence(reset.saturating_sub(now(headers))))
+    Some(pause_length(reset.saturating_sub(now(headers))))
 }
 
 /// The current Unix time. Prefers GitHub's `Date` header, because the local clock may differ.
@@ -145,8 +145,8 @@ fn number(headers: &HeaderMap, name: &str) -> Option<u64> {
     headers.get(name)?.to_str().ok()?.trim().parse().ok()
 }
 
-fn silence(seconds: u64) -> Duration {
-    Duration::from_secs(seconds.max(1)).min(LONGEST_SILENCE)
+fn pause_length(seconds: u64) -> Duration {
+    Duration::from_secs(seconds.max(1)).min(LONGEST_PAUSE)
 }
 
 #[cfg(test)]
@@ -227,10 +227,10 @@ mod tests {
 
     #[test]
     fn a_requested_pause_doubles_only_while_the_limit_repeats() {
-        let (mut silence, start) = (Silence::default(), Instant::now());
+        let (mut state, start) = (Pause::default(), Instant::now());
         let lengths = [0, 0, 5, 15, 1000].map(|at| {
             let now = start + Duration::from_secs(at);
-            silence.pause(Some(Duration::from_secs(5)), now).as_secs()
+            state.pause(Some(Duration::from_secs(5)), now).as_secs()
         });
         assert_eq!(lengths, [5, 5, 10, 20, 5]);
     }

@@ -13,7 +13,7 @@ use crate::limit;
 /// Error messages are truncated to this many characters.
 const LONGEST_WORDS: usize = 500;
 
-/// A failed GitHub request.
+/// A failed request to GitHub or to the database, or a check that failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{words}")]
 pub struct Refusal {
@@ -27,19 +27,55 @@ pub enum Kind {
     /// Rate-limited, with the delay if it is known.
     Limited(Option<Duration>),
     /// Authentication failed, which an operator can fix.
-    Unknown,
+    Unauthenticated,
     /// A server or network error. The request may have taken effect.
     Failed,
     /// A permanent error.
-    Never(StatusCode),
+    Permanent(StatusCode),
 }
 
 impl Refusal {
-    pub fn never(status: StatusCode, words: impl Into<String>) -> Self {
+    pub fn permanent(status: StatusCode, words: impl Into<String>) -> Self {
         Self {
             words: words.into(),
-            kind: Kind::Never(status),
+            kind: Kind::Permanent(status),
         }
+    }
+
+    /// A permanent failure that the bridge itself has found.
+    pub fn invalid(words: impl Into<String>) -> Self {
+        Self::permanent(StatusCode::BAD_REQUEST, words)
+    }
+
+    pub fn temporary(words: impl Into<String>) -> Self {
+        Self {
+            words: words.into(),
+            kind: Kind::Failed,
+        }
+    }
+
+    /// The error of a response that has no message.
+    pub fn of_status(status: StatusCode) -> Self {
+        let words = format!("GitHub returned {status}");
+        match status.as_u16() {
+            401 | 408 | 429 | 500.. => Self::temporary(words),
+            _ => Self::permanent(status, words),
+        }
+    }
+
+    /// Names the permission, if GitHub's error is about one.
+    pub fn needs(mut self, permission: &str, level: &str) -> Self {
+        if self.is_forbidden() && self.words.contains("not accessible") {
+            self.words += &format!(
+                ". Give the App or token the permission \"{permission}: {level}\", and accept it \
+                 for the installation."
+            );
+        }
+        self
+    }
+
+    pub fn is_forbidden(&self) -> bool {
+        self.kind == Kind::Permanent(StatusCode::FORBIDDEN)
     }
 
     /// The error for an unparsable response, such as a captive portal's login page.
@@ -52,16 +88,16 @@ impl Refusal {
 
     /// Whether the resource does not exist or is not visible to the bridge.
     pub fn is_missing(&self) -> bool {
-        self.kind == Kind::Never(StatusCode::NOT_FOUND)
+        self.kind == Kind::Permanent(StatusCode::NOT_FOUND)
     }
 
     /// Whether GitHub rejected the content (422), so that different content might succeed.
-    pub fn is_about_content(&self) -> bool {
-        self.kind == Kind::Never(StatusCode::UNPROCESSABLE_ENTITY)
+    pub fn is_unprocessable(&self) -> bool {
+        self.kind == Kind::Permanent(StatusCode::UNPROCESSABLE_ENTITY)
     }
 
-    pub fn is_for_good(&self) -> bool {
-        matches!(self.kind, Kind::Never(_))
+    pub fn is_permanent(&self) -> bool {
+        matches!(self.kind, Kind::Permanent(_))
     }
 
     /// Appends a description of the request to the message.
@@ -74,9 +110,20 @@ impl Refusal {
 impl From<octocrab::Error> for Refusal {
     fn from(error: octocrab::Error) -> Self {
         match error {
-            octocrab::Error::GitHub { source, .. } => understand(&source),
+            octocrab::Error::GitHub { source, .. } => classify(&source),
             octocrab::Error::Service { source, .. } => lost(&*source),
             error => Self::unreadable(error),
+        }
+    }
+}
+
+/// Data exceptions and exceeded limits (SQLSTATE classes 22 and 54) are permanent.
+impl From<sqlx::Error> for Refusal {
+    fn from(error: sqlx::Error) -> Self {
+        let code = error.as_database_error().and_then(|error| error.code());
+        match code.is_some_and(|code| code.starts_with("22") || code.starts_with("54")) {
+            true => Self::invalid(error.to_string()),
+            false => Self::temporary(error.to_string()),
         }
     }
 }
@@ -85,9 +132,9 @@ impl From<Refusal> for HandlerError {
     fn from(refusal: Refusal) -> Self {
         let error = refusal.words;
         match refusal.kind {
-            Kind::Never(_) => Self::Permanent(error),
+            Kind::Permanent(_) => Self::Permanent(error),
             Kind::Limited(after) => Self::Retry { error, after },
-            Kind::Unknown | Kind::Failed => Self::Retry { error, after: None },
+            Kind::Unauthenticated | Kind::Failed => Self::Retry { error, after: None },
         }
     }
 }
@@ -95,14 +142,14 @@ impl From<Refusal> for HandlerError {
 fn lost(error: &(dyn std::error::Error + Send + Sync + 'static)) -> Refusal {
     let kind = match error.downcast_ref() {
         // A retry would return a response of the same size.
-        Some(HttpError::TooLarge(_)) => Kind::Never(StatusCode::PAYLOAD_TOO_LARGE),
+        Some(HttpError::TooLarge(_)) => Kind::Permanent(StatusCode::PAYLOAD_TOO_LARGE),
         _ => Kind::Failed,
     };
     let words = format!("GitHub {error}");
     Refusal { words, kind }
 }
 
-fn understand(error: &GitHubError) -> Refusal {
+fn classify(error: &GitHubError) -> Refusal {
     let status = error.status_code;
     let headers = error.headers.clone().unwrap_or_default();
     let words = words(error);
@@ -115,9 +162,9 @@ fn understand(error: &GitHubError) -> Refusal {
         Some(limited) => Kind::Limited(limited),
         None if is_abuse => Kind::Limited(None),
         None => match status {
-            StatusCode::UNAUTHORIZED => Kind::Unknown,
+            StatusCode::UNAUTHORIZED => Kind::Unauthenticated,
             StatusCode::REQUEST_TIMEOUT | StatusCode::CONFLICT => Kind::Failed,
-            _ if status.is_client_error() => Kind::Never(status),
+            _ if status.is_client_error() => Kind::Permanent(status),
             _ => Kind::Failed,
         },
     };
@@ -178,11 +225,11 @@ mod tests {
         for status in [400, 403, 404, 410, 422, 451] {
             let refused = refusal(status, &[], r#"{"message": "no"}"#).await;
             assert_eq!(refused.words, "GitHub: no");
-            assert!(refused.is_for_good(), "{status}");
+            assert!(refused.is_permanent(), "{status}");
         }
         for status in [401, 408, 409, 500, 502, 503] {
             let refused = refusal(status, &[], r#"{"message": "no"}"#).await;
-            assert!(!refused.is_for_good(), "{status}");
+            assert!(!refused.is_permanent(), "{status}");
         }
     }
 

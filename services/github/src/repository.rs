@@ -2,13 +2,26 @@
 
 use std::fmt;
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Deserializer, de};
+
+/// Everything except the unreserved URL characters.
+const SPECIAL: &AsciiSet = &NON_ALPHANUMERIC
+    .remove(b'-')
+    .remove(b'_')
+    .remove(b'.')
+    .remove(b'~');
 
 /// `owner/name`.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Repository(String);
 
 impl Repository {
+    /// The name without its owner.
+    pub fn name(&self) -> &str {
+        self.0.rsplit('/').next().unwrap_or_default()
+    }
+
     /// Returns `None` unless the text is `owner/name` with two plain path segments.
     pub fn parse(text: &str) -> Option<Self> {
         let (owner, name) = text.split_once('/')?;
@@ -32,6 +45,11 @@ impl<'de> Deserialize<'de> for Repository {
         let repository = Self::parse(&text);
         repository.ok_or_else(|| de::Error::custom(format!("invalid repository name: {text}")))
     }
+}
+
+/// Percent-encodes a URL component.
+pub fn encoded(text: &str) -> String {
+    utf8_percent_encode(text, SPECIAL).to_string()
 }
 
 #[cfg(test)]

@@ -1,5 +1,7 @@
 //! The bridge's database calls, one method per SQL function.
 
+mod work;
+
 use std::collections::HashMap;
 
 use devart_kit::db::{OneTrip, Pool};
@@ -8,6 +10,8 @@ use serde_json::Value;
 
 use crate::files::Changes;
 use crate::pull::Place;
+use crate::refusal::Refusal;
+pub use work::GitSource;
 
 /// Calls the GitHub functions of the database.
 #[derive(Debug, Clone)]
@@ -71,7 +75,7 @@ impl Store {
     }
 
     /// Records the start of an event's redelivery request. Returns true only the first time.
-    pub async fn begins_to_ask(&self, guid: &str) -> Result<bool, HandlerError> {
+    pub async fn begin_redelivery(&self, guid: &str) -> Result<bool, HandlerError> {
         sqlx::query_scalar("select devart_private.begin_redelivery($1)")
             .bind(guid)
             .fetch_one(OneTrip::Alone(&self.pool))
@@ -80,11 +84,6 @@ impl Store {
     }
 }
 
-/// Data exceptions (SQLSTATE class 22) are permanent. Other errors are retried.
 fn failure(error: sqlx::Error) -> HandlerError {
-    let code = error.as_database_error().and_then(|error| error.code());
-    match code.is_some_and(|code| code.starts_with("22")) {
-        true => HandlerError::Permanent(error.to_string()),
-        false => HandlerError::retry(error),
-    }
+    Refusal::from(error).into()
 }

@@ -31,7 +31,7 @@ pub fn client(base: &str, options: HttpOptions, login: AuthState) -> anyhow::Res
     });
     let service = service_fn(move |request| {
         let transport = Arc::clone(&transport);
-        async move { transport.carry(request).await }
+        async move { transport.send(request).await }
     });
     let client = OctocrabBuilder::new_empty()
         .with_service(service)
@@ -41,14 +41,14 @@ pub fn client(base: &str, options: HttpOptions, login: AuthState) -> anyhow::Res
 }
 
 impl Transport {
-    async fn carry(&self, request: Request<OctoBody>) -> Result<Response<Full<Bytes>>, BoxError> {
+    async fn send(&self, request: Request<OctoBody>) -> Result<Response<Full<Bytes>>, BoxError> {
         let (mut head, body) = request.into_parts();
         let body = body.collect().await?.to_bytes().to_vec();
         let mut redirects_left = MOST_REDIRECTS;
         loop {
             let request = Request::from_parts(head.clone(), body.clone());
             let answer = self.api.forward(request).await?;
-            match elsewhere(&self.base, &answer) {
+            match redirect_target(&self.base, &answer) {
                 Some(uri) if redirects_left > 0 => head.uri = uri,
                 _ => return Ok(response(answer)),
             }
@@ -58,7 +58,7 @@ impl Transport {
 }
 
 /// Returns the target of a redirect within the same API. Credentials never go to another host.
-fn elsewhere(base: &str, answer: &HttpAnswer) -> Option<Uri> {
+fn redirect_target(base: &str, answer: &HttpAnswer) -> Option<Uri> {
     if !answer.status.is_redirection() {
         return None;
     }
@@ -89,7 +89,7 @@ mod tests {
             headers,
             body: Vec::new(),
         };
-        elsewhere("https://github.example/api/v3", &answer).map(|uri| uri.to_string())
+        redirect_target("https://github.example/api/v3", &answer).map(|uri| uri.to_string())
     }
 
     #[test]

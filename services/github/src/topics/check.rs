@@ -5,29 +5,21 @@ use std::sync::Arc;
 
 use devart_kit::outbox::{Delivery, HandlerError, OutboxHandler};
 use hyper::{Method, StatusCode, Uri};
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::{Bridge, patiently};
+use super::{Bridge, with_lag_retry};
 use crate::access::Access;
 use crate::github::{Github, Identity};
 use crate::markdown::{self, LONGEST, short};
 use crate::recent_ids::RecentIds;
 use crate::refusal::{Kind, Refusal};
-use crate::repository::Repository;
+use crate::repository::{Repository, encoded};
 
 /// GitHub's length limit for the description of a commit status.
 const LONGEST_DESCRIPTION: usize = 140;
 
 const LONGEST_TITLE: usize = 255;
-
-/// Everything except the unreserved URL characters.
-const SPECIAL: &AsciiSet = &NON_ALPHANUMERIC
-    .remove(b'-')
-    .remove(b'_')
-    .remove(b'.')
-    .remove(b'~');
 
 pub struct Checks {
     bridge: Arc<Bridge>,
@@ -106,12 +98,12 @@ impl OutboxHandler for Checks {
         let Some(github) = self.bridge.github(|| check.to_string()) else {
             return Ok(());
         };
-        patiently(|| check.tell(github, &self.made)).await
+        with_lag_retry(|| check.deliver(github, &self.made)).await
     }
 }
 
 impl Check {
-    async fn tell(&self, github: &Github, made: &RecentIds) -> Result<(), Refusal> {
+    async fn deliver(&self, github: &Github, made: &RecentIds) -> Result<(), Refusal> {
         let access = github.access(&self.repository, self.installation_id);
         let access = access.await?;
         match github.identity {
@@ -138,7 +130,7 @@ impl Check {
         let mut body = self.check_run();
         body["head_sha"] = json!(self.head_sha);
         let path = format!("/repos/{}/check-runs", self.repository);
-        let answer = access.in_turn(Method::POST, &path, Some(&body)).await?;
+        let answer = access.send_write(Method::POST, &path, Some(&body)).await?;
         made.note(name, answer.json::<CheckRun>()?.id);
         Ok(())
     }
@@ -166,10 +158,10 @@ impl Check {
     /// change, so the response is checked.
     async fn change(&self, access: &Access, known: &CheckRun) -> Result<bool, Refusal> {
         let (path, body) = (self.path_of(known.id), self.check_run());
-        match access.in_turn(Method::PATCH, &path, Some(&body)).await {
+        match access.send_write(Method::PATCH, &path, Some(&body)).await {
             Ok(answer) if known.has_ended() => Ok(self.is_shown_by(&answer.json()?)),
             Ok(_) => Ok(true),
-            Err(refusal) if known.has_ended() && refusal.is_about_content() => Ok(false),
+            Err(refusal) if known.has_ended() && refusal.is_unprocessable() => Ok(false),
             Err(refusal) => Err(refusal),
         }
     }
@@ -232,7 +224,7 @@ impl Check {
         });
         let changed = access.change(Method::POST, &path, &body).await;
         changed.map_err(|mut refusal| {
-            if refusal.kind == Kind::Never(StatusCode::FORBIDDEN) {
+            if refusal.kind == Kind::Permanent(StatusCode::FORBIDDEN) {
                 refusal.words.push_str(
                     ". GITHUB_BRIDGE_TOKEN needs the permission \"Commit statuses: write\"",
                 );
@@ -278,11 +270,6 @@ impl std::fmt::Display for Check {
             self.kind, self.repository
         )
     }
-}
-
-/// Percent-encodes a URL component.
-pub(super) fn encoded(text: &str) -> String {
-    utf8_percent_encode(text, SPECIAL).to_string()
 }
 
 #[cfg(test)]

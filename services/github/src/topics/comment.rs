@@ -7,7 +7,7 @@ use hyper::Method;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::{Bridge, Written, find, marker, patiently};
+use super::{Bridge, Written, find, marker, with_lag_retry};
 use crate::github::Github;
 use crate::markdown::{self, LONGEST};
 use crate::pull::{About, Place};
@@ -30,12 +30,12 @@ impl OutboxHandler for Comments {
         let Some(github) = self.0.github(|| format!("a comment: {}", message.body)) else {
             return Ok(());
         };
-        patiently(|| message.tell(github, place)).await
+        with_lag_retry(|| message.deliver(github, place)).await
     }
 }
 
 impl Comment {
-    async fn tell(&self, github: &Github, place: &Place) -> Result<(), Refusal> {
+    async fn deliver(&self, github: &Github, place: &Place) -> Result<(), Refusal> {
         let access = github.access(&place.repository, place.installation_id);
         let access = access.await?;
         let marker = marker("comment", &self.kind);

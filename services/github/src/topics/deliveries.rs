@@ -92,9 +92,9 @@ pub async fn was_repeated(app: &Access, guid: &str, id: u64) -> Result<bool, Ref
 }
 
 /// Asks GitHub to redeliver an event.
-pub async fn ask_again(app: &Access, id: u64) -> Result<(), Refusal> {
+pub async fn redeliver(app: &Access, id: u64) -> Result<(), Refusal> {
     let path = format!("{PATH}/{id}/attempts");
-    app.in_turn(Method::POST, &path, None).await.map(drop)
+    app.send_write(Method::POST, &path, None).await.map(drop)
 }
 
 /// Visits delivery attempts, newest first, until `look` returns false.
@@ -106,7 +106,7 @@ async fn each(
     let first = format!("{PATH}?per_page={PAGE}{filter}");
     let mut path = first.clone();
     for _ in 0..MOST_PAGES {
-        let answer = app.ask(Method::GET, &path, None).await?;
+        let answer = app.send(Method::GET, &path, None).await?;
         let attempts: Vec<Attempt> = answer.json()?;
         if !attempts.into_iter().all(&mut look) {
             break;

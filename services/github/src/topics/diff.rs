@@ -5,7 +5,7 @@ use std::sync::Arc;
 use devart_kit::outbox::{Delivery, HandlerError, OutboxHandler};
 use serde::Deserialize;
 
-use super::{Bridge, MOMENT, patiently};
+use super::{Bridge, CONSISTENCY_DELAY, with_lag_retry};
 use crate::files::{self, Changes};
 use crate::github::Github;
 use crate::pull::{About, Place};
@@ -37,11 +37,11 @@ impl OutboxHandler for Diffs {
             let why = "there is neither a GitHub App nor a token";
             return self.keep(place, head_sha, Err(why)).await;
         };
-        let outcome = match patiently(|| read(github, place, head_sha)).await {
+        let outcome = match with_lag_retry(|| read(github, place, head_sha)).await {
             Ok(Found::Changes(changes)) => self.keep(place, head_sha, Ok(&changes)).await,
             Ok(Found::Other(_)) if delivery.attempt == 1 => Err(HandlerError::Retry {
                 error: "GitHub does not know this commit yet, or has a newer one".to_owned(),
-                after: Some(MOMENT),
+                after: Some(CONSISTENCY_DELAY),
             }),
             Ok(Found::Other(sha)) => {
                 let why = format!("the pull request head has moved to {sha}");

@@ -1,12 +1,17 @@
 //! The outbox handlers of the GitHub bridge, one file per topic.
 
 mod check;
+mod checkout;
 mod comment;
 pub mod deliveries;
 mod diff;
+mod inspect;
 mod permission;
+mod publish;
 mod redelivery;
 mod review;
+mod turn;
+mod work;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,7 +27,7 @@ use crate::refusal::Refusal;
 use crate::store::Store;
 
 /// The time allowed for GitHub's API to become consistent with its webhooks.
-const MOMENT: Duration = Duration::from_secs(2);
+const CONSISTENCY_DELAY: Duration = Duration::from_secs(2);
 
 /// The maximum number of characters of a message to log.
 const LONGEST_LINE: usize = 500;
@@ -35,6 +40,8 @@ pub struct Bridge {
     /// `None` if neither an App nor a token is configured.
     pub github: Option<Github>,
     pub store: Store,
+    /// The attempts after which a message is dead-lettered.
+    pub max_attempts: u32,
 }
 
 /// Delivers all topics until shutdown.
@@ -50,6 +57,10 @@ pub async fn deliver(bridge: &Arc<Bridge>, sidecar: &Sidecar) -> anyhow::Result<
         sidecar.deliver(review::Reviews(bridge())),
         sidecar.deliver(redelivery::Redeliveries(bridge())),
         sidecar.deliver(permission::Permissions(bridge())),
+        sidecar.deliver(work::Handler::<turn::Turn>::new(bridge())),
+        sidecar.deliver(work::Handler::<checkout::Checkout>::new(bridge())),
+        sidecar.deliver(work::Handler::<inspect::Inspect>::new(bridge())),
+        sidecar.deliver(work::Handler::<publish::Publish>::new(bridge())),
     )?;
     Ok(())
 }
@@ -135,14 +146,14 @@ impl Written {
 
 /// Calls GitHub. A permanent error dead-letters the message. GitHub sends webhooks shortly before
 /// its API is consistent with them, so a 404 or 422 is retried once.
-async fn patiently<T, F>(mut ask: impl FnMut() -> F) -> Result<T, HandlerError>
+async fn with_lag_retry<T, F>(mut ask: impl FnMut() -> F) -> Result<T, HandlerError>
 where
     F: Future<Output = Result<T, Refusal>>,
 {
     match ask().await {
-        Err(refusal) if refusal.is_missing() || refusal.is_about_content() => {}
+        Err(refusal) if refusal.is_missing() || refusal.is_unprocessable() => {}
         outcome => return outcome.map_err(HandlerError::from),
     }
-    tokio::time::sleep(MOMENT).await;
+    tokio::time::sleep(CONSISTENCY_DELAY).await;
     ask().await.map_err(HandlerError::from)
 }

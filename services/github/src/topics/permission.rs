@@ -6,16 +6,15 @@ use std::sync::Arc;
 use devart_kit::outbox::{Delivery, HandlerError, OutboxHandler};
 use serde::Deserialize;
 
-use super::check::encoded;
-use super::{Bridge, patiently};
+use super::{Bridge, with_lag_retry};
 use crate::github::Github;
 use crate::refusal::Refusal;
-use crate::repository::Repository;
+use crate::repository::{Repository, encoded};
 
 pub struct Permissions(pub Arc<Bridge>);
 
 #[derive(Debug, Deserialize)]
-pub struct Asker {
+pub struct Requester {
     installation_id: Option<u64>,
     repository: Repository,
     login: String,
@@ -31,38 +30,41 @@ struct Granted {
 
 impl OutboxHandler for Permissions {
     const TOPIC: &'static str = "github.permission";
-    type Message = Asker;
+    type Message = Requester;
 
-    async fn handle(&self, delivery: Delivery<Asker>) -> Result<(), HandlerError> {
-        let asker = &delivery.message;
-        let Some(github) = self.0.github(|| format!("{} wants a review", asker.login)) else {
+    async fn handle(&self, delivery: Delivery<Requester>) -> Result<(), HandlerError> {
+        let requester = &delivery.message;
+        let Some(github) = self
+            .0
+            .github(|| format!("{} wants a review", requester.login))
+        else {
             let why = "there is neither a GitHub App nor a token";
-            return self.tell(asker, Err(why)).await;
+            return self.deliver(requester, Err(why)).await;
         };
-        let error = match patiently(|| asker.permission(github)).await {
-            Ok(permission) => return self.tell(asker, Ok(&permission)).await,
+        let error = match with_lag_retry(|| requester.permission(github)).await {
+            Ok(permission) => return self.deliver(requester, Ok(&permission)).await,
             Err(error) => error,
         };
         // Record the reason, so that users can see why no review started.
         if let HandlerError::Permanent(why) = &error {
-            self.tell(asker, Err(why)).await?;
+            self.deliver(requester, Err(why)).await?;
         }
         Err(error)
     }
 }
 
 impl Permissions {
-    async fn tell(
+    async fn deliver(
         &self,
-        asker: &Asker,
+        requester: &Requester,
         permission: Result<&str, &str>,
     ) -> Result<(), HandlerError> {
-        let (delivery, login) = (&asker.delivery_id, &asker.login);
+        let (delivery, login) = (&requester.delivery_id, &requester.login);
         self.0.store.permitted(delivery, login, permission).await
     }
 }
 
-impl Asker {
+impl Requester {
     async fn permission(&self, github: &Github) -> Result<String, Refusal> {
         let access = github.access(&self.repository, self.installation_id);
         let access = access.await?;

@@ -48,10 +48,10 @@ impl OutboxHandler for Redeliveries {
             })?,
         };
         // An earlier attempt may have sent the request and then crashed or lost the response.
-        let may_be_done = once && !self.0.store.begins_to_ask(&name).await?;
+        let may_be_done = once && !self.0.store.begin_redelivery(&name).await?;
         if may_be_done && deliveries::was_repeated(app, &name, id).await? {
             return Ok(());
         }
-        Ok(deliveries::ask_again(app, id).await?)
+        Ok(deliveries::redeliver(app, id).await?)
     }
 }

@@ -11,8 +11,8 @@ use hyper::Method;
 use serde::Deserialize;
 use serde_json::json;
 
-use self::draft::{Draft, Event, Remark};
-use super::{Bridge, Written, is_marked, list_own, marker, patiently};
+use self::draft::{Draft, Event, LineComment};
+use super::{Bridge, Written, is_marked, list_own, marker, with_lag_retry};
 use crate::access::Access;
 use crate::diff::Shown;
 use crate::files::{self, File};
@@ -37,7 +37,7 @@ pub struct Review {
     event: Event,
     body: String,
     #[serde(default)]
-    comments: Vec<Remark>,
+    comments: Vec<LineComment>,
 }
 
 impl OutboxHandler for Reviews {
@@ -51,12 +51,12 @@ impl OutboxHandler for Reviews {
         };
         let id = message.review_id.clone();
         let id = id.unwrap_or_else(|| delivery.id.to_string());
-        patiently(|| message.tell(github, place, &id)).await
+        with_lag_retry(|| message.deliver(github, place, &id)).await
     }
 }
 
 impl Review {
-    async fn tell(&self, github: &Github, place: &Place, id: &str) -> Result<(), Refusal> {
+    async fn deliver(&self, github: &Github, place: &Place, id: &str) -> Result<(), Refusal> {
         let access = github.access(&place.repository, place.installation_id);
         let access = access.await?;
         let path = format!("{}/reviews", place.path());
@@ -100,7 +100,7 @@ impl Review {
     fn missing_parts(&self, id: &str, commit: &str, posted: &[Written]) -> Vec<(u32, Draft<'_>)> {
         let mut chunks = self.comments.chunks(COMMENTS_PER_PART);
         let first = chunks.next().unwrap_or_default();
-        let draft = |(part, comments): (u32, &[Remark])| {
+        let draft = |(part, comments): (u32, &[LineComment])| {
             let (id, event, body) = match part {
                 1 => (id.to_owned(), self.event, self.body.as_str()),
                 _ => (format!("{id}/{part}"), Event::Comment, "*(Continued.)*"),
@@ -137,7 +137,7 @@ impl Review {
 /// The changed files, or none if GitHub refuses them, as it does for a very large diff.
 async fn commentable_files(access: &Access, place: &Place) -> Result<Vec<File>, Refusal> {
     match files::changed(access, place).await {
-        Err(refusal) if refusal.is_for_good() => {
+        Err(refusal) if refusal.is_permanent() => {
             tracing::info!("posting a review without line comments: {refusal}");
             Ok(Vec::new())
         }

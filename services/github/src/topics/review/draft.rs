@@ -24,7 +24,7 @@ pub enum Event {
 
 /// A review comment on a line or a range of lines.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
-pub struct Remark {
+pub struct LineComment {
     path: String,
     line: u32,
     #[serde(default)]
@@ -42,11 +42,11 @@ pub struct Draft<'a> {
     /// Shown before the body.
     note: Option<String>,
     body: &'a str,
-    on_lines: Vec<Remark>,
+    on_lines: Vec<LineComment>,
     /// Comments that start no thread. They are appended to the body.
-    elsewhere: Vec<Remark>,
+    elsewhere: Vec<LineComment>,
     /// Comments that a thread already has. The body lists their places.
-    repeated: Vec<Remark>,
+    repeated: Vec<LineComment>,
 }
 
 impl<'a> Draft<'a> {
@@ -55,7 +55,7 @@ impl<'a> Draft<'a> {
         commit: &str,
         event: Event,
         body: &'a str,
-        comments: &[Remark],
+        comments: &[LineComment],
     ) -> Self {
         Self {
             marker,
@@ -122,7 +122,7 @@ impl<'a> Draft<'a> {
         loop {
             match access.change(Method::POST, reviews, &self.json()).await {
                 Err(refusal)
-                    if refusal.is_about_content()
+                    if refusal.is_unprocessable()
                         && (self.drop_refused_verdict(&refusal) || self.simplify()) =>
                 {
                     tracing::info!("a review is posted in a simpler form: {refusal}");
@@ -156,7 +156,7 @@ impl<'a> Draft<'a> {
     fn json(&self) -> Value {
         let mut body = json!({
             "event": self.event, "body": self.text(),
-            "comments": self.on_lines.iter().map(Remark::json).collect::<Vec<_>>(),
+            "comments": self.on_lines.iter().map(LineComment::json).collect::<Vec<_>>(),
         });
         // Without a commit ID, the review applies to the current head.
         if self.note.is_none() {
@@ -173,8 +173,8 @@ impl<'a> Draft<'a> {
         ];
         let parts = parts.into_iter().flatten().filter(|it| !it.is_empty());
         let parts = parts.map(str::to_owned);
-        let elsewhere = self.elsewhere.iter().map(Remark::with_its_place);
-        let places: Vec<String> = self.repeated.iter().map(Remark::location).collect();
+        let elsewhere = self.elsewhere.iter().map(LineComment::with_its_place);
+        let places: Vec<String> = self.repeated.iter().map(LineComment::location).collect();
         let repeated = (!places.is_empty())
             .then(|| format!("Earlier comments still apply: {}", places.join(", ")));
         let parts = parts.chain(elsewhere).chain(repeated);
@@ -184,7 +184,7 @@ impl<'a> Draft<'a> {
     }
 }
 
-impl Remark {
+impl LineComment {
     fn json(&self) -> Value {
         let side = self.side.unwrap_or_default();
         let mut comment = json!({
@@ -223,8 +223,8 @@ mod tests {
     use super::*;
     use crate::topics::marker;
 
-    fn remark(line: u32, start_line: Option<u32>) -> Remark {
-        Remark {
+    fn remark(line: u32, start_line: Option<u32>) -> LineComment {
+        LineComment {
             path: "a.rs".to_owned(),
             line,
             start_line,
@@ -233,7 +233,7 @@ mod tests {
         }
     }
 
-    fn draft(remarks: Vec<Remark>) -> Draft<'static> {
+    fn draft(remarks: Vec<LineComment>) -> Draft<'static> {
         let (marker, event) = (marker("review", 7), Event::RequestChanges);
         let mut draft = Draft::new(marker, "0123456789", event, "All in all", &remarks);
         let patch = "@@ -1,2 +1,3 @@\n one\n+two\n three";

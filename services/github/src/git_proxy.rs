@@ -1,0 +1,117 @@
+//! Streams git fetches from GitHub to the API. A ticket from the database names the repository, and
+//! the caller chooses no part of GitHub's URL. Errors are plain text, which git prints.
+
+use std::sync::Arc;
+
+use axum::Router;
+use axum::body::{Body, Bytes};
+use axum::extract::{DefaultBodyLimit, State};
+use axum::response::{IntoResponse, Response};
+use axum::routing::get;
+use hyper::header::{AUTHORIZATION, CONTENT_TYPE};
+use hyper::{HeaderMap, Method, StatusCode};
+use secrecy::ExposeSecret;
+
+use crate::downloads::failed;
+use crate::github::{Github, NOT_CONFIGURED};
+use crate::refusal::Refusal;
+use crate::store::GitSource;
+use crate::topics::Bridge;
+
+/// The connection limits, in total and per address. All fetches come from the API's addresses.
+pub const CONNECTIONS: (usize, usize) = (1024, 512);
+
+/// A request has 50 bytes for each commit that it wants or has.
+const LARGEST_REQUEST: usize = 4 << 20;
+
+pub fn router(bridge: Arc<Bridge>) -> Router {
+    let fetch = get(fetch)
+        .post(fetch)
+        .layer(DefaultBodyLimit::max(LARGEST_REQUEST));
+    Router::new()
+        .route("/git-upload-pack", fetch)
+        .with_state(bridge)
+}
+
+async fn fetch(
+    State(bridge): State<Arc<Bridge>>,
+    method: Method,
+    headers: HeaderMap,
+    body: Bytes,
+) -> Result<Response, (StatusCode, String)> {
+    let unavailable = |why: &str| (StatusCode::SERVICE_UNAVAILABLE, why.to_owned());
+    let invalid = || {
+        (
+            StatusCode::FORBIDDEN,
+            "The git ticket is invalid or has expired.".to_owned(),
+        )
+    };
+    let ticket = headers
+        .get(AUTHORIZATION)
+        .and_then(|it| it.to_str().ok()?.strip_prefix("Bearer "));
+    let source = bridge
+        .store
+        .git_source(ticket.ok_or_else(invalid)?)
+        .await
+        .map_err(|error| {
+            tracing::warn!("could not check a git ticket: {error}");
+            unavailable("The GitHub bridge cannot reach the database.")
+        })?;
+    let source = source.ok_or_else(invalid)?;
+    let github = bridge
+        .github
+        .as_ref()
+        .ok_or_else(|| unavailable(NOT_CONFIGURED))?;
+    forward(github, &source, method, &headers, body)
+        .await
+        .map_err(|refusal| {
+            let cause = format!("Cannot fetch {}. {refusal}", source.repository);
+            if !refusal.is_permanent() {
+                return unavailable(&cause);
+            }
+            let fix =
+                "devart needs access to this repository, with the permission \"Contents: read\".";
+            (StatusCode::FORBIDDEN, format!("{cause}. {fix}"))
+        })
+}
+
+async fn forward(
+    github: &Github,
+    source: &GitSource,
+    method: Method,
+    headers: &HeaderMap,
+    body: Bytes,
+) -> Result<Response, Refusal> {
+    let token = github.read_token(&source.repository).await?;
+    let route = match method {
+        Method::POST => "git-upload-pack",
+        _ => "info/refs?service=git-upload-pack",
+    };
+    let url = format!(
+        "{}/{}.git/{route}",
+        github.downloads.git_url, source.repository
+    );
+    let mut request = github.downloads.client.request(method, url).body(body);
+    for name in [
+        "accept",
+        "content-encoding",
+        "content-type",
+        "git-protocol",
+        "user-agent",
+    ] {
+        if let Some(value) = headers.get(name) {
+            request = request.header(name, value);
+        }
+    }
+    let request = request.basic_auth("x-access-token", Some(token.expose_secret()));
+    let response = request.send().await.map_err(failed)?;
+    if response.status() != StatusCode::OK {
+        github.forget_read_token(&source.repository);
+        return Err(Refusal::of_status(response.status()));
+    }
+    let kind = response
+        .headers()
+        .get(CONTENT_TYPE)
+        .map(|it| [(CONTENT_TYPE, it.clone())]);
+    Ok((kind, Body::new(reqwest::Body::from(response))).into_response())
+}

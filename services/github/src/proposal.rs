@@ -1,0 +1,182 @@
+//! A change that an agent proposes. Its list of files and its blobs are untrusted input, and
+//! `verify` checks them against the parent commit on GitHub.
+
+pub mod diff;
+mod lfs;
+mod objects;
+mod trees;
+pub mod upload;
+
+use serde::Deserialize;
+
+use crate::refusal::Refusal;
+use crate::remote::Remote;
+use objects::Entry;
+use trees::Trees;
+
+/// The number of concurrent reads for one proposal. GitHub allows 100 in all.
+const CONCURRENT_READS: usize = 8;
+
+#[derive(Deserialize)]
+pub struct Proposal {
+    pub state: String,
+    pub parent: String,
+    pub tree: String,
+    files: Option<Vec<File>>,
+    pub title: Option<String>,
+    pub body: Option<String>,
+    pub branch: String,
+    pub base_ref: String,
+    /// Whether the parent came from the conversation's branch, or else from `base_ref`.
+    pub is_on_branch: bool,
+    pub pull_number: Option<i32>,
+    /// The commit that an earlier attempt to publish has stored.
+    pub commit: Option<String>,
+    /// The output of `git cat-file --batch`.
+    #[serde(skip)]
+    pub blobs: Vec<u8>,
+}
+
+#[derive(Deserialize)]
+struct File {
+    path: String,
+    mode: Option<String>,
+    blob: Option<String>,
+}
+
+/// The changes that turn the parent's tree into exactly the proposed tree.
+pub struct Verified<'a> {
+    trees: Trees,
+    changes: Vec<Change<'a>>,
+}
+
+struct Change<'a> {
+    path: &'a str,
+    old: Option<Entry>,
+    new: Option<Entry>,
+    /// Empty for a deletion.
+    content: &'a [u8],
+}
+
+/// The state of the conversation's branch, relative to a proposal.
+pub enum Branch {
+    Missing,
+    AtParent,
+    /// It contains the proposal as this commit.
+    Pushed(String),
+    /// A user has changed it, as this text says.
+    Outdated(String),
+}
+
+impl Proposal {
+    pub async fn verify(&self, remote: &Remote<'_>) -> Result<Verified<'_>, Refusal> {
+        let blobs = objects::parse_batch(&self.blobs)?;
+        let mut changes = Vec::new();
+        for file in self.files.iter().flatten() {
+            changes.push(file.change(&blobs)?);
+        }
+        changes.sort_by_key(|it| it.path);
+        if let Some(pair) = changes.windows(2).find(|it| it[0].path == it[1].path) {
+            return Err(Refusal::invalid(format!(
+                "The proposal lists {:?} twice.",
+                pair[0].path
+            )));
+        }
+        let root = remote.commit(&self.parent).await?.tree.sha;
+        let trees = Trees::read(remote, root, &changes).await?;
+        for change in &mut changes {
+            change.old = trees.file(change.path).cloned();
+            let problem = match &change.old {
+                Some(old) if old.mode == objects::SUBMODULE => {
+                    "is a submodule, which devart cannot change"
+                }
+                old if *old == change.new => "is listed as changed, but is as in the parent commit",
+                _ => continue,
+            };
+            return Err(Refusal::invalid(format!("{:?} {problem}.", change.path)));
+        }
+        let tree = trees.id_after(&changes)?;
+        if tree != self.tree {
+            return Err(Refusal::invalid(format!(
+                "The listed files give the tree {tree}, not the proposed {}. A proposal must list \
+                 every change, and the folders that it changes must have only UTF-8 names.",
+                self.tree
+            )));
+        }
+        Ok(Verified { trees, changes })
+    }
+
+    /// Reads the branch. `commit` is the proposal's stored commit.
+    pub async fn locate(
+        &self,
+        remote: &Remote<'_>,
+        commit: Option<&str>,
+    ) -> Result<Branch, Refusal> {
+        let Some(head) = remote.head(&self.branch).await? else {
+            if self.is_on_branch {
+                return Ok(Branch::Outdated(format!(
+                    "The branch {} was deleted.",
+                    self.branch
+                )));
+            }
+            // A new branch must not bring back commits that a user removed from its base.
+            return Ok(match remote.head(&self.base_ref).await? {
+                Some(base) if remote.contains(&base, &self.parent).await? => Branch::Missing,
+                _ => Branch::Outdated(format!(
+                    "The branch {} no longer contains {}.",
+                    self.base_ref, self.parent
+                )),
+            });
+        };
+        if head == self.parent {
+            return Ok(Branch::AtParent);
+        }
+        if let Some(commit) = commit
+            && remote.contains(&head, commit).await?
+        {
+            return Ok(Branch::Pushed(commit.to_owned()));
+        }
+        let found = remote.commit(&head).await?;
+        Ok(match &found.parents[..] {
+            [parent] if parent.sha == self.parent && found.tree.sha == self.tree => {
+                Branch::Pushed(head)
+            }
+            _ => Branch::Outdated(format!("The branch {} has moved to {head}.", self.branch)),
+        })
+    }
+}
+
+impl File {
+    fn change<'a>(&'a self, blobs: &objects::Blobs<'a>) -> Result<Change<'a>, Refusal> {
+        let path = self.path.as_str();
+        let refuse = |problem: &str| Refusal::invalid(format!("{path:?} {problem}."));
+        if path
+            .split('/')
+            .any(|it| matches!(it, "" | "." | "..") || it.eq_ignore_ascii_case(".git"))
+        {
+            return Err(refuse("is not a valid path in a repository"));
+        }
+        let (new, content) = match (self.mode.as_deref(), &self.blob) {
+            (None, None) => (None, &[][..]),
+            (Some(mode @ ("100644" | "100755" | "120000")), Some(id)) => {
+                let content = blobs.get(id.as_str());
+                let content = *content.ok_or_else(|| refuse("has no content in proposal.blobs"))?;
+                (
+                    Some(Entry {
+                        mode: mode.to_owned(),
+                        id: id.clone(),
+                        size: content.len(),
+                    }),
+                    content,
+                )
+            }
+            _ => return Err(refuse("is neither a file nor a symbolic link")),
+        };
+        Ok(Change {
+            path,
+            old: None,
+            new,
+            content,
+        })
+    }
+}

@@ -1,0 +1,156 @@
+//! The folders of the parent commit that a proposal changes. They are read one by one, because
+//! GitHub truncates the recursive listing of a large repository.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use futures::future::try_join_all;
+use serde::Deserialize;
+
+use super::objects::{Entry, FOLDER, Tree, tree_id};
+use super::{CONCURRENT_READS, Change};
+use crate::refusal::Refusal;
+use crate::remote::Remote;
+
+pub struct Trees {
+    /// The id of the parent's tree.
+    pub root: String,
+    /// By path, which is empty for the root.
+    folders: BTreeMap<String, Tree>,
+}
+
+#[derive(Deserialize)]
+struct Listing {
+    tree: Vec<Listed>,
+    truncated: bool,
+}
+
+#[derive(Deserialize)]
+struct Listed {
+    path: String,
+    mode: String,
+    sha: String,
+    #[serde(default)]
+    size: usize,
+}
+
+impl Trees {
+    pub async fn read(
+        remote: &Remote<'_>,
+        root: String,
+        changes: &[Change<'_>],
+    ) -> Result<Self, Refusal> {
+        let wanted: BTreeSet<&str> = changes.iter().flat_map(|it| ancestors(it.path)).collect();
+        let mut folders = BTreeMap::new();
+        let mut pending = vec![(String::new(), root.clone())];
+        while !pending.is_empty() {
+            let batch = pending.split_off(pending.len().saturating_sub(CONCURRENT_READS));
+            let trees = try_join_all(batch.iter().map(|(path, id)| list(remote, path, id))).await?;
+            for ((folder, _), tree) in batch.into_iter().zip(trees) {
+                for (name, entry) in &tree {
+                    let path = join(&folder, name);
+                    if entry.mode == FOLDER && wanted.contains(path.as_str()) {
+                        pending.push((path, entry.id.clone()));
+                    }
+                }
+                folders.insert(folder, tree);
+            }
+        }
+        Ok(Self { root, folders })
+    }
+
+    /// The parent's file, link or submodule at a path.
+    pub fn file(&self, path: &str) -> Option<&Entry> {
+        let (folder, name) = split(path);
+        self.folders
+            .get(folder)?
+            .get(name)
+            .filter(|it| it.mode != FOLDER)
+    }
+
+    /// Computes the id of the changed tree. No file may disappear without a listed deletion.
+    pub fn id_after(&self, changes: &[Change]) -> Result<String, Refusal> {
+        let mut folders = self.folders.clone();
+        // First remove each entry that gets a new value, so that any later collision is an error.
+        let changed = changes
+            .iter()
+            .filter(|it| it.old.is_some())
+            .map(|it| it.path);
+        for (folder, name) in changed
+            .chain(self.folders.keys().map(String::as_str))
+            .map(split)
+        {
+            folders.entry(folder.to_owned()).or_default().remove(name);
+        }
+        for change in changes {
+            if let Some(new) = &change.new {
+                insert(&mut folders, change.path, new.clone())?;
+            }
+        }
+        // A folder sorts after its parent, so the root comes last.
+        loop {
+            let (path, tree) = folders.pop_last().unwrap_or_default();
+            let id = tree_id(&tree)?;
+            if path.is_empty() {
+                return Ok(id);
+            }
+            if !tree.is_empty() {
+                insert(
+                    &mut folders,
+                    &path,
+                    Entry {
+                        mode: FOLDER.to_owned(),
+                        id,
+                        size: 0,
+                    },
+                )?;
+            }
+        }
+    }
+}
+
+fn insert(folders: &mut BTreeMap<String, Tree>, path: &str, entry: Entry) -> Result<(), Refusal> {
+    let (folder, name) = split(path);
+    match folders
+        .entry(folder.to_owned())
+        .or_default()
+        .insert(name.to_owned(), entry)
+    {
+        None => Ok(()),
+        Some(_) => Err(Refusal::invalid(format!(
+            "{path:?} would be both a file and a folder. List each replaced file as deleted."
+        ))),
+    }
+}
+
+async fn list(remote: &Remote<'_>, path: &str, id: &str) -> Result<Tree, Refusal> {
+    let listing: Listing = remote.get(&format!("/git/trees/{id}")).await?;
+    if listing.truncated {
+        return Err(Refusal::invalid(format!(
+            "The folder /{path} has more entries than GitHub lists."
+        )));
+    }
+    let entry = |Listed {
+                     path,
+                     mode,
+                     sha: id,
+                     size,
+                 }| (path, Entry { mode, id, size });
+    Ok(listing.tree.into_iter().map(entry).collect())
+}
+
+/// The folders that contain a path, from the nearest to the root.
+pub fn ancestors(path: &str) -> impl Iterator<Item = &str> {
+    path.rmatch_indices('/')
+        .map(|(end, _)| &path[..end])
+        .chain([""])
+}
+
+pub fn join(folder: &str, name: &str) -> String {
+    format!("{folder}/{name}")
+        .trim_start_matches('/')
+        .to_owned()
+}
+
+fn split(path: &str) -> (&str, &str) {
+    path.rsplit_once('/').unwrap_or(("", path))
+}

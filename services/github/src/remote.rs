@@ -1,0 +1,121 @@
+//! Reads and writes one repository through GitHub's API.
+
+use std::sync::Arc;
+
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
+use hyper::Method;
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+use crate::access::Access;
+use crate::github::Github;
+use crate::refusal::Refusal;
+use crate::repository::{Repository, encoded};
+
+/// Covers GitHub's limit on the comments of an issue.
+const MOST_PAGES: usize = 25;
+
+pub struct Remote<'a> {
+    pub github: &'a Github,
+    pub access: Arc<Access>,
+    pub repository: &'a Repository,
+}
+
+#[derive(Deserialize)]
+pub struct Object {
+    pub sha: String,
+}
+
+#[derive(Deserialize)]
+pub struct Commit {
+    pub tree: Object,
+    pub parents: Vec<Object>,
+}
+
+impl Remote<'_> {
+    pub fn path(&self, path: &str) -> String {
+        format!("/repos/{}{path}", self.repository)
+    }
+
+    pub async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, Refusal> {
+        let outcome = self.access.get(&self.path(path)).await;
+        outcome.map_err(|it| it.needs(permission(path), "read"))
+    }
+
+    /// Reads a text in a response by its JSON pointer.
+    pub async fn text(&self, path: &str, pointer: &str) -> Result<String, Refusal> {
+        let response: Value = self.get(path).await?;
+        let text = response.pointer(pointer).and_then(Value::as_str);
+        text.map(str::to_owned)
+            .ok_or_else(|| Refusal::unreadable(format!("it lacks {pointer}")))
+    }
+
+    pub async fn list<T: DeserializeOwned>(&self, path: &str) -> Result<Vec<T>, Refusal> {
+        let mut all = Vec::new();
+        let take = |page: Vec<T>| {
+            all.extend(page);
+            true
+        };
+        let outcome = self.access.list(&self.path(path), MOST_PAGES, take).await;
+        outcome
+            .map(|()| all)
+            .map_err(|it| it.needs(permission(path), "read"))
+    }
+
+    pub async fn post<T: DeserializeOwned>(&self, path: &str, body: &Value) -> Result<T, Refusal> {
+        let outcome = self
+            .access
+            .send_write(Method::POST, &self.path(path), Some(body))
+            .await;
+        outcome
+            .map_err(|it| it.needs(permission(path), "write"))?
+            .json()
+    }
+
+    /// The head of a branch, or `None` if the branch does not exist.
+    pub async fn head(&self, branch: &str) -> Result<Option<String>, Refusal> {
+        let path = format!("/git/ref/heads/{}", encoded(branch).replace("%2F", "/"));
+        match self.text(&path, "/object/sha").await {
+            Err(it) if it.is_missing() || it.words.contains("Repository is empty") => Ok(None),
+            outcome => outcome.map(Some),
+        }
+    }
+
+    pub async fn commit(&self, id: &str) -> Result<Commit, Refusal> {
+        self.get(&format!("/git/commits/{}", encoded(id))).await
+    }
+
+    pub async fn blob(&self, id: &str) -> Result<Vec<u8>, Refusal> {
+        let content = self.text(&format!("/git/blobs/{id}"), "/content").await?;
+        BASE64_STANDARD
+            .decode(content.replace('\n', ""))
+            .map_err(Refusal::unreadable)
+    }
+
+    /// Whether `commit` is `head` or one of its ancestors.
+    pub async fn contains(&self, head: &str, commit: &str) -> Result<bool, Refusal> {
+        if head == commit {
+            return Ok(true);
+        }
+        // In this direction, the response for an ancestor lists no commits and no files.
+        let path = format!("/compare/{head}...{}", encoded(commit));
+        match self.text(&path, "/status").await {
+            Err(refusal) if refusal.is_missing() => Ok(false),
+            status => Ok(status? == "behind"),
+        }
+    }
+}
+
+/// GitHub's name for the permission that a path needs.
+fn permission(path: &str) -> &'static str {
+    match path.split(['/', '?']).collect::<Vec<_>>()[1..] {
+        ["git" | "compare", ..] => "Contents",
+        ["issues", ..] => "Issues",
+        ["pulls", ..] => "Pull requests",
+        ["commits", _, "status", ..] => "Commit statuses",
+        ["commits", ..] => "Checks",
+        _ => "Metadata",
+    }
+}

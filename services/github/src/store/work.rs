@@ -1,0 +1,183 @@
+//! The database calls for turns, proposals and the git proxy.
+
+use std::time::Duration;
+
+use devart_kit::db::OneTrip;
+use serde::Deserialize;
+use serde_json::Value;
+use sqlx::postgres::{PgArguments, PgRow};
+use sqlx::types::Json;
+use sqlx::{Postgres, Row, query};
+
+use super::Store;
+use crate::proposal::Proposal;
+use crate::proposal::diff::DiffFile;
+use crate::refusal::Refusal;
+use crate::repository::Repository;
+
+/// The SQLSTATE of a stop or pause.
+const STOPPED: &str = "55000";
+const LONGEST_DELAY: Duration = Duration::from_secs(10);
+
+type Query = sqlx::query::Query<'static, Postgres, PgArguments>;
+
+#[derive(Deserialize)]
+pub struct GitSource {
+    pub repository: Repository,
+}
+
+impl Store {
+    pub async fn git_source(&self, ticket: &str) -> sqlx::Result<Option<GitSource>> {
+        let source: Option<Json<GitSource>> =
+            sqlx::query_scalar("select devart_private.git_source($1)")
+                .bind(ticket)
+                .fetch_one(OneTrip::Alone(&self.pool))
+                .await?;
+        Ok(source.map(|it| it.0))
+    }
+
+    /// Stores an installation's permissions and events, for `devart doctor`.
+    pub async fn record_grants(&self, installation: &Value) -> Result<(), Refusal> {
+        let call = || query("select devart_private.record_github_grants($1)").bind(installation);
+        self.call(&call).await.map(drop)
+    }
+
+    /// Starts a turn with a message, or records why none starts.
+    pub async fn start_turn(
+        &self,
+        event: &Value,
+        title: Option<&str>,
+        message: Result<&str, &str>,
+    ) -> Result<(), Refusal> {
+        let call = || {
+            query("select devart_private.start_issue_turn($1, $2, $3, $4)")
+                .bind(event)
+                .bind(title)
+                .bind(message.ok())
+                .bind(message.err())
+        };
+        self.call(&call).await.map(drop)
+    }
+
+    pub async fn set_turn_commit(
+        &self,
+        task: &str,
+        commit: &str,
+        base: &str,
+        is_on_branch: bool,
+    ) -> Result<(), Refusal> {
+        let call = || {
+            query("select devart_private.set_turn_commit($1::uuid, $2, $3, $4, null, false)")
+                .bind(task)
+                .bind(commit)
+                .bind(base)
+                .bind(is_on_branch)
+        };
+        self.call(&call).await.map(drop)
+    }
+
+    pub async fn refuse_checkout(
+        &self,
+        task: &str,
+        problem: &str,
+        is_closed: bool,
+    ) -> Result<(), Refusal> {
+        let call = || {
+            query("select devart_private.set_turn_commit($1::uuid, null, null, false, $2, $3)")
+                .bind(task)
+                .bind(problem)
+                .bind(is_closed)
+        };
+        self.call(&call).await.map(drop)
+    }
+
+    /// `None` if there is nothing to do.
+    pub async fn proposal(&self, id: &str) -> Result<Option<Proposal>, Refusal> {
+        let call = || {
+            query("select proposal, blobs from devart_private.proposal_for_bridge($1::uuid)")
+                .bind(id)
+        };
+        let Some(row) = self.call(&call).await? else {
+            return Ok(None);
+        };
+        let Json::<Proposal>(mut proposal) = row.try_get(0)?;
+        proposal.blobs = row.try_get::<Option<_>, _>(1)?.unwrap_or_default();
+        Ok(Some(proposal))
+    }
+
+    pub async fn store_proposal_diff(&self, id: &str, files: &[DiffFile]) -> Result<(), Refusal> {
+        let call = || {
+            query("select devart_private.store_proposal_diff($1::uuid, $2)")
+                .bind(id)
+                .bind(Json(files))
+        };
+        self.call(&call).await.map(drop)
+    }
+
+    /// Returns the first commit that was stored, or `None` if the branch must not move.
+    pub async fn keep_commit(&self, id: &str, commit: &str) -> Result<Option<String>, Refusal> {
+        let row = self.call(&|| keep_commit(id, commit)).await?;
+        Ok(row.ok_or(sqlx::Error::RowNotFound)?.try_get(0)?)
+    }
+
+    /// Whether the branch may move to the commit now. Fails during a stop, instead of waiting.
+    pub async fn may_push(&self, id: &str, commit: &str) -> Result<bool, Refusal> {
+        let row = keep_commit(id, commit)
+            .fetch_one(OneTrip::Alone(&self.pool))
+            .await?;
+        Ok(row.try_get::<Option<&str>, _>(0)? == Some(commit))
+    }
+
+    pub async fn finish_proposal(
+        &self,
+        id: &str,
+        commit: &str,
+        pull: Option<(i32, &str)>,
+    ) -> Result<(), Refusal> {
+        let (number, url) = pull.unzip();
+        let call = || {
+            query("select devart_private.finish_proposal($1::uuid, $2, $3, $4)")
+                .bind(id)
+                .bind(commit)
+                .bind(number)
+                .bind(url)
+        };
+        self.call(&call).await.map(drop)
+    }
+
+    pub async fn abandon_proposal(
+        &self,
+        id: &str,
+        outcome: &str,
+        problem: &str,
+        is_pushed: Option<bool>,
+    ) -> Result<(), Refusal> {
+        let call = || {
+            query("select devart_private.abandon_proposal($1::uuid, $2, $3, $4)")
+                .bind(id)
+                .bind(outcome)
+                .bind(problem)
+                .bind(is_pushed)
+        };
+        self.call(&call).await.map(drop)
+    }
+
+    /// Waits for the end of a stop or pause, which could outlast the message's attempts.
+    async fn call(&self, query: &(dyn Fn() -> Query + Sync)) -> Result<Option<PgRow>, Refusal> {
+        let mut delay = Duration::from_millis(100);
+        loop {
+            match query().fetch_optional(OneTrip::Alone(&self.pool)).await {
+                Err(sqlx::Error::Database(it)) if it.code().as_deref() == Some(STOPPED) => {}
+                outcome => return Ok(outcome?),
+            }
+            tokio::time::sleep(delay).await;
+            delay = LONGEST_DELAY.min(delay * 2);
+        }
+    }
+}
+
+fn keep_commit(id: &str, commit: &str) -> Query {
+    query("select devart_private.keep_proposal_commit($1::uuid, $2)")
+        .bind(id)
+        .bind(commit)
+}

@@ -1,0 +1,70 @@
+//! `github.checkout`: fixes the commit from which a turn starts.
+
+use serde_json::Value;
+
+use super::work::{Stage, Work};
+use crate::refusal::Refusal;
+use crate::remote::Remote;
+use crate::store::Store;
+
+#[derive(Default)]
+pub struct Checkout;
+
+impl Stage for Checkout {
+    const TOPIC: &'static str = "github.checkout";
+
+    async fn run(
+        &mut self,
+        store: &Store,
+        remote: &Remote<'_>,
+        work: &Work,
+    ) -> Result<(), Refusal> {
+        require_permissions(store, remote).await?;
+        if let Some(problem) = work.closed(remote, work.pull_number).await? {
+            return store.refuse_checkout(work.id(), &problem, true).await;
+        }
+        let repository: Value = remote.get("").await?;
+        if repository["archived"] == true {
+            return Err(Refusal::invalid(format!(
+                "{} is archived, so nothing can be published.",
+                remote.repository
+            )));
+        }
+        let base = repository["default_branch"].as_str().unwrap_or_default();
+        if let Some(head) = work.head(remote).await? {
+            return store.set_turn_commit(work.id(), &head, base, true).await;
+        }
+        let empty = || {
+            Refusal::invalid(format!(
+                "{} has no commit on {base}. Push one first.",
+                remote.repository
+            ))
+        };
+        let head = remote.head(base).await?.ok_or_else(empty)?;
+        store.set_turn_commit(work.id(), &head, base, false).await
+    }
+
+    async fn report(&self, store: &Store, work: &Work, problem: &str) -> Result<(), Refusal> {
+        store.refuse_checkout(work.id(), problem, false).await
+    }
+}
+
+/// Fails before the agent spends money. GitHub does not reveal the permissions of a personal token.
+async fn require_permissions(store: &Store, remote: &Remote<'_>) -> Result<(), Refusal> {
+    let Some(app) = remote.github.app() else {
+        return Ok(());
+    };
+    let installation: Value = app.get(&remote.path("/installation")).await?;
+    store.record_grants(&installation).await?;
+    for (key, name) in [("contents", "Contents"), ("pull_requests", "Pull requests")] {
+        if installation["permissions"][key] != "write" {
+            return Err(Refusal::invalid(format!(
+                "The GitHub App lacks the permission \"{name}: write\" for {}. Add it in the App's \
+                 settings, and accept it for the installation. `devart doctor` lists all that is \
+                 missing.",
+                remote.repository
+            )));
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,155 @@
+//! The common part of the topics that work on an issue. A task waits for each of their messages, so
+//! a message that fails for the last time reports the cause to the database.
+
+use std::sync::Arc;
+
+use devart_kit::outbox::{Delivery, HandlerError, OutboxHandler};
+use serde::Deserialize;
+use serde_json::Value;
+
+use super::{Bridge, CONSISTENCY_DELAY};
+use crate::github::{Github, NOT_CONFIGURED};
+use crate::refusal::Refusal;
+use crate::remote::Remote;
+use crate::repository::Repository;
+use crate::store::Store;
+
+#[derive(Deserialize)]
+pub struct Work {
+    installation_id: Option<u64>,
+    repository: Repository,
+    pub issue_number: i32,
+    pub branch: Option<String>,
+    pub pull_number: Option<i32>,
+    /// The whole message.
+    #[serde(skip)]
+    pub message: Value,
+}
+
+/// One delivery of a message. It must be safe to repeat.
+pub trait Stage: Default + Send + Sync + 'static {
+    const TOPIC: &'static str;
+
+    fn run(
+        &mut self,
+        store: &Store,
+        remote: &Remote<'_>,
+        work: &Work,
+    ) -> impl Future<Output = Result<(), Refusal>> + Send;
+
+    fn report(
+        &self,
+        store: &Store,
+        work: &Work,
+        problem: &str,
+    ) -> impl Future<Output = Result<(), Refusal>> + Send;
+}
+
+pub struct Handler<S>(Arc<Bridge>, std::marker::PhantomData<S>);
+
+impl<S: Stage> OutboxHandler for Handler<S> {
+    const TOPIC: &'static str = S::TOPIC;
+    type Message = Value;
+
+    async fn handle(&self, delivery: Delivery<Value>) -> Result<(), HandlerError> {
+        let mut work = Work::deserialize(&delivery.message).map_err(invalid_message)?;
+        work.message = delivery.message;
+        let mut stage = S::default();
+        match self.run(&mut stage, &work).await {
+            Err(refusal) if refusal.is_permanent() || delivery.attempt >= self.0.max_attempts => {
+                tracing::warn!(
+                    topic = S::TOPIC,
+                    "{}#{}: {refusal}",
+                    work.repository,
+                    work.issue_number
+                );
+                Ok(stage.report(&self.0.store, &work, &refusal.words).await?)
+            }
+            outcome => Ok(outcome?),
+        }
+    }
+}
+
+impl<S: Stage> Handler<S> {
+    pub fn new(bridge: Arc<Bridge>) -> Self {
+        Self(bridge, std::marker::PhantomData)
+    }
+
+    /// Repeats once after a 403, 404 or 422. A token may be older than a permission, GitHub may lag,
+    /// and a ref or pull request may have appeared since it was read.
+    async fn run(&self, stage: &mut S, work: &Work) -> Result<(), Refusal> {
+        let github = self
+            .0
+            .github
+            .as_ref()
+            .ok_or_else(|| Refusal::invalid(NOT_CONFIGURED))?;
+        let remote = work.remote(github).await?;
+        match stage.run(&self.0.store, &remote, work).await {
+            Err(it) if it.is_forbidden() || it.is_missing() => github.log_out(&remote.access),
+            Err(it) if it.is_unprocessable() => {}
+            outcome => return outcome,
+        }
+        tokio::time::sleep(CONSISTENCY_DELAY).await;
+        stage
+            .run(&self.0.store, &work.remote(github).await?, work)
+            .await
+    }
+}
+
+impl Work {
+    /// The id of the task or proposal.
+    pub fn id(&self) -> &str {
+        self.message["id"].as_str().unwrap_or_default()
+    }
+
+    async fn remote<'a>(&'a self, github: &'a Github) -> Result<Remote<'a>, Refusal> {
+        let repository = &self.repository;
+        let access = github
+            .access(repository, self.installation_id)
+            .await
+            .map_err(|mut it| {
+                if it.is_permanent() {
+                    it.words += &format!(
+                        ". Check that the App is installed on {repository} and is not suspended."
+                    );
+                }
+                it
+            })?;
+        Ok(Remote {
+            github,
+            access,
+            repository,
+        })
+    }
+
+    /// Says which of the issue and its pull request is closed on GitHub, if either is.
+    pub async fn closed(
+        &self,
+        remote: &Remote<'_>,
+        pull_number: Option<i32>,
+    ) -> Result<Option<String>, Refusal> {
+        for (name, route, number) in [
+            ("Issue", "issues", Some(self.issue_number)),
+            ("Pull request", "pulls", pull_number),
+        ] {
+            if let Some(number) = number
+                && remote.text(&format!("/{route}/{number}"), "/state").await? != "open"
+            {
+                return Ok(Some(format!("{name} #{number} is closed.")));
+            }
+        }
+        Ok(None)
+    }
+
+    /// The head of the conversation's branch, if that exists.
+    pub async fn head(&self, remote: &Remote<'_>) -> Result<Option<String>, Refusal> {
+        match &self.branch {
+            Some(branch) => remote.head(branch).await,
+            None => Ok(None),
+        }
+    }
+}
+
+pub fn invalid_message(error: serde_json::Error) -> Refusal {
+    Refusal::invalid(format!("the payload is invalid for this topic: {error}"))
+}
